@@ -111,6 +111,7 @@ core_lib = static_library(
     'receive/rights.c',
     'receive/vouch.c',
     'rules/access.c',
+    'rules/access_match.c',
     'rules/access_parse.c',
     'rules/checks.c',
     'rules/contradictions.c',

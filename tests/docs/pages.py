@@ -26,7 +26,7 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:0] = [os.path.join(TESTS, "integration"), os.path.join(TESTS, "support")]
 from answers import fits_json, fits_text  # noqa: E402
 from cluster import Cluster, Node  # noqa: E402
-from http_client import token  # noqa: E402
+from http_client import SECRET, token  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from waits import WaitExpired  # noqa: E402
 
@@ -83,7 +83,7 @@ def furnish(home, program, cluster):
     os.symlink(os.path.abspath(program), os.path.join(home, "build/node/cli/globalstate"))
     folder = os.path.join(home, "var/cluster")
     os.makedirs(folder)
-    for name, text in (("token", token("operator")), ("denied", "")):
+    for name, text in (("token", token("operator")), ("jwt-secret", SECRET), ("denied", "")):
         with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
             file.write(text + "\n")
     if cluster is not None:

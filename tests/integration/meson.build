@@ -81,6 +81,8 @@ process_tests = [
   ['erasure', files('test_erasure.py'), [], 400],
   ['bans', files('test_bans.py'), [], 240],
   ['policy', files('test_policy.py'), [], 240],
+  ['players', files('test_players.py'), [], 240],
+  ['players_model', files('test_players_model.py'), [], 240],
   ['departures', files('test_departures.py'), [], 240],
   ['bases', files('test_bases.py'), [], 180],
   ['linearizable', files('test_linearizable.py'), [], 120],

@@ -10,6 +10,8 @@
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -187,6 +189,40 @@ static void test_the_end_of_a_gathering_wakes_the_loop(void **state) {
     assert_int_equal(atomic_load(&fixture->wakes), before + 1);
 }
 
+enum { CROWD = 8192 };
+
+struct crowd {
+    struct gs_command commands[CROWD];
+    struct gs_pending_command pending[CROWD];
+    uint32_t count;
+};
+
+static bool join_crowd(struct fixture *fixture, struct crowd *crowd, const char *player) {
+    assert_true(crowd->count < CROWD);
+    crowd->commands[crowd->count] =
+        (struct gs_command){.kind = GS_COMMAND_READ, .player = gs_slice_make(player, strlen(player))};
+    crowd->pending[crowd->count] = (struct gs_pending_command){.done = ignore_answer};
+    bool accepted = gs_gateway_submit(fixture->gateway, &crowd->commands[crowd->count], &crowd->pending[crowd->count]);
+    crowd->count += accepted ? 1 : 0;
+    return accepted;
+}
+
+/* No command is completed, so an overload begins sooner or later. */
+static void submit_until_rejected(struct fixture *fixture, struct crowd *crowd, const char *player) {
+    while (join_crowd(fixture, crowd, player)) {
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+    }
+}
+
+static void test_players_leave_a_quarter_of_an_overloaded_queue_to_servers(void **state) {
+    static struct crowd crowd;
+    submit_until_rejected(*state, &crowd, "ada");
+    const uint32_t players = crowd.count;
+    assert_false(gs_gateway_is_overloaded(((struct fixture *)*state)->gateway));
+    submit_until_rejected(*state, &crowd, "");
+    assert_true(crowd.count - players >= players / 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_answer_is_the_loops, open_gateway, close_gateway),
@@ -196,6 +232,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_many_writers_share_a_wake_up, open_gateway, close_gateway),
         cmocka_unit_test_setup_teardown(test_reads_and_large_batches_never_wait, open_gateway, close_gateway),
         cmocka_unit_test_setup_teardown(test_the_end_of_a_gathering_wakes_the_loop, open_gateway, close_gateway),
+        cmocka_unit_test_setup_teardown(test_players_leave_a_quarter_of_an_overloaded_queue_to_servers, open_gateway,
+                                        close_gateway),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

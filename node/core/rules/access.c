@@ -1,43 +1,11 @@
 #include "node/core/rules/access.h"
 
-#include "node/base/local_memory.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/command.h"
 
-#include <globalstate/fields.h>
-
 #include <stdio.h>
-#include <string.h>
-
-struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
-                                 const struct gs_path *field, struct gs_slice names[GS_PATH_DEPTH_MAX]) {
-    const struct gs_rename *rename = field->depth > 0 ? gs_schema_rename(schema, field->names[0]) : NULL;
-    if (rename == NULL) {
-        return *field;
-    }
-    GS_ASSERT(field->depth <= GS_PATH_DEPTH_MAX);
-    memcpy(names, field->names, field->depth * sizeof *names);
-    names[0] = gs_rename_resolve(rename, aggregate, names[0]);
-    return (struct gs_path){.depth = field->depth, .names = names};
-}
-
-/* Without memory the player is not admitted. */
-bool gs_access_admits(const struct gs_access_list *list, const struct gs_schema *schema, struct gs_slice id,
-                      const struct gs_aggregate *aggregate, struct gs_slice player) {
-    bool admits = list->anybody || (list->by_id && gs_slice_compare(id, player) == 0);
-    GS_LOCAL_MEMORY(local, 512);
-    struct gs_buffer text = {.memory = &local.memory};
-    gs_write_str(&text, player.bytes, player.length);
-    for (uint32_t i = 0; aggregate != NULL && text.failed == 0 && i < list->field_count && !admits; i++) {
-        struct gs_slice names[GS_PATH_DEPTH_MAX];
-        const struct gs_path path = gs_access_resolve(schema, aggregate, &list->fields[i], names);
-        admits = gs_aggregate_holds_text(aggregate, &path, gs_slice_make(text.bytes, text.length));
-    }
-    gs_buffer_close(&text);
-    return admits;
-}
 
 /* One player and the present state of one aggregate. */
 struct subject {

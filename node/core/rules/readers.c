@@ -60,10 +60,9 @@ static struct gs_readers *list_all(const struct gs_rules *rules, struct gs_slice
     return finish(&list, read->anybody);
 }
 
-struct gs_view *gs_readers_attach(const struct gs_core *core, struct gs_slice type,
-                                  const struct gs_aggregate *aggregate, struct gs_view *view) {
-    const struct gs_rules *rules = view != NULL ? gs_rules_find(core, type) : NULL;
-    if (rules == NULL || rules->access.read_value.length == 0) {
+struct gs_view *gs_readers_attach(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
+                                  struct gs_view *view) {
+    if (view == NULL || rules == NULL || rules->access.read_value.length == 0) {
         return view;
     }
     view->readers = list_all(rules, gs_view_id(view), view->exists ? aggregate : NULL);
@@ -132,10 +131,11 @@ static struct gs_readers *list_watched(const struct gs_readers_watch *watch, con
     return finish(&list, false);
 }
 
-struct gs_readers_watch gs_readers_watch(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                                         const struct gs_aggregate *aggregate, const struct gs_delta *delta) {
-    const struct gs_rules *rules = aggregate != NULL && !core->mode.recovering ? gs_rules_find(core, type) : NULL;
-    if (rules == NULL || rules->access.read.field_count == 0 || rules->access.read.anybody) {
+struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struct gs_rules *rules, struct gs_slice type,
+                                         struct gs_slice id, const struct gs_aggregate *aggregate,
+                                         const struct gs_delta *delta) {
+    if (rules == NULL || aggregate == NULL || core->mode.recovering || rules->access.read.field_count == 0 ||
+        rules->access.read.anybody) {
         return (struct gs_readers_watch){0};
     }
     const struct gs_access_list *read = &rules->access.read;

@@ -2,7 +2,9 @@
  *
  * Views carry their readers, so that a cached view can be authorized without the core. The core also reports every
  * change of the readers. A live query needs these reports, because the present state does not reveal that a player was
- * removed and then added again. */
+ * removed and then added again.
+ *
+ * Every `rules` here are those of the aggregate's type, or NULL if it has none. */
 #ifndef GS_NODE_CORE_RULES_READERS_H
 #define GS_NODE_CORE_RULES_READERS_H
 
@@ -14,8 +16,8 @@ struct gs_rules;
 
 /* Sets view->readers of a view that is not shared yet, if its type has `read` rules. `aggregate` may be NULL unless the
  * view exists. Takes the view, which may be NULL, and returns it; NULL when out of memory. */
-struct gs_view *gs_readers_attach(const struct gs_core *core, struct gs_slice type,
-                                  const struct gs_aggregate *aggregate, struct gs_view *view);
+struct gs_view *gs_readers_attach(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
+                                  struct gs_view *view);
 
 /* One change of an aggregate, between gs_readers_watch and gs_readers_report. Everything is borrowed but `before`. */
 struct gs_readers_watch {
@@ -28,8 +30,9 @@ struct gs_readers_watch {
 /* Call before `aggregate` changes by `delta`, or in any way if `delta` is NULL. The cost is that of the delta if it
  * only adds and removes members, and otherwise that of the fields that the rules name. If `aggregate` is
  * NULL, nothing is reported. */
-struct gs_readers_watch gs_readers_watch(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                                         const struct gs_aggregate *aggregate, const struct gs_delta *delta);
+struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struct gs_rules *rules, struct gs_slice type,
+                                         struct gs_slice id, const struct gs_aggregate *aggregate,
+                                         const struct gs_delta *delta);
 /* Must follow. Reports each player who has gained or lost the permission. `aggregate` may be NULL. */
 void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate);
 

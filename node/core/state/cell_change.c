@@ -60,7 +60,8 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     }
     core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
     struct gs_readers_watch readers =
-        gs_readers_watch(core, gs_cell_type(cell), gs_cell_id(cell), cell->version > 0 ? cell->aggregate : NULL, delta);
+        gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
+                         cell->version > 0 ? cell->aggregate : NULL, delta);
     int error = gs_aggregate_apply(cell->aggregate, delta);
     gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
     core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);

@@ -109,7 +109,7 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
             return NULL;
         }
         struct gs_view *view = gs_view_new(gs_cell_key(type, id, bytes), (struct gs_slice){0}, (struct gs_slice){0});
-        return gs_readers_attach(core, type, NULL, view);
+        return gs_readers_attach(gs_rules_find(core, type), NULL, view);
     }
     cell->warm->loaded_mono_ms = 0;
     if (cell->warm->view == NULL) {
@@ -117,7 +117,7 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
         struct gs_buffer json = {.memory = &local.memory};
         struct gs_view *view = write_document(core, cell, NULL, &json) == 0 ? new_view(core, cell, &json) : NULL;
         gs_buffer_close(&json);
-        view = gs_readers_attach(core, gs_cell_type(cell), cell->aggregate, view);
+        view = gs_readers_attach(gs_rules_find(core, gs_cell_type(cell)), cell->aggregate, view);
         if (view == NULL) {
             return NULL;
         }
@@ -159,5 +159,6 @@ struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct 
     }
     gs_buffer_close(&json);
     gs_arena_close(&arena);
-    return fields->with_readers ? gs_readers_attach(core, gs_cell_type(cell), cell->aggregate, view) : view;
+    return fields->with_readers ? gs_readers_attach(gs_rules_find(core, gs_cell_type(cell)), cell->aggregate, view)
+                                : view;
 }

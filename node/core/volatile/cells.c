@@ -152,7 +152,8 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         return GS_ENOMEM;
     }
     bool was_listed = exists(cell);
-    struct gs_readers_watch readers = gs_readers_watch(core, cell->type, cell->id, cell->aggregate, NULL);
+    struct gs_readers_watch readers =
+        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, cell->aggregate, NULL);
     gs_readers_report(core, &readers, state->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = state->aggregate;
@@ -291,7 +292,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
         view->version = cell != NULL ? cell->version : 0;
         memcpy(view->etag, etag, sizeof etag);
     }
-    return gs_readers_attach(core, type, shown ? cell->aggregate : NULL, view);
+    return gs_readers_attach(gs_rules_find(core, type), shown ? cell->aggregate : NULL, view);
 }
 
 bool gs_volatile_is_counted(const struct gs_core *core) {

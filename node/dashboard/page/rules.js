@@ -52,6 +52,19 @@ const contradictions = (plan) => (plan.contradicting === 0
   : [h("p", { class: "warn" }, `${number(plan.contradicting)} of ${count(plan.checked, "aggregate")} ${plan.contradicting === 1 ? "violates" : "violate"} the schema. Existing data is not changed, but writes that make a violation worse are rejected.`),
     h("ul", { class: "diff" }, plan.contradictions.slice(0, 8).map((/** @type {any} */ one) => h("li", null, `${one.aggregateId}: ${violated(one.violations)}`)))]);
 
+/** Who a list of access rules admits. @param {string[]} rules */
+const admitted = (rules) => (rules.includes("*") ? "Every player"
+  : `Players named by ${rules.map((rule) => (rule === "id" ? "the aggregate's id" : rule)).join(" or ")}`);
+
+/** What player tokens may do under a valid schema. @param {any} schema */
+function playerAccess(schema) {
+  const { read = [], write = {} } = schema?.access ?? {};
+  const lines = [...(read.length > 0 ? [`${admitted(read)} may read the whole state.`] : []),
+    ...Object.entries(write).filter(([, { who }]) => who.length > 0)
+      .map(([path, { who, ops }]) => `${admitted(who)} may use ${list(ops)} on ${path || "every field"}.`)];
+  return h("p", { class: lines.length > 0 ? null : "quiet", "data-key": "access" }, lines.join(" ") || "Player tokens have no access to this type.");
+}
+
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts */
 export async function rules(root, signal, parts) {
   const [schemas, found] = may("state:read") ? await Promise.all([get("/schema", signal), get("/state", signal)]) : [{ items: [] }, { types: [] }];
@@ -98,7 +111,7 @@ export async function rules(root, signal, parts) {
     const path = `/schema/${encodeURIComponent(type)}`;
     const plan = await call("PUT", `${path}?dryRun=true`, schema, { signal });
     const done = await ask({ title: `Apply this schema to the type ${type}?`, button: "Apply", act: ({ options }) => call("PUT", path, schema, options),
-      text: [h("p", null, "Every region will reject writes that violate the schema."), contradictions(plan)] });
+      text: [h("p", null, "Every region will reject writes that violate the schema."), playerAccess(schema), contradictions(plan)] });
     if (done) known.set(type, schema);
   });
   const free = () => ask({ title: `Delete the schema of the type ${type}?`, button: "Delete schema", danger: true,
@@ -108,6 +121,7 @@ export async function rules(root, signal, parts) {
     show(root, h("header", { class: "top" }, h("h1", null, "Rules"), h("p", { class: "quiet" }, "The schema of each aggregate type. Backtest a change before you apply it.")),
       types.length === 0 ? h("p", null, "There are no aggregate types yet.") : [
         h("nav", { class: "types", "aria-label": "Types" }, types.map((one) => h("a", { href: `#/rules/${encodeURIComponent(one)}`, "aria-current": one === type ? "true" : null }, one, known.has(one) && h("small", null, " has a schema")))),
+        playerAccess(known.get(type)),
         h("form", { class: "rules", onsubmit: tryIt, "data-key": type },
           h("label", null, "Schema (JSON)", h("textarea", { name: "schema", rows: 14, spellcheck: "false", required: true }, stringify(rest, 2))),
           h("label", null, "Check function (Lua, optional)", h("textarea", { name: "check", rows: 14, spellcheck: "false" }, check)),

@@ -5,7 +5,7 @@
     tags: [state]
     x-scope: state:read
     x-aggregates: aggregate
-    x-players: [path, top, around, "n", members, from, limit, minScore, maxScore]
+    x-players: [path, top, around, "n", members, from, limit, minScore, maxScore, last, order, cursor]
     summary: List a collection's entries
     description: >-
       Returns a page of a leaderboard, set, map, list or log. Specify at most one of `from` or `cursor` (with `limit`),
