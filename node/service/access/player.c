@@ -101,7 +101,7 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
         const struct gs_problem full = *problem;
         /* The field of a violation is a path of the state, and may contain a key that the player has not sent. */
         const bool is_of_request = full.field[0] != '/' || (code != GS_ERULE && strncmp(full.field, "/ops/", 5) == 0);
-        *fault = (struct gs_fault){.retry_s = fault->retry_s};
+        *fault = (struct gs_fault){.retry_s = fault->retry_s, .is_unreachable = fault->is_unreachable};
         (void)gs_problem_set(problem, code, is_of_request ? full.field : NULL, "%s", gs_fault_info(code).title);
     } else if (code == GS_EBOUND || code == GS_ERIGHTS) {
         fault->others.count = 0;
