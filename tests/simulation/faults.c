@@ -60,6 +60,8 @@ static void find(struct sim_world *world, struct sim_node *node) {
  * others have decided without it, and remember, is what a found disk is measured by. */
 static void wipe(struct sim_world *world, struct sim_node *node) {
     bool spared = world->plan.found_disks && node->index != world->plan.seed % world->plan.nodes;
+    /* A retirement after the loss of all other disks would start a separate cluster, which keepers.h does not cover. */
+    spared = spared || (world->plan.grants && world->plan.retires && node->index == 0);
     if (node->core == NULL || spared) {
         return;
     }

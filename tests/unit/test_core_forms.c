@@ -320,9 +320,18 @@ static void test_a_rollback_goes_on_in_the_older_form(void **state) {
     assert_shows(fixture, "a", "{'n':4}");
 }
 
-/* Once, and not as the first thing in an empty log. */
+static void test_a_new_cluster_declares_itself_without_a_write(void **state) {
+    struct core_fixture *fixture = *state;
+    core_tick(fixture, 500);
+    core_settle(fixture);
+    gs_origin self = gs_core_origin(fixture->core);
+    assert_int_equal(core_seq(fixture, &self), 1);
+}
+
+/* Once, and not as the first thing in an empty log while an unreachable member may have data. */
 static void test_a_node_declares_itself(void **state) {
     struct core_fixture *fixture = *state;
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
     core_tick(fixture, 500);
     core_settle(fixture);
     assert_int_equal(fixture->disk_count, 0);
@@ -383,6 +392,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_names_are_released_only_when_all_members_follow, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_rollback_goes_on_in_the_older_form, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_new_cluster_declares_itself_without_a_write, open_fixture,
+                                        close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_declares_itself, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_says_where_it_is, open_fixture, close_fixture),
     };

@@ -36,9 +36,9 @@
  * While a member is drained, one other member acts for it (node/core/drain/drain.h). That member is subject to the same
  * agreement, so A and B hold for it. Successive actors have applied each other's acts, so they count as one in C to F.
  *
- * The argument does not cover sets without a common member: regions that ran with trust files that do not name each
- * other and were joined later, or a backup that returns after the regions have lost all disks and started anew. If both
- * drew one grant, the batch that arrives second is quarantined (receive/rights.c).
+ * The argument does not cover sets without a common member. They arise if regions ran with trust files that do not name
+ * each other, or if all members start anew with empty disks and the old data returns later, from a backup or a retired
+ * region. If both sets drew one grant, the batch that arrives second is quarantined (receive/rights.c).
  *
  * An incarnation that has closed an earlier one on an operator's confirmation (closing/confirm.h) goes by that one's
  * origin in the name of a set. It has applied all that the earlier one drew and declared, so the two are one member in
