@@ -499,12 +499,13 @@ class Regions(unittest.TestCase):
                 network.heal()
                 self.assertEqual(socket.receive()["error"]["code"], "forbidden")
 
-    def test_access_needs_every_region(self):
+    def test_new_schema_members_need_every_region(self):
         with Cluster(PROGRAM, regions=["eu-west", "us-east"], start=False, GS_START_WAIT="0") as cluster:
             eu, us = cluster
             eu.start()
             wait_for("a writable region", lambda: eu.call("PUT", "/schema/plain", {}).status == 200)
-            self.assertEqual(eu.call("PUT", "/schema/guild", GUILD).json["code"], "region_too_old")
+            for schema in (GUILD, {"personal": True}, {"fields": {"/chat": {"type": "log"}}}):
+                self.assertEqual(eu.call("PUT", "/schema/guild", schema).json["code"], "region_too_old")
             us.start()
             wait_for("both regions have declared", lambda: eu.call("PUT", "/schema/guild", GUILD).status == 200)
 

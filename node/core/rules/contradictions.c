@@ -69,23 +69,13 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
     command->result.contradictions.version = current != NULL ? current->version : 0;
     int error = gs_rules_read(command->request.contradictions.document, arena, rules, problem);
     error = error != 0 ? error : gs_volatile_admit(core, type, rules->volatile_ttl_ms, problem);
-    const bool names_personal =
-        error == 0 && gs_map_get(command->request.contradictions.document, "personal").length > 0;
-    const char *too_old = names_personal ? gs_forms_who_is_too_old(core, GS_FORM_PERSONAL) : NULL;
-    if (too_old != NULL) {
-        return gs_problem_set(problem, GS_EOLDREGION, "/personal",
-                              "%s runs a version that does not support personal types", too_old);
-    }
     const char *old = error == 0 ? gs_forms_who_is_too_old(core, rules->feature_level) : NULL;
     if (old != NULL) {
-        error = gs_problem_set(problem, GS_EOLDREGION, rules->feature_level == GS_FORM_ACCESS ? "/access" : NULL,
+        error = gs_problem_set(problem, GS_EOLDREGION, rules->feature_member,
                                "%s runs a version that cannot read this schema, and would enforce none of it", old);
     }
     error = error != 0 ? error : gs_homes_admit(core, type, rules->at_home, problem);
     error = error != 0 || rules->check.length == 0 ? error : gs_check_try(core, rules->check, problem);
-    for (uint32_t i = 0; error == 0 && i < rules->schema.count; i++) {
-        error = gs_forms_admit_type(core, (int)rules->schema.fields[i].type, "/fields", problem);
-    }
     error = error != 0 ? error : gs_renames_admit(core, type, has_aggregates, &rules->schema, arena, problem);
     return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->result.contradictions.links);
 }

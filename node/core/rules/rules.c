@@ -12,6 +12,7 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/traits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,6 +137,13 @@ static int check_volatile(const struct gs_rules *rules, struct gs_problem *probl
                           rules->counts_gains ? "cannot use maxGain" : "cannot compensate violations");
 }
 
+static void require_level(struct gs_rules *rules, uint32_t level, const char *member) {
+    if (level > rules->feature_level) {
+        rules->feature_level = level;
+        rules->feature_member = member;
+    }
+}
+
 int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_rules *ret_rules,
                   struct gs_problem *problem) {
     struct gs_rules rules = {0};
@@ -155,9 +163,10 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
             error = read_breach(value, &rules, problem);
         } else if (gs_slice_is(name, "personal")) {
             error = read_personal(value, &rules, problem);
+            require_level(&rules, GS_FORM_PERSONAL, "/personal");
         } else if (gs_slice_is(name, "access")) {
             error = gs_access_parse(value, &rules.schema, arena, &rules.access, problem);
-            rules.feature_level = rules.feature_level > GS_FORM_ACCESS ? rules.feature_level : GS_FORM_ACCESS;
+            require_level(&rules, GS_FORM_ACCESS, "/access");
         } else if (gs_slice_is(name, "public")) {
             error = read_public(value, &rules, problem);
         } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {
@@ -166,6 +175,7 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
     }
     for (uint32_t i = 0; i < rules.schema.count; i++) {
         rules.counts_gains = rules.counts_gains || rules.schema.fields[i].gain_seconds > 0;
+        require_level(&rules, gs_type_feature_level((int)rules.schema.fields[i].type), "/fields");
     }
     error = error != 0 ? error : check_volatile(&rules, problem);
     if (error == 0) {

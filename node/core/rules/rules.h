@@ -34,16 +34,17 @@ struct gs_slice gs_rules_entry(struct gs_slice document, const char *member);
 
 struct gs_rules {
     struct gs_schema schema;
-    bool counts_gains;        /* some field has a greatest gain */
-    bool compensates;         /* an event that breaks them together with others is taken back: node/verdicts */
-    uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
-    bool at_home;             /* each aggregate has one region that decides about it: node/core/home */
-    bool personal;            /* its events are sealed, so that an erasure can remove them: write/personal.h */
-    uint32_t public_s;        /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
-    struct gs_access access;  /* what players may do */
-    uint32_t feature_level;   /* that a member needs to read the document (enum gs_form) */
-    struct gs_slice check;    /* the text of a function in Lua, or empty */
-    struct gs_script *script; /* … compiled, once the rules are in force (checks.h) */
+    bool counts_gains;          /* some field has a greatest gain */
+    bool compensates;           /* an event that breaks them together with others is taken back: node/verdicts */
+    uint32_t volatile_ttl_ms;   /* 0: aggregates of the type are durable */
+    bool at_home;               /* each aggregate has one region that decides about it: node/core/home */
+    bool personal;              /* its events are sealed, so that an erasure can remove them: write/personal.h */
+    uint32_t public_s;          /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
+    struct gs_access access;    /* what players may do */
+    uint32_t feature_level;     /* that a member needs to read the document (enum gs_form) */
+    const char *feature_member; /* the pointer of the member that needs this level; static storage, or NULL */
+    struct gs_slice check;      /* the text of a function in Lua, or empty */
+    struct gs_script *script;   /* … compiled, once the rules are in force (checks.h) */
 };
 
 /* Reads a document of `PUT /schema/{type}`: its fields (gs_schema_read) and what the node adds to them. Errors name the
