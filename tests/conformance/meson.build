@@ -35,3 +35,10 @@ foreach t : postgres_conformance_tests
   exe = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include)
   test(t[0], python3, args: [postgres_server, exe], suite: 'conformance', timeout: 240)
 endforeach
+
+# Each client library, through its driver. The drivers are built without sanitizers, so only the plain build runs them.
+foreach name : ['c', 'csharp', 'go', 'typescript']
+  if get_option('b_sanitize') == 'none' and import('fs').exists('drivers' / name / 'build.sh')
+    test('conformance_' + name, python3, args: [files('test_clients.py'), globalstate_exe, name], suite: 'integration', timeout: 900)
+  endif
+endforeach
