@@ -3,7 +3,7 @@ before a region that is killed, before another one, and when both are there agai
 
 usage: test_typescript.py GLOBALSTATE SOURCES OPENAPI.json FOLDER
 """
-import glob, json, os, shutil, subprocess, sys, unittest
+import glob, json, os, pathlib, re, shutil, subprocess, sys, tempfile, unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
@@ -21,14 +21,21 @@ TSC = ["--strict", "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess",
 EU, US = REGIONS[:2]
 
 
+def readme_block(language):
+    return re.search(f"```{language}\n(.*?)```", pathlib.Path(SOURCES, "README.md").read_text(), re.DOTALL)[1]
+
+
 def make():
     """The package, as npm packs it; and a game that has installed it, and compiles."""
     shutil.rmtree(os.path.join(PACKAGE, "src"), ignore_errors=True)
     shutil.copytree(os.path.join(SOURCES, "src"), os.path.join(PACKAGE, "src"))
-    npm.install(SOURCES, PACKAGE, "tsconfig.json", "README.md")
+    npm.install(SOURCES, PACKAGE, "tsconfig.json", "README.md", "eslint.config.js", "example.ts")
+    shutil.rmtree(os.path.join(PACKAGE, "dist"), ignore_errors=True)
     shutil.rmtree(GAME, ignore_errors=True)
     shutil.copytree(os.path.join(HERE, "typescript"), GAME)
     shutil.copy(os.path.join(SOURCES, "example.ts"), GAME)
+    shutil.copyfile(DOCUMENT, os.path.join(GAME, "openapi.json"))
+    pathlib.Path(GAME, "readme.ts").write_text(readme_block("ts"))
     npm.run(PACKAGE, "npm", "pack", "--pack-destination", GAME)
     npm.run(GAME, "npm", "install", "--offline", "--no-fund", "--no-audit", *glob.glob(os.path.join(GAME, "*.tgz")))
     for tool in ("ws", "@types"):
@@ -64,8 +71,41 @@ class Program:
 
 class Mocked(unittest.TestCase):
     def test_without_nodes(self):
-        done = subprocess.run(["node", "--test", "retries.js", "live.js"], cwd=GAME, capture_output=True, text=True)
+        done = subprocess.run(["node", "--test", "retries.js", "live.js", "calls.js", "sockets.js"], cwd=GAME,
+                              capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout[-6000:] + done.stderr)
+
+
+class Package(unittest.TestCase):
+    def test_eslint(self):
+        npm.run(PACKAGE, "npm", "run", "lint")
+
+    def test_generated_types_are_current(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run([sys.executable, os.path.join(SOURCES, "generate.py"), DOCUMENT, folder], check=True)
+        for made in pathlib.Path(folder).iterdir():
+            texts = [re.sub(r"/\*\*.*\*/", "", path.read_text())
+                     for path in (made, pathlib.Path(SOURCES, "src", "generated", made.name))]
+            self.assertEqual(*texts, "run ninja -C build reference")
+
+    def test_install_from_git(self):
+        """The repository holds the files that npm reads. The project need not be a git checkout."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        root, repository, game = pathlib.Path(SOURCES).parents[1], folder / "repository", folder / "game"
+        shutil.copytree(SOURCES, repository / "clients" / "typescript",
+                        ignore=shutil.ignore_patterns("node_modules", "dist"))
+        for name in ("package.json", ".gitignore"):
+            shutil.copy(root / name, repository)
+        for words in (["init"], ["add", "."], ["commit", "--no-gpg-sign", "--message", "Test"]):
+            npm.run(repository, "git", "-c", "user.name=test", "-c", "user.email=test@example.org", *words)
+        game.mkdir()
+        (game / "package.json").write_text('{"type": "module"}')
+        npm.run(game, "npm", "install", "--prefer-offline", "--no-fund", "--no-audit", f"git+file://{repository}")
+        npm.run(game, "node", "--input-type=module", "--eval", 'import { GlobalState, op } from "globalstate";')
+        installed = game / "node_modules" / "globalstate"
+        outer, inner = (json.loads((path / "package.json").read_text()) for path in (installed, pathlib.Path(SOURCES)))
+        self.assertTrue((installed / outer["types"]).exists())
+        self.assertEqual(*((each["version"], each["devDependencies"]["typescript"]) for each in (outer, inner)))
 
 
 def addresses(*nodes):
@@ -107,6 +147,13 @@ class Played(unittest.TestCase):
 
     def example(self, *nodes):
         return Program(self, "example.js", REGIONS=self.regions(*nodes), TOKEN=token())
+
+    def test_readme(self):
+        """The program also has to exit by itself. Its live query may print later than the README shows."""
+        done = subprocess.run(["node", "readme.js"], cwd=GAME, capture_output=True, text=True, timeout=120,
+                              env={**os.environ, "REGIONS": self.regions(self.eu), "TOKEN": token(), "NO_COLOR": "1"})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertCountEqual(done.stdout.splitlines(), readme_block("text").splitlines())
 
     def test_restart(self):
         """Each battle counts once, although the only region is killed in the middle of them."""

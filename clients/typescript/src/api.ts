@@ -6,30 +6,33 @@ export type Free = { [key: string]: unknown };
 /** Region → number of its last event in here. */
 export type VectorClock = { [region: string]: number };
 
-/** One change of one field, or a word on the whole aggregate. */
-export type Op =
+/** A 64-bit integer. The client returns a `bigint` only outside ±(2^53-1), and accepts both types for any value. */
+export type Int = number | bigint;
+
+/** One operation on a field or on the whole aggregate. Writes accept `Op<Int>`, whose numbers may be `bigint`. */
+export type Op<N extends Int = number> =
     | { op: "set"; path: string; value: unknown }
     | { op: "unset"; path: string; force?: boolean }
-    | { op: "increment"; path: string; by: number; once?: string }
+    | { op: "increment"; path: string; by: N; once?: string }
     | { op: "add" | "remove"; path: string; value: unknown }
-    | { op: "max" | "min"; path: string; by: number }
-    | { op: "score"; path: string; member: string; to?: number; by?: number; max?: number; min?: number }
+    | { op: "max" | "min"; path: string; by: N }
+    | { op: "score"; path: string; member: string; to?: N; by?: N; max?: N; min?: N }
     | { op: "reset"; path: string; season: number }
     | { op: "observe"; path: string; value: unknown }
-    | { op: "create"; path: string; type: string; bound?: number; initial?: number }
-    | { op: "transfer"; path: string; to: string; by: number }
-    | { op: "require"; path: string; min?: number; max?: number; equals?: unknown; exists?: boolean; contains?: unknown;
+    | { op: "create"; path: string; type: string; bound?: N; initial?: N }
+    | { op: "transfer"; path: string; to: string; by: N }
+    | { op: "require"; path: string; min?: N; max?: N; equals?: unknown; exists?: boolean; contains?: unknown;
         reason?: string }
     | { op: "expire"; inSeconds?: number; at?: string | null }
     | { op: "insert"; path: string; index?: number; value?: unknown; values?: unknown[] }
     | { op: "append"; path: string; value?: unknown; values?: unknown[]; keep?: number; restoredAt?: string }
     | { op: "delete"; path: string; index?: number; count?: number }
     | { op: "enable" | "disable"; path: string }
-    | { op: "takeover"; path: string; from: string; by: number }
-    | { op: "draw"; path: string; by: number };
+    | { op: "takeover"; path: string; from: string; by: N }
+    | { op: "draw"; path: string; by: N };
 
-export interface Patch {
-    ops: Op[];
+export interface Patch<N extends Int = number> {
+    ops: Op<N>[];
     /** Names the whole change, which the aggregate then accepts once. */
     once?: string;
     eventType?: string;
@@ -49,6 +52,9 @@ export interface State<T = Free> {
     updatedAt: string;
     expiresAt?: string;
     region: string;
+    home?: { region: string };
+    /** With `outline`: the full size of each truncated object or array. */
+    sizes?: { [path: string]: number };
     /** After a patch with `once`: true if the name was already used, so that nothing was written. */
     alreadyApplied?: boolean;
 }
@@ -91,8 +97,8 @@ export interface EntriesWanted {
     /** These alone, without commas in their names. */
     members?: string[];
     /** Of a leaderboard, scores from here on, and up to there. */
-    minScore?: number;
-    maxScore?: number;
+    minScore?: Int;
+    maxScore?: Int;
     /** The last so many entries of a log or list, oldest first. */
     last?: number;
     /** With "asc", rank 1 of a leaderboard is the lowest score. */
@@ -105,10 +111,11 @@ export interface EntriesWanted {
     season?: number;
 }
 
-export interface Entries {
+/** Use `Entries<Int>` if scores can exceed 2^53. */
+export interface Entries<N extends Int = number> {
     total: number;
     season?: number;
-    entries: { rank?: number; member?: string; score?: number; key?: string; index?: number; value?: unknown }[];
+    entries: { rank?: number; member?: string; score?: N; key?: string; index?: number; value?: unknown }[];
     /** `from` of the next page; absent where there is no more. */
     next?: number;
     /** `cursor` of the next page. Unlike `next`, it remains valid when entries are added or removed. */
@@ -119,15 +126,15 @@ export interface Entries {
     final?: boolean;
 }
 
-export interface NewChange {
+export interface NewChange<N extends Int = number> {
     aggregateType: string;
     aggregateId: string;
-    ops?: Op[];
+    ops?: Op<N>[];
     expectedVersion?: number;
 }
 
 /** One event on one aggregate. */
-export interface NewEvent extends NewChange {
+export interface NewEvent<N extends Int = number> extends NewChange<N> {
     once?: string;
     eventType: string;
     data?: Free;
@@ -135,16 +142,16 @@ export interface NewEvent extends NewChange {
 }
 
 /** One event on several aggregates: every region shows all of its changes, or none. */
-export interface NewEventOverSeveral {
+export interface NewEventOverSeveral<N extends Int = number> {
     eventType: string;
-    changes: NewChange[];
+    changes: NewChange<N>[];
     data?: Free;
     metadata?: Free;
 }
 
 /** Each event stands for itself; with `atomic`, all are written or none. */
-export interface NewEventBatch {
-    events: (NewEvent | NewEventOverSeveral)[];
+export interface NewEventBatch<N extends Int = number> {
+    events: (NewEvent<N> | NewEventOverSeveral<N>)[];
     atomic?: boolean;
 }
 
@@ -163,6 +170,7 @@ export interface ProblemDocument {
     oldest?: { version?: number; cursor?: string; time: string };
     behind?: { events: number; regions: { [region: string]: number } };
     rights?: { [region: string]: number };
+    home?: { region: string; heard?: string };
     storedIn?: number;
     violations?: { rule: string; path: string; detail: string }[];
 }

@@ -1,44 +1,64 @@
 import type {
-    Entries, EntriesWanted, Event, EventBatch, EventOverSeveral, Feed, Free, History, NewEvent, NewEventBatch, NewEventOverSeveral, Op,
-    Patch, State, StateList, Subscribe,
+    Entries, EntriesWanted, Event, EventBatch, EventOverSeveral, Feed, Free, History, Int, NewEvent, NewEventBatch,
+    NewEventOverSeveral, Op, Patch, State, StateList, Subscribe,
 } from "./api.js";
-import { type Answer, type Call, Http } from "./http.js";
-import { type Handlers, Live, type Subscription, type WebSocketType } from "./live.js";
+import { type Arguments, type CallOptions, Calls, type Methods, type OperationId, type RequestOptions } from "./calls.js";
+import type { WebSocketType } from "./connection.js";
+import { type Operations, ROUTES } from "./generated/operations.js";
+import type { PastState } from "./generated/schemas.js";
+import { Live } from "./live.js";
+import type { Reply } from "./outcome.js";
 import { Problem } from "./problem.js";
 import { type RegionAddress, Regions } from "./regions.js";
-import { isRepeatable } from "./repeatable.js";
+import { Retries } from "./retries.js";
+import type { Handlers, Subscription } from "./subscribed.js";
+import { Transport } from "./transport.js";
+import { work, type WorkEvent, type WorkHandler, type WorkOptions } from "./worker.js";
 
 export type * from "./api.js";
+export type * as Api from "./generated/schemas.js";
+export { parseJson, stringifyJson } from "./json.js";
+export { type Condition, op } from "./ops.js";
 export { NoAnswer, Problem } from "./problem.js";
-export type { Answer, Handlers, RegionAddress, Subscription, WebSocketType };
+export type {
+    Arguments, CallOptions, Handlers, Methods, OperationId, Operations, RegionAddress, RequestOptions, Subscription,
+    WebSocketType, WorkEvent, WorkHandler, WorkOptions,
+};
 
 export interface Options {
-    /** Addresses of regions, the nearest first. The others are asked while it does not answer. */
+    /** The addresses of the regions, nearest first. The client fails over to the others. */
     regions: (string | RegionAddress)[];
-    /** The token, or what gives one that is still good; it is asked for each request. */
+    /** The access token, or a function that returns a valid one. The function is called for each attempt. */
     token?: string | (() => string | Promise<string>);
-    /** Milliseconds until a request that nobody answers is given up; 30,000. */
+    /** Milliseconds after which a call without a final response fails (default 30,000). */
     timeout?: number;
-    /** For a Node without one (18 and 20): that of the package `ws`. */
+    /** For Node 18 and 20, which have no WebSocket: the class from the package `ws`. */
     WebSocket?: WebSocketType;
     fetch?: typeof globalThis.fetch;
+    /** With "websocket", requests use the WebSocket where possible. That is the default unless `fetch` is given. */
+    requests?: "websocket" | "http";
 }
 
-export interface ReadOptions {
-    /** JSON Pointers: of each `state` these fields only. */
+export interface Answer<Body = unknown> {
+    status: number;
+    headers: Headers;
+    body: Body;
+}
+
+export interface ReadOptions extends CallOptions {
+    /** JSON Pointers. Each `state` contains only these fields. */
     fields?: string[];
-    signal?: AbortSignal;
+    /** Truncates each object and array of a `state` to this number of entries. */
+    outline?: number;
 }
 
-/** The headers of a write. */
-export interface WriteOptions {
-    /** Names this write, so that it counts once however often it is sent. Made for you; null: none, and no repetition. */
+export interface WriteOptions extends CallOptions {
+    /** Makes the write safe to retry. The client generates a key by default; null disables it. */
     idempotencyKey?: string | null;
-    /** Milliseconds that it may wait for other regions. */
+    /** Milliseconds for which the write may wait for other regions. */
     wait?: number;
-    /** So many regions have it on disk before it is answered. */
+    /** The number of regions that must have the write on disk before the response. */
     storedIn?: number;
-    signal?: AbortSignal;
 }
 
 export interface StateWriteOptions extends WriteOptions {
@@ -46,177 +66,190 @@ export interface StateWriteOptions extends WriteOptions {
     ifNoneMatch?: "*";
 }
 
+/** Limits the state that a write returns. */
+export interface ReturnOptions {
+    /** JSON Pointers. The returned `state` contains only these fields. */
+    fields?: string[];
+    /** The write returns null instead of the state. */
+    prefer?: "return=minimal";
+}
+
 /** A state and its `etag`, which a write takes as `baseVersion` or `ifMatch`. */
 export type Tagged<T> = State<T> & { etag: string };
 
-/** The state of a game, in the nearest region that answers. One is enough for a program. */
+/** The members that a state has only if it was read with `at` or `atVersion`. */
+export type PastMembers = Partial<Omit<PastState, keyof State>>;
+
+/** The arguments of an operation, except those that a method takes by position. */
+type Rest<K extends OperationId, Given extends string = never> = Omit<Arguments<K>, "type" | "id" | Given>;
+
+/** A client of all regions. A program needs only one. */
 export class GlobalState {
+    /** Every operation of the OpenAPI document, by `operationId`: `api.putSchema({ type, body })`. */
+    readonly api: Methods;
     readonly #regions: Regions;
-    readonly #http: Http;
+    readonly #transport: Transport;
+    readonly #retries: Retries;
+    readonly #calls: Calls;
     readonly #live: Live;
-    readonly #volatile = new Set<string>(); // types whose writes nobody remembers
 
     constructor(options: Options) {
         const { token, WebSocket = (globalThis as { WebSocket?: WebSocketType }).WebSocket } = options;
+        const { requests = options.fetch === undefined ? "websocket" : "http" } = options;
+        if (requests !== "websocket" && requests !== "http") {
+            throw new TypeError('requests: must be "websocket" or "http"');
+        }
         this.#regions = new Regions(options.regions);
-        this.#http = new Http(this.#regions, typeof token === "function" ? token : () => token, options.timeout ?? 30_000,
-            options.fetch ?? ((...request) => globalThis.fetch(...request)));
-        this.#live = new Live(this.#http, WebSocket);
+        this.#transport = new Transport(this.#regions, typeof token === "function" ? token : () => token ?? undefined,
+            options.fetch ?? ((...request) => globalThis.fetch(...request)), WebSocket, requests === "websocket");
+        this.#retries = new Retries(this.#regions, this.#transport, options.timeout ?? 30_000);
+        this.#calls = new Calls(this.#regions, this.#retries);
+        this.#live = new Live(this.#regions, this.#transport);
+        this.api = this.#calls.methods;
     }
 
-    /** Stands for all that this client has read and written. Given to another one, that one sees it, too. */
+    /** The newest causal token. A client that is given this token reads this client's writes. */
     get causalToken(): string | undefined {
         return this.#regions.causalToken;
     }
 
-    /** What this client has to see from now on. `undefined`: it need not, if a region is lost with what only it had. */
+    /** Adds a causal token. `undefined` clears all tokens, which is needed if a region lost an unreplicated write. */
     set causalToken(token: string | undefined) {
         this.#regions.causalToken = token;
     }
 
-    /** An aggregate as it is now; null if there is none. */
-    async getState<T = Free>(type: string, id: string, options: ReadOptions = {}): Promise<Tagged<T> | null> {
-        try {
-            return tagged<T>(await this.#read("GET", pathOf("state", type, id), options));
-        } catch (error) {
-            if (error instanceof Problem && error.code === "not_found") {
-                return null;
-            }
-            throw error;
-        }
+    /** Reads an aggregate, or its past with `at` or `atVersion`. Returns null if it does not exist. */
+    async getState<T = Free>(type: string, id: string, options: Rest<"getState", "ifMatch" | "ifNoneMatch"> = {}):
+    Promise<(Tagged<T> & PastMembers) | null> {
+        const args = { type, id, ifMatch: undefined, ifNoneMatch: undefined };
+        const reply = await unlessMissing(this.#invoke("getState", options, args));
+        return reply && tagged<T>(reply);
     }
 
-    /** All aggregates of a type, page by page. */
-    async listStates<T = Free>(type: string, options: ReadOptions & { limit?: number; cursor?: string } = {}):
-    Promise<StateList<T>> {
-        const { limit, cursor } = options;
-        return (await this.#read("GET", pathOf("state", type), options, { limit, cursor })).body as StateList<T>;
+    /** Returns a page of the aggregates of a type. `where` and `order` search the type's indexed fields. */
+    async listStates<T = Free>(type: string, options: Rest<"listStates", "count"> = {}): Promise<StateList<T>> {
+        return (await this.#invoke("listStates", options, { type })).body as StateList<T>;
     }
 
-    /** Several aggregates as they were together, in the order asked for; null where there is none. */
+    /** Reads several aggregates from one consistent snapshot, in the given order. A missing one is null. */
     async readStates<T = Free>(aggregates: { type: string; id: string }[], options: ReadOptions = {}):
     Promise<(State<T> | null)[]> {
-        const answer = await this.#read("POST", "/state/read", options, {}, { aggregates });
-        return (answer.body as { items: (State<T> | null)[] }).items;
+        const reply = await this.#invoke("readStates", options, { body: { aggregates } });
+        return (reply.body as { items: (State<T> | null)[] }).items;
     }
 
-    /** A page of a leaderboard, set, map, list or log. */
-    async getEntries(type: string, id: string, path: string,
-        options: EntriesWanted & { signal?: AbortSignal } = {}): Promise<Entries> {
-        const { signal, members, ...wanted } = options;
-        return (await this.#read("GET", pathOf("state", type, id, "entries"), signal ? { signal } : {},
-            { path, ...wanted, members: members?.join(",") })).body as Entries;
+    /** Returns a page of a leaderboard, set, map, list or log. */
+    async getEntries<N extends Int = number>(type: string, id: string, path: string,
+        options: EntriesWanted & CallOptions = {}): Promise<Entries<N>> {
+        return (await this.#invoke("getEntries", options, { type, id, path })).body as Entries<N>;
     }
 
-    /** Changes fields. Answers the state after it; null where that leaves nothing. */
-    async patchState<T = Free>(type: string, id: string, patch: Patch | Op[], options: StateWriteOptions = {}):
-    Promise<Tagged<T> | null> {
+    /** Creates an aggregate. The node chooses its `aggregateId`, which begins with `prefix`. */
+    async createState<T extends object = Free>(type: string, state: T,
+        options: WriteOptions & { prefix?: string; fields?: string[] } = {}): Promise<Tagged<T>> {
+        const created = tagged<T>(await this.#calls.invoke("createState", { ...options, type, body: state }));
+        if (created === null) {
+            throw new TypeError("createState: the node returned no state; give at least one field, such as { level: 1 }");
+        }
+        return created;
+    }
+
+    /** Applies operations. Returns the resulting state, or null if the aggregate does not exist afterward. */
+    async patchState<T = Free>(type: string, id: string, patch: Patch<Int> | Op<Int>[],
+        options: StateWriteOptions & ReturnOptions = {}): Promise<Tagged<T> | null> {
         const body = Array.isArray(patch) ? { ops: patch } : patch;
-        return tagged<T>(await this.#write("PATCH", pathOf("state", type, id), options, body, type));
+        return tagged<T>(await this.#invoke("patchState", options, { type, id, body }));
     }
 
-    /** Makes the aggregate this. `baseVersion`, the `etag` of what you had read, keeps what others wrote since. */
+    /** Replaces the state. With `baseVersion`, the `etag` of the state that you read, later changes are preserved. */
     async putState<T extends object = Free>(type: string, id: string, state: T,
-        options: StateWriteOptions & { baseVersion?: string } = {}): Promise<Tagged<T> | null> {
-        return tagged<T>(await this.#write("PUT", pathOf("state", type, id), options, state, type));
+        options: StateWriteOptions & ReturnOptions & { baseVersion?: string } = {}): Promise<Tagged<T> | null> {
+        return tagged<T>(await this.#invoke("putState", options, { type, id, body: state }));
     }
 
-    /** Takes the aggregate away; false if there was none. */
+    /** Deletes an aggregate. Returns false if it did not exist. */
     async deleteState(type: string, id: string, options: StateWriteOptions & { baseVersion?: string } = {}):
     Promise<boolean> {
-        try {
-            await this.#write("DELETE", pathOf("state", type, id), options, undefined, type);
-            return true;
-        } catch (error) {
-            if (error instanceof Problem && error.code === "not_found") {
-                return false;
-            }
-            throw error;
-        }
+        return await unlessMissing(this.#invoke("deleteState", options, { type, id })) !== null;
     }
 
-    /** Writes an event, one over several aggregates, or a batch. */
-    postEvents(events: NewEvent, options?: WriteOptions): Promise<Event>;
-    postEvents(events: NewEventOverSeveral, options?: WriteOptions): Promise<EventOverSeveral>;
-    postEvents(events: NewEventBatch, options?: WriteOptions): Promise<EventBatch>;
-    async postEvents(events: NewEvent | NewEventOverSeveral | NewEventBatch, options: WriteOptions = {}): Promise<unknown> {
-        const type = "aggregateType" in events ? events.aggregateType : "";
-        return (await this.#write("POST", "/events", options, events, type)).body;
+    /** Writes an event of one aggregate, an event of several aggregates, or a batch. */
+    postEvents(events: NewEvent<Int>, options?: WriteOptions): Promise<Event>;
+    postEvents(events: NewEventOverSeveral<Int>, options?: WriteOptions): Promise<EventOverSeveral>;
+    postEvents(events: NewEventBatch<Int>, options?: WriteOptions): Promise<EventBatch>;
+    async postEvents(events: object, options: WriteOptions = {}): Promise<unknown> {
+        return (await this.#invoke("postEvents", options, { body: events })).body;
     }
 
-    /** Everything that a region applied, in order, from the cursor `since` on; held back for `wait` milliseconds until
-     * there is something. */
-    async getFeed(since = "", options: { type?: string; id?: string; wait?: number; limit?: number;
-        signal?: AbortSignal } = {}): Promise<Feed> {
-        const { signal, ...query } = options;
-        return (await this.#read("GET", "/events", signal ? { signal } : {}, { since: since || undefined, ...query }))
-            .body as Feed;
+    /** Returns the events that a region applied after the cursor `since`, waiting up to `wait` milliseconds for one. */
+    async getFeed(since = "", options: Omit<Arguments<"getFeed">, "since"> = {}): Promise<Feed> {
+        return (await this.#invoke("getFeed", { since: since || undefined, ...options }, {})).body as Feed;
     }
 
-    /** What happened to an aggregate. */
-    async getHistory(type: string, id: string,
-        options: { order?: "asc" | "desc"; limit?: number; cursor?: string; signal?: AbortSignal } = {}): Promise<History> {
-        const { order, limit, cursor, signal } = options;
-        return (await this.#read("GET", pathOf("events", type, id), signal ? { signal } : {}, { order, limit, cursor }))
-            .body as History;
+    /** Returns a page of the events of an aggregate. */
+    async getHistory(type: string, id: string, options: Rest<"getHistory"> = {}): Promise<History> {
+        return (await this.#invoke("getHistory", options, { type, id })).body as History;
     }
 
-    /** Any other request of the API. POST and PATCH are repeated only if you send an `Idempotency-Key`. */
-    request(method: string, path: string, options: Omit<Call, "method" | "path" | "reads" | "repeatable"> = {}): Promise<Answer> {
-        return this.#http.send({ ...options, method, path, reads: method === "GET" });
+    /** Like the methods of `api`, but also returns the status and the headers. */
+    async call<K extends OperationId>(operation: K, args: Arguments<K>): Promise<Answer<Operations[K]["result"]>> {
+        return answerOf(await this.#calls.invoke(operation, args)) as Answer<Operations[K]["result"]>;
     }
 
-    /** Keeps states up to date, and tells every change once. */
+    /** Sends any request. If a POST or PATCH may have been applied, it is retried only with an `Idempotency-Key`. */
+    async request(method: string, path: string, options: RequestOptions = {}): Promise<Answer> {
+        return answerOf(await this.#retries.send(this.#calls.prepare(method, path, options)));
+    }
+
+    /** Starts a live query, which keeps its states up to date and reports each change once. */
     subscribe<T = Free>(subscribe: Subscribe, handlers: Handlers<T> = {}): Subscription<T> {
         return this.#live.subscribe(subscribe, handlers);
     }
 
-    #read(method: string, path: string, options: ReadOptions, query: Call["query"] = {}, body?: unknown): Promise<Answer> {
-        const { fields, signal } = options;
-        return this.#http.send({ method, path, query: { ...query, fields: fields?.join(",") }, body, reads: true, signal });
+    /** Calls `handler` for each event of a subscription, at least once. An event is redelivered if the handler throws.
+     * Resolves after `signal` aborts, and rejects if the node rejects the worker. */
+    work(subscription: string, handler: WorkHandler, options: WorkOptions = {}): Promise<void> {
+        return work(this.api, subscription, handler, options);
     }
 
-    async #write(method: string, path: string, options: StateWriteOptions & { baseVersion?: string }, body: unknown,
-        type: string): Promise<Answer> {
-        const { idempotencyKey: key, wait, storedIn, ifMatch, ifNoneMatch, baseVersion, signal } = options;
-        const headers = {
-            "Wait": wait?.toString(), "Stored-In": storedIn?.toString(),
-            "If-Match": ifMatch, "If-None-Match": ifNoneMatch, "Base-Version": baseVersion,
-        };
-        const repeatable = (method === "PATCH" || method === "POST") && isRepeatable(body);
-        const call = { method, path, body, reads: false, repeatable, signal };
-        if (key !== undefined || this.#volatile.has(type)) {
-            return this.#http.send({ ...call, headers: { ...headers, "Idempotency-Key": key ?? undefined } });
-        }
-        try {
-            return await this.#http.send({ ...call, headers: { ...headers, "Idempotency-Key": newKey() } });
-        } catch (error) {
-            if (!(error instanceof Problem && error.code === "volatile_type" && error.field === "Idempotency-Key")) {
-                throw error;
-            }
-            if (type !== "") {
-                this.#volatile.add(type);
-            }
-            return this.#http.send({ ...call, headers });
-        }
+    /** Ends all live queries and closes the WebSockets. Calls in progress and later calls use HTTP. */
+    close(): void {
+        this.#live.close();
+        this.#transport.close();
+    }
+
+    #invoke(id: OperationId, options: object, args: object): Promise<Reply> {
+        const [, , query, headers]: readonly [string, string, readonly string[], readonly string[], boolean] = ROUTES[id];
+        const applicable = Object.entries(options).filter(([name]) =>
+            !SHARED_OPTIONS.has(name) || query.includes(name) || headers.includes(SHARED_OPTIONS.get(name) ?? ""));
+        return this.#calls.invoke(id, { ...Object.fromEntries(applicable), ...args });
     }
 }
 
-const random = (): string => Math.random().toString(36).slice(2);
-const program = `${Date.now().toString(36)}-${random()}${random()}`;
-let keys = 0;
+/** Programs pass one options object to both reads and writes, so a method ignores these where they do not apply. Each
+ * value is the option's header. */
+const SHARED_OPTIONS = new Map([
+    ["idempotencyKey", "Idempotency-Key"], ["wait", "Wait"], ["storedIn", "Stored-In"], ["ifMatch", "If-Match"],
+    ["ifNoneMatch", "If-None-Match"], ["baseVersion", "Base-Version"], ["fields", ""], ["limit", ""], ["cursor", ""],
+]);
 
-/** Unique, which is all that it has to be; so it needs no `crypto`, which Node 18 and pages without TLS lack. */
-function newKey(): string {
-    return `${program}-${++keys}`;
+async function unlessMissing(reply: Promise<Reply>): Promise<Reply | null> {
+    try {
+        return await reply;
+    } catch (error) {
+        if (error instanceof Problem && error.code === "not_found") {
+            return null;
+        }
+        throw error;
+    }
 }
 
-function pathOf(...parts: string[]): string {
-    return "/" + parts.map(encodeURIComponent).join("/");
+function answerOf({ status, headers, body }: Reply): Answer {
+    return { status, headers: new Headers(headers), body };
 }
 
-/** A write that leaves no aggregate is answered without one. */
-function tagged<T>(answer: Answer): Tagged<T> | null {
-    const exists = answer.status !== 204 && "state" in (answer.body as object); // a patch with `once` always has a body
-    return exists ? { ...(answer.body as State<T>), etag: answer.headers.get("ETag") ?? "" } : null;
+/** A patch with `once` has a response body even if it has no state. */
+function tagged<T>({ headers, body }: Reply): Tagged<T> | null {
+    const hasState = typeof body === "object" && body !== null && "state" in body;
+    return hasState ? { ...(body as State<T>), etag: headers["etag"] ?? "" } : null;
 }

@@ -15,6 +15,7 @@ export class Problem extends Error implements ProblemDocument {
     declare readonly oldest?: NonNullable<ProblemDocument["oldest"]>;
     declare readonly behind?: NonNullable<ProblemDocument["behind"]>;
     declare readonly rights?: NonNullable<ProblemDocument["rights"]>;
+    declare readonly home?: NonNullable<ProblemDocument["home"]>;
     declare readonly storedIn?: number;
     declare readonly violations?: NonNullable<ProblemDocument["violations"]>;
 

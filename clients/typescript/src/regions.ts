@@ -2,6 +2,7 @@
 
 const REST_MS = 250; // of a region that has failed once; doubled each time
 const REST_MAX_MS = 30_000;
+const HTTP_PORT = 8087;
 const STREAM_PORT = 8088;
 
 export interface RegionAddress {
@@ -14,6 +15,7 @@ export interface RegionAddress {
 export class Region {
     readonly url: string;
     readonly #streams: [string, ...string[]];
+    readonly #ownStreams: string[];
     #streamsRefused = 0;
     #failures = 0;
     #restsUntil = 0;
@@ -25,6 +27,14 @@ export class Region {
         const proxied = live.href;
         live.port = String(STREAM_PORT);
         this.#streams = stream !== undefined ? [stream] : live.protocol === "wss:" ? [proxied, live.href] : [live.href];
+        const { port, pathname } = new URL(url);
+        const usual = port === "" || port === String(HTTP_PORT);
+        this.#ownStreams = stream !== undefined ? [stream] : pathname !== "/" ? [] : usual ? this.#streams : [proxied];
+    }
+
+    /** False if `stream` is a default that may belong to another node on the same host, and so must not get writes. */
+    get hasOwnStream(): boolean {
+        return this.#ownStreams.includes(this.stream);
     }
 
     get stream(): string {
@@ -46,8 +56,11 @@ export class Region {
 
     /** Others are asked for a while: for `ms`, or for longer each time. */
     failed(ms = Math.min(REST_MAX_MS, REST_MS * 2 ** this.#failures)): void {
-        this.#failures++;
-        this.#restsUntil = Date.now() + ms;
+        const now = Date.now();
+        if (this.#restsUntil <= now) { // concurrent calls that fail together count as one failure
+            this.#failures++;
+        }
+        this.#restsUntil = Math.max(this.#restsUntil, now + ms);
     }
 }
 
@@ -75,6 +88,16 @@ export class Regions {
         const now = Date.now();
         return this.all.find((region) => region.restsUntil <= now)
             ?? this.all.reduce((best, region) => (region.restsUntil < best.restsUntil ? region : best));
+    }
+
+    /** Returns the region with this index or URL. */
+    find(wanted: number | string): Region {
+        const region = typeof wanted === "number"
+            ? this.all[wanted] : this.all.find(({ url }) => url === wanted.replace(/\/+$/, ""));
+        if (region === undefined) {
+            throw new TypeError(`via: ${wanted} is not the index or URL of one of the client's regions, such as 0`);
+        }
+        return region;
     }
 
     /** Counts requests and answers, so that it is known which came before which. */

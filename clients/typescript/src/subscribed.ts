@@ -28,8 +28,8 @@ export interface Subscription<T = Free> {
 
 /** What a node says. */
 export interface Message {
-    snapshot?: { id: string; items: State<any>[]; more: boolean; resumable?: boolean; cursor: string };
-    change?: LiveChange<any> & { id: string };
+    snapshot?: { id: string; items: State<never>[]; more: boolean; resumable?: boolean; cursor: string };
+    change?: LiveChange<never> & { id: string };
     reset?: { id: string; reason: string };
     error?: Partial<ProblemDocument> & { id?: string };
 }

@@ -1,0 +1,303 @@
+// Generated from the OpenAPI document by generate.py. Do not edit.
+import type { Int } from "../api.js";
+import type * as Api from "./schemas.js";
+
+export interface Operations {
+    /** Get the dashboard page: `GET /`. */
+    getDashboard: { arguments: { ifNoneMatch?: string | undefined }; result: string | undefined };
+    /** Get event statistics: `GET /analytics/events`. */
+    getEventAnalytics: { arguments: { window?: "1m" | "1h" | "24h" | undefined; scope?: "region" | "cluster" | undefined
+        }; result: Api.EventAnalytics };
+    /** Get state change statistics: `GET /analytics/state`. */
+    getStateAnalytics: { arguments: { type?: Api.Name | undefined; window?: "1m" | "1h" | "24h" | undefined;
+        scope?: "region" | "cluster" | undefined }; result: Api.StateAnalytics };
+    /** List audit log entries: `GET /audit`. */
+    listAudit: { arguments: { subject?: string | undefined; target?: string | undefined; kind?: "write" | "admin"
+        | "read" | "refusal" | undefined; since?: string | undefined; until?: string | undefined; actor?: string
+        | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
+        | undefined }; result: Api.AuditPage };
+    /** List active bans: `GET /bans`. */
+    listBans: { arguments: { limit?: number | undefined; cursor?: Api.Name | undefined }; result: Api.BanList };
+    /** Get this node's replication status: `GET /cluster`. */
+    getCluster: { arguments: object; result: Api.Cluster };
+    /** Confirm the disk is current: `POST /cluster/confirm-disk`. */
+    confirmDisk: { arguments: object; result: Api.DiskConfirmed };
+    /** Get the state digest: `GET /cluster/digest`. */
+    getClusterDigest: { arguments: object; result: Api.Digest };
+    /** Bring drained regions back: `DELETE /cluster/drain`. */
+    endDrain: { arguments: { region?: string | undefined }; result: Api.DrainsLeft };
+    /** Drain this region before a planned stop: `POST /cluster/drain`. */
+    drainRegion: { arguments: { body?: Api.DrainRequest }; result: Api.Drain };
+    /** List conflicts: `GET /conflicts`. */
+    listConflicts: { arguments: { type?: string | undefined; actor?: string | undefined; eventType?: string | undefined;
+        from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string | undefined };
+        result: Api.Ledger };
+    /** Get a dashboard file: `GET /dashboard/{file}`. */
+    getDashboardFile: { arguments: { file: string; ifNoneMatch?: string | undefined }; result: string | undefined };
+    /** List erasures: `GET /erasures`. */
+    listErasures: { arguments: { type?: Api.Name | undefined; since?: string | undefined; limit?: number | undefined;
+        cursor?: Api.Name | undefined }; result: Api.ErasureList };
+    /** Read the event feed: `GET /events`. */
+    getFeed: { arguments: { since?: string | undefined; type?: string | undefined; id?: string | undefined;
+        wait?: number | undefined; actor?: string | undefined; prefer?: string | undefined; limit?: number | undefined
+        }; result: Api.Feed };
+    /** Write events: `POST /events`. */
+    postEvents: { arguments: { idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number
+        | undefined; body: Api.NewEvents }; result: Api.WrittenEvents | Api.EventBatch };
+    /** List an aggregate's events: `GET /events/{type}/{id}`. */
+    getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
+        actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
+        | undefined; cursor?: string | undefined }; result: Api.History };
+    /** List forks: `GET /forks`. */
+    listForks: { arguments: object; result: Api.Forks };
+    /** Get a fork: `GET /forks/{forkOrigin}`. */
+    getFork: { arguments: { forkOrigin: string }; result: Api.Fork };
+    /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
+    decideFork: { arguments: { forkOrigin: string; body: Api.ForkChoice }; result: Api.ForkDecided };
+    /** Get the node's health: `GET /health`. */
+    getHealth: { arguments: object; result: Api.Health };
+    /** Probe liveness: `GET /health/live`. */
+    getHealthLive: { arguments: object; result: Api.Level };
+    /** Probe readiness: `GET /health/ready`. */
+    getHealthReady: { arguments: { standby?: "true" | "false" | undefined }; result: Api.Level };
+    /** Search all events: `GET /history`. */
+    findHistory: { arguments: { actor?: string | undefined; eventType?: string | undefined; type?: string | undefined;
+        from?: string | undefined; to?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
+        | undefined; cursor?: string | undefined }; result: Api.FoundEvents };
+    /** Get Prometheus metrics: `GET /metrics`. */
+    getMetrics: { arguments: object; result: string };
+    /** Get this OpenAPI document: `GET /openapi.json`. */
+    getOpenApi: { arguments: { ifNoneMatch?: string | undefined }; result: Api.Free | undefined };
+    /** List the peer regions: `GET /peers`. */
+    getPeers: { arguments: object; result: Api.Peers };
+    /** Retire a region permanently: `POST /peers/{region}/retire`. */
+    retirePeer: { arguments: { region: string; body?: Api.Retire }; result: Api.Retired };
+    /** Get a public aggregate: `GET /public/{type}/{id}`. */
+    getPublic: { arguments: { type: Api.Name; id: Api.Name; ifNoneMatch?: string | undefined; fields?: string | string[]
+        | undefined }; result: Api.PublicState | undefined };
+    /** List a public collection's entries: `GET /public/{type}/{id}/entries`. */
+    getPublicEntries: { arguments: { type: Api.Name; id: Api.Name; path?: string | undefined; from?: number | undefined;
+        limit?: number | undefined; top?: number | undefined; around?: string | undefined; n?: number | undefined;
+        members?: string | string[] | undefined; minScore?: Int | undefined; maxScore?: Int | undefined; last?: number
+        | undefined; order?: "asc" | "desc" | undefined; cursor?: string | undefined; ifNoneMatch?: string | undefined
+        }; result: Api.Entries | undefined };
+    /** List quarantined items: `GET /quarantine`. */
+    listQuarantine: { arguments: object; result: Api.Quarantine };
+    /** Get a quarantined item: `GET /quarantine/{heldId}`. */
+    getQuarantined: { arguments: { heldId: string }; result: Api.Held };
+    /** Release a quarantined log batch: `POST /quarantine/{heldId}/release`. */
+    releaseQuarantined: { arguments: { heldId: string; body: Api.Release }; result: Api.Released };
+    /** Backtest a schema: `POST /rules/check`. */
+    checkRules: { arguments: { body: Api.NewRulesCheck }; result: Api.RulesCheck };
+    /** Cancel a backtest: `DELETE /rules/checks/{checkId}`. */
+    deleteCheck: { arguments: { checkId: string }; result: Api.RulesCheck };
+    /** Get a backtest: `GET /rules/checks/{checkId}`. */
+    getCheck: { arguments: { checkId: string }; result: Api.RulesCheck };
+    /** List all schemas: `GET /schema`. */
+    listSchemas: { arguments: object; result: Api.Schemas };
+    /** Delete a schema: `DELETE /schema/{type}`. */
+    deleteSchema: { arguments: { type: Api.Name; ifMatch?: string | undefined }; result: undefined };
+    /** Get a type's schema: `GET /schema/{type}`. */
+    getSchema: { arguments: { type: Api.Name }; result: Api.Schema };
+    /** Create or replace a schema: `PUT /schema/{type}`. */
+    putSchema: { arguments: { type: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*" | undefined;
+        dryRun?: "true" | "false" | undefined; force?: "true" | "false" | undefined; body: Api.Schema };
+        result: Api.SchemaSet };
+    /** List aggregate types: `GET /state`. */
+    listTypes: { arguments: object; result: Api.TypeList };
+    /** Read several aggregates consistently: `POST /state/read`. */
+    readStates: { arguments: { fields?: string | string[] | undefined; outline?: number | undefined; body: Api.StateRead
+        }; result: Api.StateCut };
+    /** List or query aggregates: `GET /state/{type}`. */
+    listStates: { arguments: { type: Api.Name; where?: string | string[] | undefined; order?: string | undefined;
+        prefix?: Api.Name | undefined; count?: "true" | "false" | undefined; limit?: number | undefined; cursor?: string
+        | undefined; fields?: string | string[] | undefined; outline?: number | undefined }; result: Api.StateList | {
+        count: number } };
+    /** Create an aggregate under a new ID: `POST /state/{type}`. */
+    createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; fields?: string | string[] | undefined;
+        prefer?: string | undefined; body: object }; result: Api.State | undefined };
+    /** Delete an aggregate: `DELETE /state/{type}/{id}`. */
+    deleteState: { arguments: { type: Api.Name; id: Api.Name; baseVersion?: string | undefined; ifMatch?: string
+        | undefined; ifNoneMatch?: "*" | undefined; idempotencyKey?: string | null | undefined; wait?: number
+        | undefined; storedIn?: number | undefined }; result: undefined };
+    /** Get an aggregate: `GET /state/{type}/{id}`. */
+    getState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: string
+        | undefined; at?: string | undefined; atVersion?: Api.Count | undefined; as?: Api.Region | undefined;
+        newest?: "true" | "false" | undefined; fields?: string | string[] | undefined; outline?: number | undefined };
+        result: Api.StateShown | undefined };
+    /** Apply operations to an aggregate: `PATCH /state/{type}/{id}`. */
+    patchState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
+        | undefined; idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number
+        | undefined; fields?: string | string[] | undefined; prefer?: string | undefined; body: Api.Patch };
+        result: Api.PatchedState | undefined };
+    /** Create or replace an aggregate: `PUT /state/{type}/{id}`. */
+    putState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*" | undefined;
+        idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number | undefined;
+        baseVersion?: string | undefined; fields?: string | string[] | undefined; prefer?: string | undefined;
+        body: object }; result: Api.State | undefined };
+    /** List an aggregate's conflicts: `GET /state/{type}/{id}/conflicts`. */
+    getStateConflicts: { arguments: { type: Api.Name; id: Api.Name; actor?: string | undefined; eventType?: string
+        | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
+        | undefined }; result: Api.Ledger };
+    /** List a collection's entries: `GET /state/{type}/{id}/entries`. */
+    getEntries: { arguments: { type: Api.Name; id: Api.Name; path?: string | undefined; from?: number | undefined;
+        limit?: number | undefined; top?: number | undefined; around?: string | undefined; n?: number | undefined;
+        members?: string | string[] | undefined; minScore?: Int | undefined; maxScore?: Int | undefined; last?: number
+        | undefined; order?: "asc" | "desc" | undefined; cursor?: string | undefined; at?: string | undefined;
+        atVersion?: Api.Count | undefined; season?: Int | undefined; ifMatch?: string | undefined; ifNoneMatch?: string
+        | undefined }; result: Api.Entries | undefined };
+    /** Get the progress of an erasure: `GET /state/{type}/{id}/erase`. */
+    getErasure: { arguments: { type: Api.Name; id: Api.Name }; result: Api.ErasureProgress };
+    /** Erase one aggregate in all regions: `POST /state/{type}/{id}/erase`. */
+    eraseState: { arguments: { type: Api.Name; id: Api.Name; wait?: number | undefined; storedIn?: number | undefined;
+        body: Api.EraseRequest }; result: Api.Erasure };
+    /** Export one aggregate's data: `GET /state/{type}/{id}/export`. */
+    exportState: { arguments: { type: Api.Name; id: Api.Name; limit?: number | undefined; cursor?: string | undefined };
+        result: Api.StateExport };
+    /** Get an aggregate's owner region: `GET /state/{type}/{id}/home`. */
+    getStateHome: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Home };
+    /** Transfer ownership of an aggregate: `POST /state/{type}/{id}/home`. */
+    moveStateHome: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
+        | undefined; wait?: number | undefined; body: { region: Api.Region } }; result: Api.Home };
+    /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
+    rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
+        idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number | undefined;
+        body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
+    /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
+    getStateStability: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Stability };
+    /** Create a WebSocket ticket: `POST /stream/ticket`. */
+    postStreamTicket: { arguments: object; result: Api.StreamTicket };
+    /** Lift a ban: `DELETE /subjects/{subject}/ban`. */
+    unbanSubject: { arguments: { subject: string; body?: Api.UnbanRequest }; result: undefined };
+    /** Get a subject's ban: `GET /subjects/{subject}/ban`. */
+    getBan: { arguments: { subject: string }; result: Api.Ban };
+    /** Ban a subject: `POST /subjects/{subject}/ban`. */
+    banSubject: { arguments: { subject: string; body: Api.BanRequest }; result: Api.Ban };
+    /** Erase a subject's event data: `POST /subjects/{subject}/erase`. */
+    eraseSubject: { arguments: { subject: string; body?: Api.SubjectErase }; result: Api.SubjectErased };
+    /** Export a subject's data: `GET /subjects/{subject}/export`. */
+    exportSubject: { arguments: { subject: string; limit?: number | undefined; cursor?: string | undefined };
+        result: Api.SubjectExport };
+    /** List subscriptions: `GET /subscriptions`. */
+    listSubscriptions: { arguments: object; result: Api.SubscriptionList };
+    /** Delete a subscription: `DELETE /subscriptions/{subscription}`. */
+    deleteSubscription: { arguments: { subscription: Api.Name; forget?: boolean | undefined }; result: undefined };
+    /** Get a subscription: `GET /subscriptions/{subscription}`. */
+    getSubscription: { arguments: { subscription: Api.Name }; result: Api.Subscription };
+    /** Create or update a subscription: `PUT /subscriptions/{subscription}`. */
+    putSubscription: { arguments: { subscription: Api.Name; body: Api.SubscriptionSettings }; result: Api.Subscription
+        };
+    /** Acknowledge leased events: `POST /subscriptions/{subscription}/done`. */
+    finishEvents: { arguments: { subscription: Api.Name; body: Api.DoneRequest }; result: undefined };
+    /** List parked (dead-lettered) events: `GET /subscriptions/{subscription}/parked`. */
+    listParkedEvents: { arguments: { subscription: Api.Name }; result: Api.ParkedEvents };
+    /** Retry parked (dead-lettered) events: `POST /subscriptions/{subscription}/parked/retry`. */
+    retryParkedEvents: { arguments: { subscription: Api.Name; body?: Api.RetryRequest }; result: Api.RetriedEvents };
+    /** Poll a subscription for events: `POST /subscriptions/{subscription}/take`. */
+    takeEvents: { arguments: { subscription: Api.Name; body?: Api.TakeRequest }; result: Api.TakenEvents };
+    /** List sync jobs: `GET /sync`. */
+    listSyncs: { arguments: object; result: Api.SyncList };
+    /** Start a sync job: `POST /sync`. */
+    postSync: { arguments: { body: Api.NewSync }; result: Api.Sync };
+    /** Cancel a sync job: `DELETE /sync/{syncId}`. */
+    deleteSync: { arguments: { syncId: string }; result: Api.Sync };
+    /** Get a sync job: `GET /sync/{syncId}`. */
+    getSync: { arguments: { syncId: string; watch?: string | undefined }; result: Api.Sync };
+    /** List cross-region violations: `GET /violations`. */
+    listViolations: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; region?: Api.Region
+        | undefined; actor?: string | undefined; since?: string | undefined; limit?: number | undefined;
+        cursor?: Api.Name | undefined }; result: Api.ViolationPage };
+}
+
+/** The method, the path, the query parameters, the headers, and whether the request has a body. */
+export const ROUTES = {
+    getDashboard: ["GET", "/", [], ["If-None-Match"], false],
+    getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],
+    getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], [], false],
+    listAudit: ["GET", "/audit", ["subject", "target", "kind", "since", "until", "actor", "from", "to", "limit",
+        "cursor"], [], false],
+    listBans: ["GET", "/bans", ["limit", "cursor"], [], false],
+    getCluster: ["GET", "/cluster", [], [], false],
+    confirmDisk: ["POST", "/cluster/confirm-disk", [], [], false],
+    getClusterDigest: ["GET", "/cluster/digest", [], [], false],
+    endDrain: ["DELETE", "/cluster/drain", ["region"], [], false],
+    drainRegion: ["POST", "/cluster/drain", [], [], true],
+    listConflicts: ["GET", "/conflicts", ["type", "actor", "eventType", "from", "to", "limit", "cursor"], [], false],
+    getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match"], false],
+    listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], [], false],
+    getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
+    postEvents: ["POST", "/events", [], ["Idempotency-Key", "Wait", "Stored-In"], true],
+    getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
+        false],
+    listForks: ["GET", "/forks", [], [], false],
+    getFork: ["GET", "/forks/{forkOrigin}", [], [], false],
+    decideFork: ["POST", "/forks/{forkOrigin}/decide", [], [], true],
+    getHealth: ["GET", "/health", [], [], false],
+    getHealthLive: ["GET", "/health/live", [], [], false],
+    getHealthReady: ["GET", "/health/ready", ["standby"], [], false],
+    findHistory: ["GET", "/history", ["actor", "eventType", "type", "from", "to", "order", "limit", "cursor"], [],
+        false],
+    getMetrics: ["GET", "/metrics", [], [], false],
+    getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match"], false],
+    getPeers: ["GET", "/peers", [], [], false],
+    retirePeer: ["POST", "/peers/{region}/retire", [], [], true],
+    getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match"], false],
+    getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
+        "minScore", "maxScore", "last", "order", "cursor"], ["If-None-Match"], false],
+    listQuarantine: ["GET", "/quarantine", [], [], false],
+    getQuarantined: ["GET", "/quarantine/{heldId}", [], [], false],
+    releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], [], true],
+    checkRules: ["POST", "/rules/check", [], [], true],
+    deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], [], false],
+    getCheck: ["GET", "/rules/checks/{checkId}", [], [], false],
+    listSchemas: ["GET", "/schema", [], [], false],
+    deleteSchema: ["DELETE", "/schema/{type}", [], ["If-Match"], false],
+    getSchema: ["GET", "/schema/{type}", [], [], false],
+    putSchema: ["PUT", "/schema/{type}", ["dryRun", "force"], ["If-Match", "If-None-Match"], true],
+    listTypes: ["GET", "/state", [], [], false],
+    readStates: ["POST", "/state/read", ["fields", "outline"], [], true],
+    listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "limit", "cursor", "fields", "outline"],
+        [], false],
+    createState: ["POST", "/state/{type}", ["prefix", "fields"], ["Idempotency-Key", "Wait", "Stored-In", "Prefer"],
+        true],
+    deleteState: ["DELETE", "/state/{type}/{id}", [], ["Base-Version", "If-Match", "If-None-Match", "Idempotency-Key",
+        "Wait", "Stored-In"], false],
+    getState: ["GET", "/state/{type}/{id}", ["at", "atVersion", "as", "newest", "fields", "outline"], ["If-Match",
+        "If-None-Match"], false],
+    patchState: ["PATCH", "/state/{type}/{id}", ["fields"], ["If-Match", "If-None-Match", "Idempotency-Key", "Wait",
+        "Stored-In", "Prefer"], true],
+    putState: ["PUT", "/state/{type}/{id}", ["fields"], ["If-Match", "If-None-Match", "Idempotency-Key", "Wait",
+        "Stored-In", "Base-Version", "Prefer"], true],
+    getStateConflicts: ["GET", "/state/{type}/{id}/conflicts", ["actor", "eventType", "from", "to", "limit", "cursor"],
+        [], false],
+    getEntries: ["GET", "/state/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
+        "minScore", "maxScore", "last", "order", "cursor", "at", "atVersion", "season"], ["If-Match", "If-None-Match"],
+        false],
+    getErasure: ["GET", "/state/{type}/{id}/erase", [], [], false],
+    eraseState: ["POST", "/state/{type}/{id}/erase", [], ["Wait", "Stored-In"], true],
+    exportState: ["GET", "/state/{type}/{id}/export", ["limit", "cursor"], [], false],
+    getStateHome: ["GET", "/state/{type}/{id}/home", [], [], false],
+    moveStateHome: ["POST", "/state/{type}/{id}/home", [], ["If-Match", "If-None-Match", "Wait"], true],
+    rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true],
+    getStateStability: ["GET", "/state/{type}/{id}/stability", [], [], false],
+    postStreamTicket: ["POST", "/stream/ticket", [], [], false],
+    unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], [], true],
+    getBan: ["GET", "/subjects/{subject}/ban", [], [], false],
+    banSubject: ["POST", "/subjects/{subject}/ban", [], [], true],
+    eraseSubject: ["POST", "/subjects/{subject}/erase", [], [], true],
+    exportSubject: ["GET", "/subjects/{subject}/export", ["limit", "cursor"], [], false],
+    listSubscriptions: ["GET", "/subscriptions", [], [], false],
+    deleteSubscription: ["DELETE", "/subscriptions/{subscription}", ["forget"], [], false],
+    getSubscription: ["GET", "/subscriptions/{subscription}", [], [], false],
+    putSubscription: ["PUT", "/subscriptions/{subscription}", [], [], true],
+    finishEvents: ["POST", "/subscriptions/{subscription}/done", [], [], true],
+    listParkedEvents: ["GET", "/subscriptions/{subscription}/parked", [], [], false],
+    retryParkedEvents: ["POST", "/subscriptions/{subscription}/parked/retry", [], [], true],
+    takeEvents: ["POST", "/subscriptions/{subscription}/take", [], [], true],
+    listSyncs: ["GET", "/sync", [], [], false],
+    postSync: ["POST", "/sync", [], [], true],
+    deleteSync: ["DELETE", "/sync/{syncId}", [], [], false],
+    getSync: ["GET", "/sync/{syncId}", ["watch"], [], false],
+    listViolations: ["GET", "/violations", ["type", "id", "region", "actor", "since", "limit", "cursor"], [], false],
+} as const;

@@ -1,0 +1,256 @@
+// Generated from the OpenAPI document by generate.py. Do not edit.
+import type { Int, Op as Operation } from "../api.js";
+
+export type Op = Operation<Int>;
+export type AbsentState = { aggregateType: Name; aggregateId: Name; alreadyApplied: AlreadyApplied };
+export type AlreadyApplied = boolean;
+export type AnalyticsError = number;
+export type AnalyticsFrom = Time;
+export type AnalyticsRate = number;
+export type AnalyticsSince = Time;
+export type Anomaly = { aggregateType: Name; aggregateId: Name; actor: string; path?: string; eventType: string;
+    measure: "size" | "sum" | "speed"; seen: number; expected: number; since: Time; score: number };
+export type AppliedEvent = { once: ChangeName; alreadyApplied: true; eventType: Name; aggregateType: Name;
+    aggregateId: Name; version: Count; vectorClock: VectorClock; ops: unknown[] };
+export type AuditEntry = { number: Count; time: Time; lastTime: Time; kind: "write" | "admin" | "read" | "refusal";
+    subject: string; address: string; action: string; target?: string; status: number; code?: string;
+    requestId?: string; reason?: string; count: Count };
+export type AuditPage = { entries: AuditEntry[]; next: string | null };
+export type Ban = { subject: string; reason: string; until: string | null; bannedBy: string; bannedAt: Time;
+    aggregateId: Name };
+export type BanList = { items: Ban[]; next: string | null };
+export type BanReason = string;
+export type BanRequest = { reason: BanReason; until?: string | null };
+export type BatchResult = Event | EventOverSeveral | AppliedEvent | RefusedEvent;
+export type BatchedEvent = NewEvent | NewEventOverSeveral;
+export type CancelledEvent = { eventId: string; version: Count; timestamp: Time; region: Region; eventType: Name;
+    actor: string; alsoChanged: Array<{ aggregateType: Name; aggregateId: Name }> };
+export type Change = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock;
+    once?: ChangeName; ops: Ops; erased?: boolean };
+export type ChangeName = string;
+export type Check = { status: "ok" | "degraded" | "down" | "starting" | "off" | "suspect" | "wrong";
+    [key: string]: unknown };
+export type Cluster = { region: Region; origin: string; started: boolean; retired: boolean; membersAgreed: boolean;
+    draining: boolean; drains: Drain[]; location: string | null; vector: VectorClock; origins: { [key: string]: string
+    }; closed: string[]; stable: VectorClock; counters: { [key: string]: Count }; log: { gone: Count;
+    acknowledged: Array<{ region: Region; heard: boolean; lacks: Count; vector: VectorClock }> }; peers: Peer[] };
+export type Conflict = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
+    winner: ConflictValue; losers: ConflictValue[]; detectedAt: Time };
+export type ConflictValue = { value: unknown; type?: string; region: Region; seq: Count; timestamp?: Time };
+export type Count = number;
+export type Digest = { region: Region; vector: VectorClock; root: Root; aggregates: Count; statement: DigestStatement };
+export type DigestStatement = { cluster: string; key: string; root: Root; aggregates: Count; heads: Array<{
+    origin: string; seq: Count; hash: string }>; signature: string };
+export type DiskConfirmed = { done: boolean };
+export type DoneRequest = { lease: string; failed?: string[] };
+export type Drain = { region: Region; to: Region; since: string; returning: boolean };
+export type DrainRequest = { to?: Region };
+export type DrainsLeft = { drains: Drain[] };
+export type Entries = { total: Count; season?: Count; entries: Entry[]; next?: Count; cursor?: string; at?: string;
+    atVersion?: Count; final?: boolean };
+export type Entry = { rank?: Count; member?: string; score?: Int; key?: string; index?: Count; value?: unknown };
+export type EraseRequest = { reason: string };
+export type Erasure = { aggregateType: Name; aggregateId: Name; reason: string; erasedBy: string; erasedAt: Time };
+export type ErasureList = { items: Erasure[]; next: string | null };
+export type ErasureProgress = { aggregateType: Name; aggregateId: Name; reason?: string; erasedBy?: string;
+    erasedAt?: Time; region: Region; status: "running" | "completed"; eventsLeftOnDisk: Count };
+export type Event = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
+    vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; ops: Ops; data: Free;
+    metadata?: Free; once?: ChangeName; alreadyApplied?: AlreadyApplied; unchanged?: boolean };
+export type EventAnalytics = { window: string; scope: string; from: AnalyticsFrom; since?: AnalyticsSince;
+    events: Count; perSecond: AnalyticsRate; byType: Array<{ eventType: string; count: Count }>; byRegion: Array<{
+    region: string; count: Count }>; latencyMs: { accepted: { p50: Int | null; p99: Int | null }; visible: Array<{
+    region: string; p50: Int | null; p99: Int | null }> }; conflicts: { count: Count; byRule: Array<{ rule: string;
+    count: Count }> }; cache: { l1HitRate: number | null; l2HitRate: number | null }; forecast: {
+    perSecond: ForecastStep[]; error: number | null }; anomalies: Anomaly[]; error: AnalyticsError };
+export type EventBatch = { events: BatchResult[] };
+export type EventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
+    timestamp: Time; actor: string; data: Free; metadata?: Free; once?: ChangeName; alreadyApplied?: AlreadyApplied;
+    unchanged?: boolean };
+export type EventViolation = { eventId: string; eventType: string; aggregateType: Name; aggregateId: Name;
+    region: Region; actor: string; timestamp: Time; done: "flagged" | "compensated"; reason?: string;
+    violations: Violation[] };
+export type Feed = { events: FeedEvent[]; cursors?: string[]; next: string; more: boolean };
+export type FeedEvent = PastEvent | PastEventOverSeveral;
+export type FieldType = "map" | "list" | "set" | "set_rw" | "bounded_counter" | "counter" | "leaderboard" | "max"
+    | "min" | "flag_ew" | "flag_dw" | "hyperloglog" | "mvregister" | "register" | "log";
+export type ForecastStep = { at: Time; expected: AnalyticsRate; low: AnalyticsRate; high: AnalyticsRate };
+export type Fork = { origin: string; region: Region; state: "undecided" | "following" | "decided" | "unfit"
+    | "forked_again"; appliedSeq: Count; located: boolean; pointSeq?: Count; branches: Array<{ hash: string;
+    firstSeq: Count; lastSeq: Count; here: boolean; eventsHere: Count; alone?: boolean; heldBy?: Region }>;
+    waiting: Array<{ region: Region; batches: Count; bytes: Count }>; agreed?: boolean; decisions?: Array<{
+    pointSeq: Count; keep: string; others: "import" | "drop"; importer?: Region; region: Region; decidedAt: Time }> };
+export type ForkChoice = { keep?: string; others: "import" | "drop"; importer?: Region; reason: string };
+export type ForkDecided = { origin: string; pointSeq: Count; keep: string; others: "import" | "drop"; importer?: Region
+    };
+export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; refused: Array<{ region: Region;
+    seq: Count; detail: string; timestamp?: Time; eventType?: string; actor?: string; changes?: Array<{
+    aggregateType: string; aggregateId: string; once?: string; ops: Array<{ [key: string]: unknown }> }> }> } };
+export type FoundEvents = { events: FeedEvent[]; next: string | null };
+export type Free = { [key: string]: unknown };
+export type Health = { status: "ok" | "degraded" | "down"; role?: "active" | "standby"; region: Region; version: string;
+    checks: { [key: string]: Check }; problems: HealthProblem[] };
+export type HealthProblem = { code: string; region: string | null; since: Time; detail: string; remedy: string };
+export type Held = { id: string; reason: "clock" | "claims" | "form" | "rights" | "fork" | "closed" | "closing";
+    detail: string; releasable: boolean; region: Region; origin: string; firstSeq?: Count; lastSeq?: Count;
+    appliedSeq?: Count; bytes: Count; heldAt?: Time; dueAt?: Time; branches?: Array<{ firstSeq: Count; lastSeq: Count;
+    hash: string }>; record?: string };
+export type History = { events: PastEvent[]; gone: Count; next: string | null };
+export type Home = { aggregateType: Name; aggregateId: Name; region: string | null; since: string | null;
+    agreed: boolean; missing: Region[] };
+export type IndexProgress = { ready: boolean; percent: number; problem?: string };
+export type Ledger = { conflicts: LedgerEntry[]; next: string | null; recorded: Count };
+export type LedgerEntry = { aggregateType: Name; aggregateId: Name; path: string; type: string; rule: string;
+    winner: LedgerValue; losers: LedgerValue[]; detectedAt: Time; window: { ms: Count; from: Time; to: Time };
+    number: Count; recordedBy: Region };
+export type LedgerValue = { value: unknown; type?: string; valueBytes?: Count; region: Region; seq: Count;
+    timestamp?: Time; vectorClock: { [key: string]: Count } | null };
+export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "down" | "standby" | "shutting_down";
+    role?: "active" | "standby"; region: Region; version: string; problems?: HealthProblem[] };
+export type Name = string;
+export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
+export type NewEvent = { aggregateType: Name; aggregateId: Name; eventType: Name; ops?: Ops; once?: ChangeName;
+    data?: Free; metadata?: Free; expectedVersion?: Count };
+export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
+export type NewEventOverSeveral = { eventType: Name; changes: NewChange[]; once?: ChangeName; data?: Free;
+    metadata?: Free };
+export type NewEvents = NewEvent | NewEventOverSeveral | NewEventBatch;
+export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null; until?: string | null; limit?: number
+    };
+export type NewSync = { mode: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
+    dryRun?: boolean; rateBytesPerSecond?: Int };
+export type Ops = Op[];
+export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: string; attempts: number; parkedAt: Time }>
+    };
+export type PastEvent = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
+    vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; once?: ChangeName; ops: Ops;
+    data: Free; metadata?: Free; erased?: boolean; dataErased?: boolean; alsoChanged?: Array<{ aggregateType: Name;
+    aggregateId: Name }>; signature: Signature; position: Count };
+export type PastEventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
+    timestamp: Time; actor: string; data: Free; metadata?: Free; dataErased?: boolean; signature: Signature;
+    position: Count };
+export type PastState = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock; state: Free;
+    conflicts: Conflict[]; rights?: Rights; sizes?: Sizes; updatedAt: Time; expiresAt?: Time; region: Region; at?: Time;
+    atVersion?: Count; as?: Region; types?: { [key: string]: string }; exists: boolean; final: boolean;
+    currentVersion: Count };
+export type Patch = { ops: Ops; once?: ChangeName; eventType?: Name; data?: Free; metadata?: Free;
+    expectedVersion?: Count };
+export type PatchedState = State | AbsentState;
+export type Peer = { region: Region; address: string; state: "alive" | "suspect" | "dead" | "left"; retired: boolean;
+    reach: "direct" | "oneWay" | "indirect" | "none"; via: string | null; silentMs: number | null; addresses: string[];
+    version: string | null; notice: string | null; enforcesSchemas?: boolean; location: string | null;
+    roundTripMs: number | null; lag: { events: Count; bytes: Count; seconds: number }; vector: VectorClock };
+export type Peers = { peers: Peer[] };
+export type Pointer = string;
+export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
+    requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: { version?: Count;
+    cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } }; rights?: {
+    [key: string]: Count }; home?: { region: string; heard?: Time }; storedIn?: Count; violations?: Violation[] };
+export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
+    | "too_deep" | "number_out_of_range" | "malformed_encoding" | "unauthorized" | "forbidden" | "banned" | "not_found"
+    | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict" | "not_caught_up"
+    | "not_releasable" | "not_located" | "already_decided" | "already_rolled_back" | "idempotency_key_reused"
+    | "insufficient_rights" | "region_retired" | "not_linked" | "last_region" | "drain_canceled" | "rights_left"
+    | "home_unreachable" | "region_too_old" | "rename_conflict" | "gone" | "erased" | "length_required"
+    | "precondition_failed" | "unsupported_media_type" | "expectation_failed" | "upgrade_required" | "too_large"
+    | "invalid_path" | "type_mismatch" | "counter_overflow" | "unknown_op" | "guard_failed" | "rule_violated"
+    | "rule_failed" | "volatile_type" | "not_indexed" | "rate_limited" | "head_too_large" | "unknown_method"
+    | "overloaded" | "index_not_ready" | "starting" | "draining" | "clock_wrong" | "store_unavailable"
+    | "store_outcome_unknown" | "out_of_memory" | "shutting_down" | "standby" | "not_yet_stored"
+    | "http_version_not_supported" | "unknown_format_version" | "bad_signature" | "broken_chain" | "sequence_gap"
+    | "untrusted_origin" | "origin_closed" | "closing_unproved" | "overspent" | "over_claim" | "clock_skew"
+    | "wrong_cluster" | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported" | "forked_origin";
+export type PublicState = { aggregateType: Name; aggregateId: Name; state: Free; updatedAt: Time };
+export type Quarantine = { items: Held[] };
+export type RefusedEvent = { error: Problem };
+export type Region = string;
+export type Release = { reason: string };
+export type Released = { id: string; released: boolean };
+export type Retire = { rightsTo?: Region; reason?: string };
+export type Retired = { region: Region; state: "left"; rightsTo: Region };
+export type RetriedEvents = { retried: Count; gone?: Count; parked: Count };
+export type RetryRequest = { events?: string[] };
+export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
+export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
+export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops;
+    cancels: CancelledEvent[]; dependents?: CancelledEvent[]; before: Free; after: Free };
+export type RollbackShown = RollbackPlan | PastEvent;
+export type Root = string;
+export type RulesCheck = { checkId: string; aggregateType: Name; status: "running" | "completed" | "failed"
+    | "cancelled"; startedAt: Time; finishedAt: string | null; percent: number; error: string | null; events: Count;
+    breaches: Count; unknown: Count; first: Array<{ event: FeedEvent; violations: Violation[] }>; actors: Array<{
+    actor: string; breaches: Count }> };
+export type Schema = { fields?: { [key: string]: SchemaField }; closed?: boolean; lifetime?: { kind: "durable"
+    | "volatile"; ttlSeconds?: number }; writes?: "anywhere" | "home"; check?: string; onRemoteBreach?: "flag"
+    | "compensate"; personal?: boolean; public?: { maxAgeSeconds: number }; storedAs?: { [key: string]: string };
+    indexes?: { [key: string]: IndexProgress }; homes?: { agreed: boolean; missing: Region[] } };
+export type SchemaField = { type: FieldType; value?: "string" | "integer" | "number" | "boolean"; required?: boolean;
+    immutable?: boolean; maxLength?: number; maxSize?: number; keep?: number; min?: Int; max?: Int; initial?: Int;
+    was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number }; transitions?: { [key: string]: string[]
+    } };
+export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
+    contradicting: Count; warnings?: Array<{ code: "region_too_old"; region: Region; detail: string }>;
+    contradictions: Array<{ aggregateId: Name; violations: Violation[] }> };
+export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
+export type Signature = "valid" | "invalid" | "unknown_key";
+export type Sizes = { [key: string]: Count };
+export type Stability = { aggregateType: Name; aggregateId: Name; vectorClock: VectorClock; heldBackBy: Array<{
+    region: Region; linked: boolean; needed: VectorClock; shown: VectorClock }>; stable: boolean; cleaned: boolean;
+    undecidedForks: Count };
+export type State = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock; state: Free;
+    conflicts: Conflict[]; rights?: Rights; sizes?: Sizes; alreadyApplied?: AlreadyApplied; updatedAt: Time;
+    expiresAt?: Time; region: Region; home?: { region: Region } };
+export type StateAnalytics = { window: string; scope: string; from: AnalyticsFrom; since?: AnalyticsSince; type: string
+    | null; aggregates: Int | null; changed: Count; changesPerSecond: AnalyticsRate; bytes: { p50: Int | null; p90: Int
+    | null; p99: Int | null; max: Count }; hottest: Array<{ aggregateType: Name; aggregateId: Name; changes: Count;
+    bytes: Count }>; busiest: Array<{ actor: string; changes: Count; bytes: Count }>; distinct: { aggregates: Count;
+    actors: Count }; forecast: { changesPerSecond: ForecastStep[]; error: number | null }; anomalies: Anomaly[];
+    error: AnalyticsError };
+export type StateCut = { items: Array<State | null> };
+export type StateExport = { aggregateType: Name; aggregateId: Name; region: Region; version?: Count; state?: {
+    [key: string]: unknown } | null; events: PastEvent[]; conflicts: LedgerEntry[]; violations: EventViolation[];
+    audit: AuditEntry[]; next: string | null };
+export type StateKey = { type?: Name; id?: Name; aggregateType?: Name; aggregateId?: Name };
+export type StateList = { items: State[]; next: string | null };
+export type StateRead = { aggregates: StateKey[] };
+export type StateShown = State | PastState;
+export type StreamTicket = { ticket: string; expiresAt: Time };
+export type SubjectErase = { cursor?: string };
+export type SubjectErased = { subject: string; events: Count; erased: Count; records: Count; lookedThrough: Count;
+    of: Count; next: string | null };
+export type SubjectExport = { subject: string; events: FeedEvent[]; audit: AuditEntry[]; next: string | null };
+export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
+    from: string; retries: number; ackSeconds: number; lag: { events: Count; seconds: Count; more?: boolean };
+    leased: Count; parked: Count; gone: Count };
+export type SubscriptionList = { items: Subscription[] };
+export type SubscriptionRegions = "own" | string[];
+export type SubscriptionSettings = { types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions; from?: string;
+    retries?: number; ackSeconds?: number };
+export type Sync = { syncId: string; mode: "delta" | "verify" | "full" | "bootstrap" | "history"; status: SyncStatus;
+    startedAt: Time; finishedAt: string | null; dryRun: boolean; scheduled: boolean; resumed: Count;
+    rateBytesPerSecond: Count; regions: Region[]; aggregateTypes: Name[]; progress: { percent: number;
+    etaSeconds: number | null }; converged: boolean; log: { healed: Count; damaged: Count } | null; error: string
+    | null; peers: SyncPeer[] };
+export type SyncDifference = { aggregateType: Name; aggregateId: Name; fault: "local" | "remote" | "both" | "log";
+    repaired: boolean; fields: Array<{ path: string; local: unknown; remote: unknown }> };
+export type SyncList = { items: Sync[] };
+export type SyncPeer = { region: Region; status: SyncStatus; stage: "linking" | "asking for a snapshot"
+    | "fetching states" | "fetching what a start needs" | "waiting for a second region's word" | "installing"
+    | "exchanging events" | "comparing roots" | "descending" | "examining" | "repairing here" | "repairing there"
+    | "checking again" | "waiting for events" | "verifying the log behind the snapshot" | "done"; percent: number;
+    etaSeconds: number | null; rangesCompared: Count; aggregatesDiffering: Count; aggregatesRepaired: Count;
+    localDigest: string | null; remoteDigest: string | null; vector: VectorClock; statement: DigestStatement | null;
+    differences: SyncDifference[]; eventsSent: Count; eventsReceived: Count; bytesSent: Count; bytesReceived: Count;
+    bytesPerSecond: Count; lacking?: { here: Count; there: Count }; converged: boolean; error: string | null; plan?: {
+    method: "none" | "log" | "tree" | "snapshot"; eventsToReceive: Count; eventsToSend: Count; bytes: Count } };
+export type SyncStatus = "queued" | "running" | "completed" | "failed" | "cancelled";
+export type TakeRequest = { limit?: number; waitMs?: number };
+export type TakenEvents = { events: FeedEvent[]; lease: string | null; until?: Time };
+export type Time = string;
+export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
+    }> };
+export type UnbanRequest = { reason?: BanReason };
+export type VectorClock = { [key: string]: Count };
+export type Violation = { rule: string; path: string; detail: string };
+export type ViolationPage = { items: EventViolation[]; next: string | null };
+export type WrittenEvents = Event | EventOverSeveral | AppliedEvent | EventBatch;

@@ -1,0 +1,194 @@
+// Makes one attempt of a call in one region, over the region's WebSocket or over HTTP, and records causal tokens.
+import { Connection, type WebSocketType } from "./connection.js";
+import { parseJson } from "./json.js";
+import { classify, type Outcome, type Reply, wasSent } from "./outcome.js";
+import type { Region, Regions } from "./regions.js";
+import { within } from "./timing.js";
+
+const ATTEMPT_MS = 5000; // in addition to the call's wait
+const OPENING_MS = 1000; // how long a call waits for a WebSocket
+const REOPEN_MS = 250; // after a WebSocket that served no requests; doubled each time
+const REOPEN_MAX_MS = 30_000;
+
+export type TokenSource = () => string | undefined | Promise<string | undefined>;
+
+export interface Call {
+    method: string;
+    /** The path with its query. */
+    target: string;
+    headers: Record<string, string>;
+    /** JSON text. */
+    body?: string | undefined;
+    /** The time for which the call asks the node to wait. */
+    waitMs: number;
+    /** The call changes nothing. */
+    reads: boolean;
+    /** The call can be retried in the same region after an uncertain attempt. */
+    idempotent: boolean;
+    /** The call can be retried in any region after an uncertain attempt. */
+    repeatable?: boolean;
+    /** A WebSocket can carry the call. */
+    streamable?: boolean;
+    /** The only region that may receive the call. */
+    region?: Region | undefined;
+    timeout?: number | undefined;
+    signal?: AbortSignal | undefined;
+}
+
+const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
+const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
+const TICKET: Call = { ...READ, target: "/stream/ticket" };
+
+/** The transport's state for one region. */
+class Link {
+    connection: Connection | undefined;
+    failures = 0;
+    reopensAt = 0;
+    /** The idle time after which the previous connection was closed, or 0 if it ended for another reason. */
+    idleMs = 0;
+    lastCallAt = 0;
+    readonly catchingUp = new Map<string, Promise<Outcome>>(); // by causal token
+}
+
+export class Transport {
+    readonly #links = new Map<Region, Link>();
+
+    constructor(
+        private readonly regions: Regions,
+        readonly token: TokenSource,
+        private readonly fetch: typeof globalThis.fetch,
+        readonly WebSocket: WebSocketType | undefined,
+        private streamsRequests: boolean,
+    ) {}
+
+    /** Closes the WebSockets. Later calls use HTTP. */
+    close(): void {
+        this.streamsRequests = false;
+        for (const { connection } of this.#links.values()) {
+            connection?.close();
+        }
+    }
+
+    /** Returns the region's connection, which may still be opening. */
+    connect(region: Region, WebSocket: WebSocketType): Connection {
+        const link = this.#link(region);
+        return link.connection ??= new Connection(region, {
+            WebSocket,
+            token: this.token,
+            ticket: (token, signal) => this.attempt(region, { ...TICKET, signal }, token, Date.now() + ATTEMPT_MS),
+            requests: this.streamsRequests && region.hasOwnStream,
+            ended: ({ served, idleMs }) => {
+                link.connection = undefined;
+                link.idleMs = idleMs;
+                link.failures = served ? 0 : link.failures + 1;
+                link.reopensAt = served ? 0 : Date.now() + Math.min(REOPEN_MAX_MS, REOPEN_MS * 2 ** link.failures);
+            },
+        });
+    }
+
+    /** Rejects only if the call is canceled before it is sent. */
+    async attempt(region: Region, call: Call, token: string | undefined, end: number): Promise<Outcome> {
+        const [carried, ...others] = this.regions.foreign(region);
+        for (const causal of others) { // a request carries only one causal token
+            const outcome = await within(this.#catchUp(region, causal, token), end - Date.now(), call.signal)
+                ?? { error: new Error(`${region.url} does not respond`), unsure: false, pauseMs: 0 };
+            if ("error" in outcome) {
+                return { ...outcome, unsure: false };
+            }
+        }
+        const connection = call.streamable ? this.#connectionFor(region) : undefined;
+        if (connection !== undefined && !connection.serves(token)) {
+            const { failures, idleMs } = this.#link(region);
+            const prepared = connection.prepare(token);
+            const ms = Math.min(connection.preparingSince + OPENING_MS - Date.now(), (end - Date.now()) / 2);
+            if (failures === 0 && idleMs === 0 && ms > 0) {
+                await within(prepared, ms, call.signal);
+            }
+        }
+        call.signal?.throwIfAborted();
+        return this.#exchange(region, call, token, carried, end, connection?.serves(token) ? connection : undefined);
+    }
+
+    #link(region: Region): Link {
+        return this.#links.get(region) ?? this.#links.set(region, new Link()).get(region) as Link;
+    }
+
+    /** Concurrent calls share the request, because a failover can leave hundreds of calls with hundreds of tokens. */
+    #catchUp(region: Region, causal: string, token: string | undefined): Promise<Outcome> {
+        const { catchingUp } = this.#link(region);
+        const outcome = catchingUp.get(causal) ??
+            this.#exchange(region, CATCH_UP, token, causal, Infinity).finally(() => catchingUp.delete(causal));
+        catchingUp.set(causal, outcome);
+        return outcome;
+    }
+
+    /** Opens no WebSocket during the backoff after a failure, or for calls so rare that it would be closed as idle. */
+    #connectionFor(region: Region): Connection | undefined {
+        if (!this.streamsRequests || this.WebSocket === undefined || !region.hasOwnStream) {
+            return undefined;
+        }
+        const link = this.#link(region);
+        const now = Date.now();
+        const rare = link.idleMs > 0 && now - link.lastCallAt >= link.idleMs;
+        link.lastCallAt = now;
+        return link.connection ?? (rare || now < link.reopensAt ? undefined : this.connect(region, this.WebSocket));
+    }
+
+    async #exchange(region: Region, call: Call, token: string | undefined, carried: string | undefined, end: number,
+        connection?: Connection): Promise<Outcome> {
+        const headers = carried === undefined ? call.headers : { ...call.headers, "Causal-Token": carried };
+        const ms = Math.max(1, Math.min(ATTEMPT_MS + call.waitMs, end - Date.now()));
+        const sentAt = this.regions.tick();
+        let reply;
+        try {
+            reply = await (connection?.request(call, headers, ms) ?? this.#fetch(region, call, headers, token, ms));
+        } catch (error) {
+            if (!call.signal?.aborted && !connection?.hasEnded) { // a connection that ends suspends the region itself
+                region.failed();
+            }
+            return { error, unsure: wasSent(error), pauseMs: 0 };
+        }
+        const causal = reply.headers["causal-token"];
+        if (causal !== undefined) {
+            this.regions.note(region, causal, sentAt, reply.status < 400 ? carried : undefined);
+        }
+        // A health route reports an unhealthy node with status 503 and its usual body.
+        const isHealth = call.target.startsWith("/health") && typeof (reply.body as Health)?.status === "string";
+        return isHealth && call.region !== undefined ? { reply } : classify(region, reply);
+    }
+
+    async #fetch(region: Region, call: Call, headers: Record<string, string>, token: string | undefined, ms: number):
+    Promise<Reply> {
+        const abort = new AbortController();
+        const stop = (): void => abort.abort(call.signal?.reason);
+        const timer = setTimeout(() => abort.abort(new Error(`${region.url} does not respond`)), ms);
+        call.signal?.addEventListener("abort", stop, { once: true });
+        try {
+            const response = await this.fetch(region.url + call.target, {
+                method: call.method,
+                headers: {
+                    ...headers,
+                    ...(token ? { Authorization: `Bearer ${token}` } : {}),
+                    ...(call.body === undefined ? {} : { "Content-Type": "application/json" }),
+                },
+                signal: abort.signal,
+                ...(call.body === undefined ? {} : { body: call.body }),
+            });
+            const text = await response.text();
+            const reply: Reply = { status: response.status, headers: {}, body: undefined };
+            response.headers.forEach((value, name) => {
+                reply.headers[name] = value;
+            });
+            if (text !== "") {
+                const isJson = /^application\/(problem\+)?json/.test(reply.headers["content-type"] ?? "");
+                reply.body = isJson ? parseJson(text) : text;
+            }
+            return reply;
+        } finally {
+            clearTimeout(timer);
+            call.signal?.removeEventListener("abort", stop);
+        }
+    }
+}
+
+type Health = { status?: unknown } | undefined;

@@ -1,0 +1,107 @@
+// Runs the commands of the conformance suite on the TypeScript client.
+import { createInterface } from "node:readline";
+import { GlobalState, NoAnswer, op, Problem } from "globalstate";
+import WebSocket from "ws";
+
+let gs;
+let token;
+const running = new Map();
+const write = (line) => process.stdout.write(JSON.stringify(line) + "\n");
+const valueOf = (item) => item?.state?.n?.toString() ?? null;
+
+const commands = {
+    open(command) {
+        token = command.token;
+        const requests = command.webSocket === false ? "http" : "websocket";
+        gs = new GlobalState({ regions: command.regions, token: () => token, timeout: command.timeoutMs, WebSocket, requests });
+    },
+    async increment({ type, aggregate, by, key, once }, signal) {
+        const ops = [op.increment("/n", BigInt(by), { once })];
+        return { value: valueOf(await gs.patchState(type, aggregate, ops, { idempotencyKey: key, signal })) };
+    },
+    async set({ type, aggregate, value }) {
+        return { value: valueOf(await gs.patchState(type, aggregate, [op.set("/n", BigInt(value))])) };
+    },
+    async get({ type, aggregate }, signal) {
+        return { value: valueOf(await gs.getState(type, aggregate, { signal })) };
+    },
+    async copy({ type, aggregate, to }) {
+        await gs.putState(type, to, (await gs.getState(type, aggregate)).state);
+    },
+    token(command) {
+        token = command.token;
+    },
+    causal(command) {
+        if (command.token !== undefined) {
+            gs.causalToken = command.token || undefined;
+        }
+        return { token: gs.causalToken ?? "" };
+    },
+    listen: ({ id, type, content, since }, signal) => new Promise((_, reject) => {
+        const live = gs.subscribe({ aggregates: [{ type, id: "*" }], content, since }, {
+            snapshot(items) {
+                const values = Object.fromEntries(items.map((item) => [item.aggregateId, valueOf(item)]));
+                write({ id, event: "snapshot", values, cursor: live.cursor });
+            },
+            change(change) {
+                const { aggregateId: aggregate, events, merged, cursor } = change;
+                const eventIds = events.map(({ eventId }) => eventId);
+                write({ id, event: "change", aggregate, value: valueOf(change), eventIds, merged, cursor });
+            },
+            reset: () => write({ id, event: "reset" }),
+            error: reject,
+        });
+        signal.addEventListener("abort", () => {
+            live.close();
+            reject(signal.reason);
+        });
+    }),
+    async work({ id, subscription }, signal) {
+        const seen = new Set();
+        await gs.work(subscription, ({ eventId, eventType }) => {
+            const failed = eventType === "fail" && !seen.has(eventId);
+            seen.add(eventId);
+            write({ id, event: "handled", eventId, failed });
+            if (failed) {
+                throw new Error("the first delivery fails");
+            }
+        }, { signal });
+        signal.throwIfAborted();
+    },
+    cancel({ call }) {
+        running.get(call)?.abort();
+    },
+    async load({ type, aggregates, count, concurrency }) {
+        let next = 0;
+        await Promise.all(Array.from({ length: concurrency }, async () => {
+            while (next < count) {
+                await gs.patchState(type, `a${next++ % aggregates}`, [op.increment("/n", 1)]);
+            }
+        }));
+    },
+};
+
+function outcomeOf(error, signal) {
+    if (signal.aborted && error === signal.reason) {
+        return { outcome: "canceled" };
+    }
+    if (error instanceof NoAnswer) {
+        return error.mayHaveCounted ? { outcome: "uncertain", key: error.idempotencyKey } : { outcome: "not_sent" };
+    }
+    if (error.status === undefined) {
+        throw error;
+    }
+    return { outcome: "rejected", status: error.status, code: error instanceof Problem ? error.code : "" };
+}
+
+createInterface({ input: process.stdin }).on("close", () => process.exit(0)).on("line", async (line) => {
+    const command = JSON.parse(line);
+    const controller = new AbortController();
+    running.set(command.id, controller);
+    try {
+        write({ id: command.id, outcome: "ok", ...await commands[command.do](command, controller.signal) });
+    } catch (error) {
+        write({ id: command.id, ...outcomeOf(error, controller.signal) });
+    }
+    running.delete(command.id);
+});
