@@ -14,5 +14,6 @@ reference = [files('reference.py'), globalstate_exe, openapi_document[0], files(
   '../../docs/api-reference.md', '../../docs/commands.md', '../../docs/configuration.md', '../../docs/errors.md')]
 test('reference', find_program('python3'), args: reference + ['--check'], suite: 'tidy')
 typescript_generator = files('../../clients/typescript/generate.py')
-run_target('reference', command: [find_program('python3'), reference],
-  depends: run_target('reference-typescript', command: [find_program('python3'), typescript_generator, openapi_document[0]]))
+alias_target('reference',
+  run_target('reference-docs', command: [find_program('python3'), reference]),
+  run_target('reference-typescript', command: [find_program('python3'), typescript_generator, openapi_document[0]]))

@@ -47,6 +47,7 @@ export interface State<T = Free> {
     version: number;
     vectorClock: VectorClock;
     state: T;
+    /** Empty for a player token. */
     conflicts: Conflict[];
     rights?: { [path: string]: { bound: number; regions: { [region: string]: number }; pool?: number } };
     updatedAt: string;

@@ -40,6 +40,7 @@ export interface RequestOptions extends Pick<CallOptions, "signal" | "timeout" |
     body?: unknown;
 }
 
+export type Route = readonly [string, string, readonly string[], readonly string[], boolean];
 export type OperationId = keyof Operations;
 export type Arguments<K extends OperationId> = Operations[K]["arguments"] & CallOptions;
 type Method<K extends OperationId, Result> = object extends Operations[K]["arguments"]
@@ -98,13 +99,14 @@ export class Calls {
         const reads = /^(GET|HEAD) |^POST \/(state\/read|stream\/ticket)$/.test(route);
         const isWorker = /^POST \/subscriptions\/[^/]+\/(take|done)$/.test(route);
         const pollMs = isWorker ? Number((options.body as { waitMs?: number } | undefined)?.waitMs ?? 0) : 0;
-        const waits = [headers["Wait"], headers["Causal-Wait"], query["wait"], /[?&]wait=(\d+)/.exec(path)?.[1], pollMs];
+        const feedMs = query["wait"] ?? /[?&]wait=(\d+)/.exec(path)?.[1];
+        const waits = [headers["Wait"], headers["Causal-Wait"], feedMs, pollMs];
         return {
             method, headers, body, reads, signal, timeout,
             target: path + queryOf(query, path.includes("?") ? "&" : "?"),
             waitMs: Math.min(1e9, waits.reduce<number>((sum, wait) => sum + (Number(wait) || 0), 0)),
             idempotent: reads || isWorker || "Idempotency-Key" in headers || method === "PUT" || method === "DELETE",
-            // Only HTTP can cancel a waiting `take`. On a WebSocket, it would lease events to a worker that has stopped.
+            // Only HTTP can cancel a waiting `take`. On a WebSocket, it would lease events to a stopped worker.
             streamable: STREAM_ROUTE.test(route) && (body?.length ?? 0) <= STREAM_BODY_MAX && pollMs === 0 &&
                 !("Accept" in headers || "Authorization" in headers),
             region: via === undefined ? undefined : this.regions.find(via),
@@ -119,8 +121,7 @@ function argumentOf(header: string): string {
 
 /** Assigns each argument to the path, the query, a header or the body. */
 function bind(id: OperationId, args: Record<string, unknown>): { path: string; options: RequestOptions } {
-    const [, template, parameters, headerNames, hasBody]:
-        readonly [string, string, readonly string[], readonly string[], boolean] = ROUTES[id];
+    const [, template, parameters, headerNames, hasBody]: Route = ROUTES[id];
     const query: Record<string, unknown> = {};
     const headers: Record<string, string> = {};
     const options: Record<string, unknown> = { query, headers };

@@ -2,7 +2,9 @@ import type {
     Entries, EntriesWanted, Event, EventBatch, EventOverSeveral, Feed, Free, History, Int, NewEvent, NewEventBatch,
     NewEventOverSeveral, Op, Patch, State, StateList, Subscribe,
 } from "./api.js";
-import { type Arguments, type CallOptions, Calls, type Methods, type OperationId, type RequestOptions } from "./calls.js";
+import {
+    type Arguments, type CallOptions, Calls, type Methods, type OperationId, type RequestOptions, type Route,
+} from "./calls.js";
 import type { WebSocketType } from "./connection.js";
 import { type Operations, ROUTES } from "./generated/operations.js";
 import type { PastState } from "./generated/schemas.js";
@@ -135,7 +137,7 @@ export class GlobalState {
     async readStates<T = Free>(aggregates: { type: string; id: string }[], options: ReadOptions = {}):
     Promise<(State<T> | null)[]> {
         const reply = await this.#invoke("readStates", options, { body: { aggregates } });
-        return (reply.body as { items: (State<T> | null)[] }).items;
+        return (reply.body as { items: (State<T> | null)[] }).items.map((item) => item && withConflicts(item));
     }
 
     /** Returns a page of a leaderboard, set, map, list or log. */
@@ -149,7 +151,7 @@ export class GlobalState {
         options: WriteOptions & { prefix?: string; fields?: string[] } = {}): Promise<Tagged<T>> {
         const created = tagged<T>(await this.#calls.invoke("createState", { ...options, type, body: state }));
         if (created === null) {
-            throw new TypeError("createState: the node returned no state; give at least one field, such as { level: 1 }");
+            throw new TypeError("createState: the state is empty; give at least one field, such as { level: 1 }");
         }
         return created;
     }
@@ -219,7 +221,7 @@ export class GlobalState {
     }
 
     #invoke(id: OperationId, options: object, args: object): Promise<Reply> {
-        const [, , query, headers]: readonly [string, string, readonly string[], readonly string[], boolean] = ROUTES[id];
+        const [, , query, headers]: Route = ROUTES[id];
         const applicable = Object.entries(options).filter(([name]) =>
             !SHARED_OPTIONS.has(name) || query.includes(name) || headers.includes(SHARED_OPTIONS.get(name) ?? ""));
         return this.#calls.invoke(id, { ...Object.fromEntries(applicable), ...args });
@@ -248,8 +250,14 @@ function answerOf({ status, headers, body }: Reply): Answer {
     return { status, headers: new Headers(headers), body };
 }
 
+/** The node sends no `conflicts` to a player. */
+function withConflicts<T>(state: State<T>): State<T> {
+    state.conflicts ??= [];
+    return state;
+}
+
 /** A patch with `once` has a response body even if it has no state. */
 function tagged<T>({ headers, body }: Reply): Tagged<T> | null {
     const hasState = typeof body === "object" && body !== null && "state" in body;
-    return hasState ? { ...(body as State<T>), etag: headers["etag"] ?? "" } : null;
+    return hasState ? { ...withConflicts(body as State<T>), etag: headers["etag"] ?? "" } : null;
 }

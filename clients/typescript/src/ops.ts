@@ -32,7 +32,7 @@ export const op = {
     min: <N extends Int>(path: string, by: N) => ({ op: "min", path, by }) as OpOf<N>,
     /** Sets a leaderboard score (`to`), adds to it (`by`), or keeps the best (`max` or `min`). */
     score: <N extends Int = number>(path: string, member: string,
-        score: OneOf<{ to: unknown; by: unknown; max: unknown; min: unknown }> & { to?: N; by?: N; max?: N; min?: N }) =>
+        score: OneOf<Record<"to" | "by" | "max" | "min", unknown>> & { to?: N; by?: N; max?: N; min?: N }) =>
         ({ op: "score", path, member, ...score }) as OpOf<N>,
     /** Starts a season. */
     reset: (path: string, season: number): Op => ({ op: "reset", path, season }),

@@ -35,7 +35,8 @@ Promise<void> {
                 await api.putSubscription({ subscription, via, signal, body: settings });
                 settings = undefined;
             }
-            const { events, lease } = await api.takeEvents({ subscription, via, signal, body: { limit, waitMs: POLL_MS } });
+            const poll = { limit, waitMs: POLL_MS };
+            const { events, lease } = await api.takeEvents({ subscription, via, signal, body: poll });
             failures = 0;
             if (lease !== null) {
                 const body = { lease, failed: await handle(events as WorkEvent[], handler, options) };
@@ -51,7 +52,8 @@ Promise<void> {
             if (signal?.aborted) {
                 return;
             }
-            if (!(error instanceof NoAnswer || (error instanceof Problem && (isTemporary(error) || error.code === "gone")))) {
+            const temporary = error instanceof Problem && (isTemporary(error) || error.code === "gone");
+            if (!temporary && !(error instanceof NoAnswer)) {
                 throw error;
             }
             options.error?.(error);

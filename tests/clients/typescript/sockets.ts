@@ -5,7 +5,7 @@ import { GlobalState, op, type RegionAddress } from "globalstate";
 
 type Request = { id: number; method: string; path: string; headers?: Record<string, string> };
 type Message = { request?: Request; token?: string; subscribe?: { id: string } };
-type Behavior = (message: Message, socket: { reply(message: object): void; drop(): void }) => boolean;
+type Behavior = (message: Message, socket: { reply(message: object): true; drop(): true }) => boolean;
 
 const STATE = { aggregateType: "player", aggregateId: "ada", version: 1, vectorClock: {}, state: {} };
 const gain = [op.increment("/gold", 1)];
@@ -33,11 +33,13 @@ function mock(t: TestContext, behavior: Behavior | "unreachable" = () => false,
                     : { notice: { code: "token_accepted" } });
             }
         }
-        reply(message: object): void {
+        reply(message: object): true {
             queueMicrotask(() => this.onmessage?.({ data: JSON.stringify(message) }));
+            return true;
         }
-        drop(): void {
+        drop(): true {
             queueMicrotask(() => this.onclose?.({ code: 1006, reason: "" }));
+            return true;
         }
         close(): void {}
     }
@@ -64,7 +66,7 @@ test("concurrent calls share one connection, and a new token precedes the next r
 });
 
 test("no request runs with the old token after the node has rejected the new one", async (t) => {
-    const { gs, node } = mock(t, ({ token }, socket) => token === "t2" && !void socket.reply({ error: { code: "forbidden" } }));
+    const { gs, node } = mock(t, ({ token }, socket) => token === "t2" && socket.reply({ error: { code: "forbidden" } }));
     await gs.getState("player", "ada");
     node.token = "t2";
     await gs.patchState("player", "ada", gain);
@@ -78,7 +80,10 @@ test("a live query renews a token that expires", async (t) => {
             node.token = "t2";
             queueMicrotask(() => socket.reply({ notice: { code: "token_expires" } }));
         }
-        return token === "t2" && !void renewed();
+        if (token === "t2") {
+            renewed();
+        }
+        return false;
     });
     gs.subscribe({ aggregates: [{ type: "player", id: "*" }] });
     await new Promise<void>((resolve) => (renewed = resolve));
@@ -87,14 +92,14 @@ test("a live query renews a token that expires", async (t) => {
 
 test("a write on a connection that ends is retried in the same region with the same key", async (t) => {
     let drops = 1;
-    const { gs, node } = mock(t, ({ request }, socket) => request?.method === "PATCH" && drops-- > 0 && !void socket.drop());
+    const { gs, node } = mock(t, ({ request }, socket) => request?.method === "PATCH" && drops-- > 0 && socket.drop());
     await gs.patchState("player", "ada", gain);
     assert.deepEqual(node.log.filter((line) => line.includes("PATCH")), ["ws PATCH", "ws PATCH"]);
     assert.equal([...node.keys].filter(Boolean).length, 1);
 });
 
 test("a node of release 0.2 gets requests over HTTP", async (t) => {
-    const { gs, node } = mock(t, (_, socket) => !void socket.reply({ error: { code: "invalid_argument" } }));
+    const { gs, node } = mock(t, (_, socket) => socket.reply({ error: { code: "invalid_argument" } }));
     await gs.getState("player", "ada");
     await gs.getState("player", "ada");
     assert.deepEqual(node.log.slice(3), ["eu GET Bearer t1", "eu GET Bearer t1"]);

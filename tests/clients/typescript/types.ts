@@ -3,6 +3,8 @@ import type * as client from "globalstate";
 import type { components } from "./api.js";
 
 type Api = components["schemas"];
+/** The client adds empty `conflicts` to the states that a player reads. */
+type State = Api["State"] & Required<Pick<Api["State"], "conflicts">>;
 /** True where a value of either type is one of the other. */
 type Same<A, B> = [A] extends [B] ? ([B] extends [A] ? true : false) : false;
 type All<T extends true[]> = T;
@@ -10,8 +12,8 @@ type All<T extends true[]> = T;
 export type Checked = All<[
     Same<client.Op, Api["Op"]>,
     Same<client.Patch, Api["Patch"]>,
-    Same<client.State, Api["State"]>,
-    Same<client.StateList, Api["StateList"]>,
+    Same<client.State, State>,
+    Same<client.StateList, Omit<Api["StateList"], "items"> & { items: State[] }>,
     Same<client.Entries, Api["Entries"]>,
     Same<client.NewEvent, Api["NewEvent"]>,
     Same<client.NewEventOverSeveral, Api["NewEventOverSeveral"]>,

@@ -3,6 +3,9 @@ import type { Int, Op as Operation } from "../api.js";
 
 export type Op = Operation<Int>;
 export type AbsentState = { aggregateType: Name; aggregateId: Name; alreadyApplied: AlreadyApplied };
+export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite } };
+export type AccessRules = string[];
+export type AccessWrite = { who: AccessRules; ops: string[] };
 export type AlreadyApplied = boolean;
 export type AnalyticsError = number;
 export type AnalyticsFrom = Time;
@@ -182,8 +185,9 @@ export type RulesCheck = { checkId: string; aggregateType: Name; status: "runnin
     actor: string; breaches: Count }> };
 export type Schema = { fields?: { [key: string]: SchemaField }; closed?: boolean; lifetime?: { kind: "durable"
     | "volatile"; ttlSeconds?: number }; writes?: "anywhere" | "home"; check?: string; onRemoteBreach?: "flag"
-    | "compensate"; personal?: boolean; public?: { maxAgeSeconds: number }; storedAs?: { [key: string]: string };
-    indexes?: { [key: string]: IndexProgress }; homes?: { agreed: boolean; missing: Region[] } };
+    | "compensate"; personal?: boolean; access?: Access; public?: { maxAgeSeconds: number }; storedAs?: {
+    [key: string]: string }; indexes?: { [key: string]: IndexProgress }; homes?: { agreed: boolean; missing: Region[] }
+    };
 export type SchemaField = { type: FieldType; value?: "string" | "integer" | "number" | "boolean"; required?: boolean;
     immutable?: boolean; maxLength?: number; maxSize?: number; keep?: number; min?: Int; max?: Int; initial?: Int;
     was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number }; transitions?: { [key: string]: string[]
@@ -198,7 +202,7 @@ export type Stability = { aggregateType: Name; aggregateId: Name; vectorClock: V
     region: Region; linked: boolean; needed: VectorClock; shown: VectorClock }>; stable: boolean; cleaned: boolean;
     undecidedForks: Count };
 export type State = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock; state: Free;
-    conflicts: Conflict[]; rights?: Rights; sizes?: Sizes; alreadyApplied?: AlreadyApplied; updatedAt: Time;
+    conflicts?: Conflict[]; rights?: Rights; sizes?: Sizes; alreadyApplied?: AlreadyApplied; updatedAt: Time;
     expiresAt?: Time; region: Region; home?: { region: Region } };
 export type StateAnalytics = { window: string; scope: string; from: AnalyticsFrom; since?: AnalyticsSince; type: string
     | null; aggregates: Int | null; changed: Count; changesPerSecond: AnalyticsRate; bytes: { p50: Int | null; p90: Int
