@@ -437,6 +437,7 @@ class WebSocketCalls(Calls, Case):
         self.assertLessEqual(len(self.sent(is_take)), 1 + (time.monotonic() - begun) * 1000 / wait_ms)
         id = self.write()
         worker.expect("event", lambda: self.handled(worker) == [id])
+        self.assertEqual({take.transport for take in self.sent(is_take) if take.body.get("waitMs")}, {"http"})
 
 
 class LiveQueries(Case):
