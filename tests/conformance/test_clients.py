@@ -378,10 +378,10 @@ class WebSocketCalls(Calls, Case):
         # A WebSocket rejects such a token, and would run the next request with the old one.
         driver = self.connect()
         driver.start("token", token=token("other")).ok()
-        self.increment(driver).ok()
-        self.assertEqual(self.stored(), 1)
-        events = self.near.node.call("GET", f"/events/{self.type}/ada").json["events"]
-        self.assertEqual([event["actor"] for event in events], ["other"])
+        driver.start("load", type=self.type, aggregates=1, count=4, concurrency=4).ok()
+        self.assertEqual(self.stored("a0"), 4)
+        events = self.near.node.call("GET", f"/events/{self.type}/a0").json["events"]
+        self.assertEqual([event["actor"] for event in events], ["other"] * 4)
 
     def test_worker_keeps_the_order_after_a_failure(self):
         self.subscribe()
