@@ -291,7 +291,7 @@ static int resolve_unset_root(struct gs_preparing *preparing, const struct gs_op
         return refuse_unset(preparing, op, error);
     }
     preparing->left = collecting.left;
-    /* Rights alone can keep a deleted aggregate alive. An unset that removes nothing has no valid encoding. */
+    /* Rights alone can keep a deleted aggregate alive. Version 0.2 cannot read an unset that removes nothing. */
     return emit_unset(preparing, op, cleared, gs_cleared_is_empty(cleared) ? 0 : 1);
 }
 

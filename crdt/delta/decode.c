@@ -13,6 +13,7 @@ enum {
     MARK_BYTES_MIN = 4,
     LINE_BYTES_MIN = 5,                 /* id, array, a step */
     NODE_BYTES_MIN = 3 + DOT_BYTES_MIN, /* array, type, array of a dot or more */
+    ROOT_BYTES_MIN = 5,                 /* array, type, array of two empty arrays */
     CHANGE_BYTES_MIN = 5                /* array, kind, index, path, dots */
 };
 
@@ -159,7 +160,8 @@ static const struct gs_once *read_once(struct decoding *decoding) {
 static const struct gs_cleared *read_nodes(struct decoding *decoding, const struct gs_type_ops *around, uint32_t depth,
                                            uint32_t *ret_count);
 
-/* Something must be taken away at every node: nothing else is written. `depth` counts the names that lead here. */
+/* Every node must remove something, except for the root: version 0.2 wrote an empty one for a repeated DELETE. `depth`
+ * counts the names that lead here. */
 static void read_payload(struct decoding *decoding, uint32_t depth, bool present, struct gs_cleared *node) {
     struct gs_reader *reader = decoding->reader;
     const struct gs_type_ops *ops = gs_type_find((int)node->type);
@@ -195,7 +197,7 @@ static void read_payload(struct decoding *decoding, uint32_t depth, bool present
     if (ops->clears == GS_CLEARS_PRESENCE && node->dot_count > 0) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
-    if ((present && node->presence_count == 0) || (!present && nothing) ||
+    if ((present && node->presence_count == 0) || (!present && nothing && depth > 0) ||
         (present && !gs_type_has_presence((int)node->type))) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
@@ -217,7 +219,7 @@ static const struct gs_cleared *read_nodes(struct decoding *decoding, const stru
         gs_reader_fail(reader, GS_EFORMAT);
     }
     *ret_count = count;
-    const size_t least = NODE_BYTES_MIN + (named ? NAME_BYTES_MIN : 0);
+    const size_t least = named ? NODE_BYTES_MIN + NAME_BYTES_MIN : depth > 0 ? NODE_BYTES_MIN : ROOT_BYTES_MIN;
     struct gs_cleared *nodes = allocate(decoding, count, sizeof(*nodes), least);
     decoding->owed += count * least;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {

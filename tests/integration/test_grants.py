@@ -144,13 +144,15 @@ class Grants(unittest.TestCase):
                     "GET", f"/state/player/kay{number}").status == 404)
 
     def test_deleted_twice_while_rights_are_left(self):
-        """The second deletion has nothing to remove, and must not write an event that other regions cannot decode."""
+        """The second deletion has nothing to remove, and must not write an event that version 0.2 cannot decode."""
         a, b, _ = REGIONS
         self.write(b, "lou", {**CREATE, "initial": 5})
         self.cluster.wait_converged()
         self.network.cut_all()
         statuses = [self.cluster[a].call("DELETE", "/state/player/lou").status for _ in range(2)]
+        events = self.cluster[a].call("GET", "/events/player/lou").json["events"]
         self.network.heal()
+        self.assertEqual([event["eventType"] for event in events].count("state.delete"), 1, events)
         wait_for("deleted everywhere", lambda: all(node.state("player/lou") == {} for node in self.cluster))
         self.cluster.wait_converged()
         self.assertEqual(statuses, [204, 404])

@@ -267,6 +267,32 @@ static void begin_change(struct gs_buffer *bytes, enum gs_op_kind kind) {
     gs_write_uint(bytes, 0);
 }
 
+/* An unset of a map with no dots and no members, at the root or at /m. */
+static int decode_empty_unset(uint32_t depth) {
+    struct gs_buffer bytes = {0};
+    begin_change(&bytes, GS_OP_UNSET);
+    gs_write_array(&bytes, depth);
+    if (depth > 0) {
+        gs_write_str(&bytes, "m", 1);
+    }
+    gs_write_array(&bytes, 1);
+    gs_write_array(&bytes, 2);
+    gs_write_uint(&bytes, GS_TYPE_MAP);
+    gs_write_array(&bytes, 2);
+    gs_write_array(&bytes, 0);
+    gs_write_array(&bytes, 0);
+    int error = decode_within(&bytes, SIZE_MAX);
+    gs_buffer_close(&bytes);
+    return error;
+}
+
+/* Stores of version 0.2 can contain the one at the root. */
+static void only_the_root_may_be_unset_without_effect(void **state) {
+    (void)state;
+    assert_int_equal(decode_empty_unset(0), 0);
+    assert_int_equal(decode_empty_unset(1), GS_EFORMAT);
+}
+
 enum { PADDING = 1024 * 1024 };
 
 /* A map in a map, each of which promises as many members as there are bytes left, or a share of them. */
@@ -384,6 +410,7 @@ int main(void) {
         cmocka_unit_test(totals_that_overflow_are_refused),
         cmocka_unit_test(claims_of_the_own_future_are_refused),
         cmocka_unit_test(claims_are_all_visited),
+        cmocka_unit_test(only_the_root_may_be_unset_without_effect),
         cmocka_unit_test(nested_claims_are_not_reserved_twice),
         cmocka_unit_test(flat_claims_are_measured_by_what_an_element_takes),
         cmocka_unit_test(what_is_valid_takes_a_small_multiple),
