@@ -302,26 +302,15 @@ const char *sim_grants_why_restless(const struct sim_world *world) {
     return NULL;
 }
 
-/* A node that a peer has told about homes accepts no write to the type until the schema arrives (home/told.c). */
-static const char *why_exempt(const struct sim_world *world) {
-    for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        const struct gs_home_type *home = sim_is_out(world, i) ? NULL : gs_home_type_find(world->nodes[i].core, type);
-        if (home != NULL && !home->wanted && gs_home_is_only_told(home)) {
-            return "the schema that enabled homes was lost or discarded";
-        }
-    }
-    return sim_grants_why_restless(world);
-}
-
 void sim_grants_check(struct sim_world *world) {
     const uint32_t node = (uint32_t)(world->plan.seed % (world->plan.nodes - (world->plan.retires ? 1 : 0)));
     struct player newcomer = {0};
     char sign_up[OPS_SIZE];
     snprintf(sign_up, sizeof sign_up, "[" CREATE "," GRANT "," CHANGE "]", REWARD, 0U, -REWARD);
-    if (!world->failed && why_exempt(world) == NULL) {
+    if (!world->failed && sim_grants_why_restless(world) == NULL) {
         calm_down(world);
     }
-    if (world->failed || !sim_judges(world, SIM_CHECK_LOCAL_PLAY, why_exempt(world))) {
+    if (world->failed || !sim_judges(world, SIM_CHECK_LOCAL_PLAY, sim_grants_why_restless(world))) {
         return;
     }
     gather_players(world, node);

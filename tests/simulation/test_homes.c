@@ -506,6 +506,20 @@ static void test_an_empty_disk_is_told(void **state) {
     finish(world, begin(world, 2, SIM_HOME_SWAP, 0), SIM_HOME_SAW);
 }
 
+/* The unreachable member may be the only one with the events of the round. */
+static void test_an_announced_round_ends_if_no_member_has_it(void **state) {
+    struct sim_world *world = *state;
+    struct gs_core *core = world->nodes[0].core;
+    sim_set_links(world, &world->nodes[2], 3, true);
+    sim_run(world, 30000); /* until the links are closed */
+    assert_int_equal(gs_homes_told(core, &(struct gs_owned_word){.type = thing, .round = 1}), 0);
+    sim_run(world, 3000);
+    assert_int_equal(gs_home_step_of(core, thing), GS_HOME_STOPS);
+    sim_set_links(world, &world->nodes[2], 3, false);
+    sim_run(world, 10000);
+    assert_int_equal(gs_home_step_of(core, thing), GS_HOME_NONE);
+}
+
 /* Node 0 creates the first aggregate, and lets it expire in 20 seconds. */
 static void create_expiring(struct sim_world *world) {
     static const char text[] = "[{\"op\":\"expire\",\"inSeconds\":20}]";
@@ -622,6 +636,7 @@ int main(void) {
         SCENE(test_the_newest_is_waited_for),
         SCENE(test_the_newest_after_a_way_round),
         SCENE(test_an_empty_disk_is_told),
+        cmocka_unit_test_setup_teardown(test_an_announced_round_ends_if_no_member_has_it, open_plain, close_world),
         SCENE(test_a_thing_ends_in_time_wherever_it_is),
         cmocka_unit_test_setup_teardown(test_expiry_does_not_block_on_the_home, open_cold, close_world),
         SCENE(test_a_retired_region_rests),

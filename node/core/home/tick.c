@@ -1,7 +1,9 @@
 /* The periodic work for homes: declares the next step of each type (agree.c), and ends the homes of deleted
  * aggregates (ended.c). */
 #include "node/core/home/home.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/write.h"
@@ -32,6 +34,29 @@ static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_st
     int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
     gs_buffer_close(&value);
     return error;
+}
+
+/* True if all other members are linked, and this node has applied every event that they reported. */
+static bool has_all_events(const struct gs_core *core) {
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
+        const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
+        if (gs_stable_counts(core, trusted) &&
+            (peer == NULL || !peer->heard || !gs_vector_covers(&core->origins.applied, &peer->told))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A peer announces a round before it reports its events (told.c). If no member has an event of that round, the events
+ * were lost or discarded, and the announcement must not block writes any longer. */
+static void drop_lost_round(struct gs_core *core, struct gs_home_type *home) {
+    if (home->told_round > home->greatest.round && has_all_events(core)) {
+        home->told_round = 0;
+        core->cells.names_changed = true; /* state documents name their homes */
+        core->waits.news = true;
+    }
 }
 
 static int take_step(struct gs_core *core, struct gs_home_type *home) {
@@ -90,6 +115,7 @@ int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
     homes->look_mono_ms = core->mono_ms + LOOK_MS;
     for (struct gs_table_entry *it = gs_table_next(&homes->types, NULL); it != NULL && error == 0;
          it = gs_table_next(&homes->types, it)) {
+        drop_lost_round(core, (struct gs_home_type *)it);
         error = take_step(core, (struct gs_home_type *)it);
     }
     error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
