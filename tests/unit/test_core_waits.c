@@ -237,7 +237,7 @@ static void test_a_deletion_needs_nobody(void **state) {
     struct gs_command *command = ask_for(TAKE(1), &answered);
     ((struct gs_write_change *)command->request.write.writes[0].changes)->kind = GS_WRITE_DELETE;
     core_ask(fixture, command);
-    core_tick(fixture, 1000);
+    core_tick(fixture, command->wait_ms / 4); /* it does not use up the timeout */
     core_settle(fixture);
     assert_answer(command, answered, 0);
     gs_command_free(command);

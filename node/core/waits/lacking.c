@@ -15,6 +15,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/spend.h"
 
 #include <globalstate/rights.h>
 
@@ -345,11 +346,44 @@ static void list_lacking(const struct search *search, struct gs_wait *wait) {
     }
 }
 
-/* Asks for what is missing of each counter, and lets the command wait. */
-static int gather(const struct search *search, struct gs_command *command, uint32_t first, bool *ret_waits,
-                  struct gs_update *update) {
+static bool lacks_pool(const struct search *search) {
+    const struct counter *at = search->first;
+    while (at != NULL && !(at->pool > 0 && at->keeper.origin != search->core->origins.self)) {
+        at = at->next;
+    }
+    return at != NULL;
+}
+
+/* A removal can succeed without the shares of other regions (node/core/write/spend.h). It waits for them for a quarter
+ * of the timeout plus two round trips, so that a stalled peer delays it little and later steps still have time. A
+ * DELETE waits for undrawn grants for the whole timeout. Returns the end of that wait, or UINT64_MAX. */
+static uint64_t find_shares_deadline(const struct search *search, const struct gs_command *command, uint32_t first,
+                                     uint32_t end) {
+    const struct gs_peers *peers = &search->core->peers;
+    bool removes = false;
+    bool deletes = false;
+    uint64_t round_trip_ms = 0;
+    for (uint32_t i = first; i < end; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        for (uint32_t j = 0; j < write->change_count; j++) {
+            removes = removes || gs_spend_is_asking(&write->changes[j]);
+            deletes = deletes || write->changes[j].kind == GS_WRITE_DELETE;
+        }
+    }
+    if (!removes || (deletes && lacks_pool(search))) {
+        return UINT64_MAX;
+    }
+    for (uint32_t i = 0; i < peers->count; i++) {
+        round_trip_ms = peers->list[i].round_trip_ms > round_trip_ms ? peers->list[i].round_trip_ms : round_trip_ms;
+    }
+    return command->progress.write.until_mono_ms - command->wait_ms + command->wait_ms / 4 + 2 * round_trip_ms;
+}
+
+/* Asks for what is missing of each counter, and lets the command wait until `until_mono_ms` at the latest. */
+static int gather(const struct search *search, struct gs_command *command, uint32_t first, uint64_t until_mono_ms,
+                  bool *ret_waits, struct gs_update *update) {
     struct gs_core *core = search->core;
-    struct gs_wait wait = {.command = command};
+    struct gs_wait wait = {.command = command, .look_mono_ms = until_mono_ms};
     bool asks = core->mono_ms >= command->progress.write.ask_mono_ms;
     int error = 0;
     for (const struct counter *at = search->first; asks && error == 0 && at != NULL; at = at->next) {
@@ -458,9 +492,10 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
     } else if (error == 0) {
         error = find_counters(&search, trial.events, end - first);
         const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
+        const uint64_t until_mono_ms = find_shares_deadline(&search, command, first, end);
         if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&
-            gs_waits_may(core, command)) {
-            error = gather(&search, command, first, ret_waits, update);
+            gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
+            error = gather(&search, command, first, until_mono_ms, ret_waits, update);
         }
         refused->is_unreachable = !*ret_waits;
         error = error == 0 && worst != NULL && !*ret_waits ? explain(core, worst, refused) : error;

@@ -175,13 +175,18 @@ static bool takes_away(const struct gs_write_change *change, const struct gs_op 
     return op->kind == GS_OP_UNSET && (forced || (!op->leaves_rights && (all || op->path.depth == 0)));
 }
 
-bool gs_spend_stop_asking(struct gs_write_change *change) {
+bool gs_spend_is_asking(const struct gs_write_change *change) {
     bool asked = asks(change) && change->kind == GS_WRITE_DELETE;
     const struct gs_op unset = {.kind = GS_OP_UNSET, .path.depth = 1}; /* what a document can become */
     asked = asked || (asks(change) && change->kind == GS_WRITE_PUT && takes_away(change, &unset));
     for (uint32_t i = 0; i < change->op_count && asks(change) && !asked; i++) {
         asked = takes_away(change, &change->ops[i]);
     }
+    return asked;
+}
+
+bool gs_spend_stop_asking(struct gs_write_change *change) {
+    bool asked = gs_spend_is_asking(change);
     change->leaves_shares = change->leaves_shares || asked;
     return asked;
 }

@@ -39,6 +39,8 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ops,
                        uint32_t *count, const uint32_t **ret_numbers);
 
+/* True if the change may drop counters, and asks the other regions for their shares. */
+bool gs_spend_is_asking(const struct gs_write_change *change);
 /* Makes the change spend only this region's share of the counters that it drops. False if that changes nothing. */
 bool gs_spend_stop_asking(struct gs_write_change *change);
 

@@ -131,8 +131,8 @@
     description: |
       Deletes the state that this node has applied or, with `Base-Version`, the state that the client read. Concurrent
       changes are preserved. If other regions hold rights of a bounded counter, the node first collects those rights. If
-      that fails within the `Wait` timeout, or the request has `Base-Version`, each region gives up its own rights when
-      it receives the deletion.
+      they do not arrive within a quarter of the `Wait` timeout plus two round trips (for undrawn grants, the whole
+      timeout), or the request has `Base-Version`, each region gives up its own rights when it receives the deletion.
 
       If a client writes to a deleted bounded counter, the node first waits until the reachable regions have given up
       their rights, at most for the `Wait` timeout. It then starts a new counter. If an unreachable region still holds
