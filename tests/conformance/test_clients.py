@@ -385,12 +385,17 @@ class WebSocketCalls(Calls, Case):
 
     def test_worker_keeps_the_order_after_a_failure(self):
         self.subscribe()
-        ada = [self.write(), self.write(event_type="fail"), self.write()]
-        bob = self.write("bob")
+        ordered = [self.write(), self.write(event_type="fail"), self.write()]
+        ops = [{"op": "increment", "path": "/n", "by": 1}]
+        changes = [{"aggregateType": self.type, "aggregateId": name, "ops": ops} for name in ("bob", "ada")]
+        trade = self.near.node.call("POST", "/events", {"eventType": "trade", "changes": changes})
+        self.assertLess(trade.status, 300, trade)
+        ordered += [trade.json["eventId"], self.write("bob")]
+        unrelated = self.write("eve")
         worker = self.connect().start("work", subscription=self.type)
-        worker.expect("four events", lambda: len(self.handled(worker)) == 4)
+        worker.expect("six events", lambda: len(self.handled(worker)) == 6)
         self.wait_acknowledged(worker)
-        self.assertEqual([id for id in self.handled(worker) if id != bob], ada)
+        self.assertEqual([id for id in self.handled(worker) if id != unrelated], ordered)
         self.assertEqual(worker.cancel()["outcome"], "canceled")
 
     def test_worker_without_subscription(self):
