@@ -7,3 +7,8 @@ if get_option('b_sanitize') == 'none' and find_program('npm', required: false).f
 elif get_option('b_sanitize') == 'none'
   test('client_typescript', unavailable, args: 'npm', suite: 'integration')
 endif
+if get_option('b_sanitize') == 'none' and find_program('mcs', required: false).found()
+  test('client_csharp', python3, suite: 'integration', timeout: 600, args: [files('test_csharp.py'), globalstate_exe])
+elif get_option('b_sanitize') == 'none'
+  test('client_csharp', unavailable, args: 'mono-mcs', suite: 'integration')
+endif

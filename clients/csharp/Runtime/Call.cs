@@ -1,0 +1,158 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+
+namespace GlobalState
+{
+    /// <summary>A request, and the properties of it that decide how it is retried (specification, section 2).</summary>
+    internal sealed class Call
+    {
+        private const int MaxWaitMs = 3600 * 1000;
+        private const int MaxSocketBodyChars = 1 << 20; // The node closes a WebSocket after a message of over 4 MiB.
+        private static readonly char[] Slash = { '/' };
+        private static readonly HashSet<string> RepeatableOps = new HashSet<string>
+        {
+            "add", "remove", "unset", "max", "min", "observe", "reset", "enable", "disable", "require", "expire",
+        };
+
+        public Call(string method, string path, Json body, CallOptions options = null)
+        {
+            if (path == null || path.Length == 0 || path[0] != '/')
+                throw new ArgumentException("The path must begin with a slash, as in /cluster.", nameof(path));
+            Method = HeaderText(method, nameof(method)).ToUpperInvariant();
+            Body = body?.ToString();
+            Target = path;
+            if (options != null)
+                Apply(options);
+            int question = Target.IndexOf('?', StringComparison.Ordinal);
+            if (question >= 0)
+            {
+                foreach (string parameter in Target.Substring(question + 1).Split('&'))
+                    AddWait(parameter.StartsWith("wait=", StringComparison.Ordinal) ? parameter.Substring(5) : null);
+            }
+            Classify(question < 0 ? Target : Target.Substring(0, question), body ?? Json.Null);
+            if (IsWorkerCall && body != null)
+                WaitMs += body["waitMs"].Int64OrZero();
+            WaitMs = Math.Max(0, Math.Min(WaitMs, MaxWaitMs));
+        }
+
+        public string Method { get; }
+
+        /// <summary>The path with its query.</summary>
+        public string Target { get; private set; }
+
+        public string Body { get; }
+
+        /// <summary>The application's headers, or null.</summary>
+        public Dictionary<string, string> Headers { get; private set; }
+
+        public string Key { get; set; }
+
+        public bool NeedsGeneratedKey { get; private set; }
+
+        public TimeSpan? Timeout { get; set; }
+
+        public long WaitMs { get; private set; }
+
+        public bool IsRead { get; private set; }
+
+        public bool IsRepeatable { get; private set; }
+
+        /// <summary>True for a subscription's take and done.</summary>
+        public bool IsWorkerCall { get; private set; }
+
+        /// <summary>True if a successful response that is not JSON cannot have come from the node.</summary>
+        public bool HasJsonResponse { get; private set; }
+
+        public bool IsSocketRoute { get; private set; }
+
+        /// <summary>The aggregate type that the call writes, if there is exactly one.</summary>
+        public string Type { get; private set; }
+
+        /// <summary>If set, the only region that the call may use.</summary>
+        public Link Link { get; set; }
+
+        public bool CanRetryIfUncertain => Key != null || IsWorkerCall || (Method != "POST" && Method != "PATCH");
+
+        /// <summary>Returns a call that changes nothing and reads no aggregate.</summary>
+        public static Call Probe() => new Call("POST", "/state/read", Json.Map().With("aggregates", Json.List()));
+
+        public static string HeaderText(string text, string parameter)
+        {
+            foreach (char c in text ?? throw new ArgumentNullException(parameter))
+            {
+                if (c < ' ' || c > '~')
+                    throw new ArgumentException("Headers and tokens must be printable ASCII.", parameter);
+            }
+            return text;
+        }
+
+        public static string Segment(string name)
+        {
+            if (string.IsNullOrEmpty(name) || name == "." || name == "..")
+                throw new ArgumentException("A type, id or name must not be null, empty, \".\" or \"..\".");
+            return "/" + Uri.EscapeDataString(name);
+        }
+
+        private static bool IsRepeatableChange(Json change) =>
+            change["once"].Text != null || (change["ops"].Items.All(IsRepeatableOp) &&
+                change["changes"].Items.All(IsRepeatableChange) && change["events"].Items.All(IsRepeatableChange));
+
+        // A set of a number, array or map may become an increment or an insertion, depending on the field's type.
+        private static bool IsRepeatableOp(Json op)
+        {
+            JsonKind kind = op["value"].Kind;
+            switch (op["op"].Text)
+            {
+                case null: return false;
+                case "increment": return op["once"].Text != null;
+                case "set": return kind == JsonKind.Text || kind == JsonKind.Boolean || kind == JsonKind.Null;
+                default: return RepeatableOps.Contains(op["op"].Text);
+            }
+        }
+
+        private void Apply(CallOptions options)
+        {
+            foreach (KeyValuePair<string, string> parameter in options.Parameters)
+            {
+                Target += (Target.Contains('?', StringComparison.Ordinal) ? "&" : "?") +
+                    Uri.EscapeDataString(parameter.Key) + "=" + Uri.EscapeDataString(parameter.Value);
+            }
+            Headers = new Dictionary<string, string>(options.Headers, StringComparer.OrdinalIgnoreCase);
+            if (Headers.ContainsKey("Authorization") || Headers.ContainsKey("Causal-Token"))
+                throw new ArgumentException("Use the client's AccessToken and AddCausalToken instead of headers.");
+            Headers.Remove("Idempotency-Key", out string header);
+            string key = options.IdempotencyKey ?? header;
+            Key = key == null ? null : HeaderText(key, nameof(options));
+            Timeout = options.Timeout;
+            AddWait(Headers.GetValueOrDefault("Wait"));
+            AddWait(Headers.GetValueOrDefault("Causal-Wait"));
+        }
+
+        private void AddWait(string text) =>
+            WaitMs += int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
+
+        private void Classify(string path, Json body)
+        {
+            string[] parts = path.Split(Slash);
+            bool post = Method == "POST";
+            bool state = parts[1] == "state" && parts.Length > 2;
+            bool events = post && path == "/events";
+            IsRead = Method == "GET" || Method == "HEAD" ||
+                (post && (path == "/state/read" || path == "/stream/ticket"));
+            IsWorkerCall = post && parts.Length == 4 && parts[1] == "subscriptions" &&
+                (parts[3] == "take" || parts[3] == "done");
+            IsRepeatable = (events || (state && Method == "PATCH")) && IsRepeatableChange(body);
+            HasJsonResponse = Method != "HEAD" &&
+                (events || IsWorkerCall || (state && (parts.Length <= 4 || parts[4] == "entries")));
+            // Only HTTP can cancel a waiting take, which would otherwise lease events to a stopped worker.
+            IsSocketRoute = HasJsonResponse && (Body == null || Body.Length <= MaxSocketBodyChars) &&
+                !(IsWorkerCall && body["waitMs"].Int64OrZero() > 0);
+            Type = state ? parts[2] : body["aggregateType"].Text;
+            NeedsGeneratedKey = Key == null && !IsRead && (state || events);
+            if (Key?.Length == 0)
+                Key = null;
+        }
+    }
+}

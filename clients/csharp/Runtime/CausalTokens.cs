@@ -1,0 +1,106 @@
+using System;
+using System.Collections.Generic;
+using System.Threading.Tasks;
+
+namespace GlobalState
+{
+    /// <summary>The causal tokens that no later token is known to cover (specification, section 4).</summary>
+    internal sealed class CausalTokens
+    {
+        private const int MaxTokens = 4096; // Limits only Add. Responses add at most one token per call in progress.
+        private readonly List<Entry> entries = new List<Entry>();
+        private long count;
+
+        public string Newest
+        {
+            get
+            {
+                lock (entries)
+                    return entries.Count == 0 ? null : entries[entries.Count - 1].Token;
+            }
+        }
+
+        /// <summary>The number of tokens received so far. Read it before sending a request.</summary>
+        public long Mark
+        {
+            get
+            {
+                lock (entries)
+                    return count;
+            }
+        }
+
+        public void Add(string token)
+        {
+            lock (entries)
+            {
+                entries.RemoveAll(entry => entry.Link == null && entry.Token == token);
+                if (entries.Count >= MaxTokens)
+                    throw new InvalidOperationException("4,096 causal tokens are unused. Make a call first.");
+                entries.Add(new Entry { Token = token, Number = ++count });
+            }
+        }
+
+        public void Clear()
+        {
+            lock (entries)
+                entries.Clear();
+        }
+
+        /// <summary>Returns the tokens that came from elsewhere, oldest first, or null if there are none.</summary>
+        public List<Entry> ForeignTo(Link link)
+        {
+            List<Entry> foreign = null;
+            lock (entries)
+            {
+                foreach (Entry entry in entries)
+                {
+                    if (entry.Link != link)
+                        (foreign = foreign ?? new List<Entry>()).Add(entry);
+                }
+            }
+            return foreign;
+        }
+
+        public void Record(Link link, long mark, Entry carried, Response response)
+        {
+            string token = response?.Header("Causal-Token");
+            if (string.IsNullOrEmpty(token))
+                return;
+            Entry covered = response.Status < 400 ? carried : null;
+            lock (entries)
+            {
+                entries.RemoveAll(entry =>
+                    entry == covered || (entry.Link == link && (entry.Number <= mark || entry.Token == token)));
+                entries.Add(new Entry { Token = token, Link = link, Number = ++count });
+            }
+        }
+
+        internal sealed class Entry
+        {
+            private readonly object gate = new object();
+            private Link deliveredTo;
+            private Task<Attempt> delivery;
+
+            public string Token { get; set; }
+
+            public Link Link { get; set; }
+
+            public long Number { get; set; }
+
+            /// <summary>Sends the token to a region. Concurrent calls share one request.</summary>
+            public Task<Attempt> Deliver(Link link, Func<Entry, Task<Attempt>> send)
+            {
+                lock (gate)
+                {
+                    if (deliveredTo != link || (delivery.IsCompleted && delivery.Result.Error != null))
+                    {
+                        deliveredTo = link;
+                        delivery = send(this);
+                    }
+                    return delivery;
+                }
+            }
+        }
+    }
+}

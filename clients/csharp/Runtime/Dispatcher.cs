@@ -1,0 +1,195 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace GlobalState
+{
+    /// <summary>Runs calls: keys, retries, failover and causal tokens (specification, sections 1 to 5).</summary>
+    internal sealed class Dispatcher : IDisposable
+    {
+        private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
+        private readonly string keyPrefix = Guid.NewGuid().ToString("N") + "-";
+        private readonly Recent<Link> uncertainKeys = new Recent<Link>(1024);
+        private readonly Recent<string> volatileTypes = new Recent<string>(1024);
+        private readonly HttpTransport http;
+        private readonly TimeSpan timeout;
+        private readonly bool useSockets;
+        private long keys;
+
+        public Dispatcher(ClientOptions options)
+        {
+            if (options.Regions.Count == 0)
+                throw new ArgumentException("Add a region: new Region(\"https://eu.example\").", nameof(options));
+            if (options.Timeout <= TimeSpan.Zero)
+                throw new ArgumentException("Timeout must be positive, such as 30 seconds.", nameof(options));
+            Lifetime = lifetime.Token;
+            Tokens = new AccessTokens(options);
+            Links = options.Regions.Select(region => new Link(region, Tokens, Lifetime)).ToArray();
+            http = new HttpTransport(options.Regions);
+            timeout = options.Timeout;
+            useSockets = options.WebSocketRequests;
+        }
+
+        /// <summary>Canceled when the client is disposed.</summary>
+        public CancellationToken Lifetime { get; }
+
+        public Link[] Links { get; }
+
+        public AccessTokens Tokens { get; }
+
+        public CausalTokens Causal { get; } = new CausalTokens();
+
+        public void Dispose()
+        {
+            lifetime.Cancel();
+            foreach (Link link in Links)
+                link.Close();
+            http.Dispose();
+        }
+
+        public async Task<Response> RunAsync(Call call, CancellationToken cancel)
+        {
+            if (Lifetime.IsCancellationRequested)
+                throw new ObjectDisposedException(nameof(GlobalStateClient));
+            var progress = new Progress(call, call.Timeout ?? timeout);
+            if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Link earlier)
+                progress.MarkUncertain(earlier);
+            if (call.NeedsGeneratedKey && (call.Type == null || volatileTypes.Find(call.Type) == null))
+                call.Key = keyPrefix + Interlocked.Increment(ref keys).ToString(CultureInfo.InvariantCulture);
+            try
+            {
+                return await RetryAsync(call, progress, cancel).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (call.Key != null && progress.Pinned != null && progress.IsUncertain)
+                    uncertainKeys.Set(call.Key, progress.Pinned);
+                else if (call.Key != null && progress.Pinned != null)
+                    uncertainKeys.Remove(call.Key);
+            }
+        }
+
+        private async Task<Response> RetryAsync(Call call, Progress progress, CancellationToken cancel)
+        {
+            for (int retry = 0; ; retry++)
+            {
+                ThrowIfCanceled(cancel);
+                Link link = Choose(progress);
+                Attempt attempt = await AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);
+                progress.Record(link, attempt);
+                if (attempt.Suspends)
+                    link.Calls.Begin(attempt.RetryAfterMs);
+                if (attempt.Outcome == Outcome.Final)
+                {
+                    link.Calls.Clear();
+                    if (attempt.Error == null)
+                        return attempt.Response;
+                    if (DropsKey(call, attempt.Problem))
+                        continue;
+                    if (attempt.Problem.Status != 401 || Timing.Now >= progress.Deadline ||
+                        !await HasNewTokenAsync(progress, cancel).ConfigureAwait(false))
+                        throw progress.Rejection();
+                    if (retry == 0)
+                        continue;
+                }
+                ThrowIfCanceled(cancel);
+                Link next = Choose(progress);
+                long delay = next != link && !next.Calls.IsActive ? 0
+                    : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
+                if (Timing.Now + delay >= progress.Deadline ||
+                    (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain))
+                    throw progress.Failure();
+                await Timing.EndsBy(Task.Delay(Timing.Until(Timing.Now + delay), Lifetime), long.MaxValue, cancel)
+                    .ConfigureAwait(false);
+            }
+        }
+
+        private void ThrowIfCanceled(CancellationToken cancel)
+        {
+            cancel.ThrowIfCancellationRequested();
+            Lifetime.ThrowIfCancellationRequested();
+        }
+
+        private Link Choose(Progress progress) => progress.Pinned ?? Link.Choose(Links, link => link.Calls);
+
+        private bool DropsKey(Call call, ProblemException problem)
+        {
+            if (!call.NeedsGeneratedKey || call.Key == null || problem.Code != "volatile_type" ||
+                problem.Problem["field"].Text != "Idempotency-Key")
+                return false;
+            if (call.Type != null)
+                volatileTypes.Set(call.Type, call.Type);
+            call.Key = null;
+            return true;
+        }
+
+        private async Task<bool> HasNewTokenAsync(Progress progress, CancellationToken cancel)
+        {
+            try
+            {
+                Task<Credential> current = Tokens.GetAsync(progress.Context, progress.Deadline, cancel);
+                return (await current.ConfigureAwait(false)).Token != progress.Credential.Token;
+            }
+            catch (Exception)
+            {
+                return true; // The next attempt calls the provider again, and reports its failure.
+            }
+        }
+
+        private async Task<Attempt> AttemptAsync(Link link, Call call, Progress progress, CancellationToken cancel)
+        {
+            try
+            {
+                progress.Credential =
+                    await Tokens.GetAsync(progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
+            }
+            catch (Exception error)
+            {
+                return new Attempt(Outcome.NotApplied, error, false);
+            }
+            List<CausalTokens.Entry> foreign = Causal.ForeignTo(link);
+            Attempt failure = foreign == null || foreign.Count == 1 ? null
+                : await DeliverAsync(link, foreign, progress, cancel).ConfigureAwait(false);
+            return failure ??
+                await SendAsync(link, call, foreign?[foreign.Count - 1], progress, cancel).ConfigureAwait(false);
+        }
+
+        // Sends all tokens except the newest in requests of their own. Returns null if the call can follow.
+        private async Task<Attempt> DeliverAsync(
+            Link link, List<CausalTokens.Entry> foreign, Progress progress, CancellationToken cancel)
+        {
+            Call probe = Call.Probe();
+            var shared = new Progress(probe, timeout) { Credential = progress.Credential, Context = progress.Context };
+            Task<Attempt[]> all = Task.WhenAll(foreign.Take(foreign.Count - 1).Select(
+                token => token.Deliver(link, entry => SendAsync(link, probe, entry, shared, Lifetime))));
+            if (!await Timing.EndsBy(all, progress.Deadline, cancel).ConfigureAwait(false))
+                return new Attempt(Outcome.NotApplied, new TimeoutException($"{link.Region} did not respond."), false);
+            // A token without the scope state:read cannot make these requests, but may still write.
+            Attempt failed = (await all.ConfigureAwait(false)).FirstOrDefault(
+                attempt => attempt.Error != null && attempt.Problem?.Status != 403);
+            progress.WasCallSent = failed == null;
+            return failed?.Outcome == Outcome.Uncertain
+                ? new Attempt(Outcome.NotApplied, failed.Error, failed.Suspends) : failed;
+        }
+
+        private async Task<Attempt> SendAsync(
+            Link link, Call call, CausalTokens.Entry causal, Progress progress, CancellationToken cancel)
+        {
+            progress.WasCallSent = true;
+            RequestSocket socket = !useSockets || !call.IsSocketRoute ? null : await link.SocketAsync(
+                progress.Credential, progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
+            if (cancel.IsCancellationRequested || Lifetime.IsCancellationRequested)
+                return new Attempt(Outcome.NotApplied, new OperationCanceledException(), false);
+            long deadline = Math.Min(Timing.Now + Attempt.TimeoutMs + call.WaitMs, progress.Deadline);
+            long mark = Causal.Mark;
+            Attempt attempt = await (socket != null ? socket.SendAsync(call, causal?.Token, deadline, cancel)
+                : http.SendAsync(link.Region, call, progress.Credential.Token, causal?.Token, deadline, cancel))
+                .ConfigureAwait(false);
+            Causal.Record(link, mark, causal, attempt.Response);
+            return attempt;
+        }
+    }
+}

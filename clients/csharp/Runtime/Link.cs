@@ -1,0 +1,113 @@
+using System;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace GlobalState
+{
+    /// <summary>One client's view of a region: its suspensions, and its WebSocket for requests.</summary>
+    internal sealed class Link
+    {
+        private const int OpeningWaitMs = 1000;
+        private const int UnsupportedMs = 5 * 60 * 1000; // The node may have been upgraded after this time.
+        private readonly object gate = new object();
+        private readonly Suspension reopening = new Suspension();
+        private readonly AccessTokens tokens;
+        private readonly CancellationToken lifetime;
+        private Task<RequestSocket> opening;
+        private long waitUntil;
+
+        public Link(Region region, AccessTokens tokens, CancellationToken lifetime)
+        {
+            Region = region;
+            this.tokens = tokens;
+            this.lifetime = lifetime;
+        }
+
+        public Region Region { get; }
+
+        public Suspension Calls { get; } = new Suspension();
+
+        public Suspension LiveQueries { get; } = new Suspension();
+
+        /// <summary>Returns the first region that is not suspended, or else the one that resumes first.</summary>
+        public static Link Choose(Link[] links, Func<Link, Suspension> suspension)
+        {
+            Link best = links[0];
+            foreach (Link link in links)
+            {
+                if (!suspension(link).IsActive)
+                    return link;
+                if (suspension(link).End < suspension(best).End)
+                    best = link;
+            }
+            return best;
+        }
+
+        /// <summary>Returns a WebSocket that has accepted the token, or null if the attempt must use HTTP.</summary>
+        public async Task<RequestSocket> SocketAsync(
+            Credential credential, SynchronizationContext context, long deadline, CancellationToken cancel)
+        {
+            Task<RequestSocket> task;
+            long until;
+            lock (gate)
+            {
+                if (opening == null || (opening.IsCompleted && opening.Result?.IsClosed != false))
+                {
+                    if (reopening.IsActive)
+                        return null;
+                    waitUntil = Timing.Now + OpeningWaitMs;
+                    opening = OpenAsync(credential, context);
+                }
+                task = opening;
+                until = waitUntil;
+            }
+            // Half of the remaining time is reserved for HTTP.
+            long latest = Timing.Now + Math.Min(Timing.Until(deadline) / 2, OpeningWaitMs);
+            if (!task.IsCompleted && !await Timing.EndsBy(task, Math.Min(until, latest), cancel).ConfigureAwait(false))
+                return null;
+            RequestSocket socket = await task.ConfigureAwait(false);
+            if (socket == null)
+                return null;
+            Task<bool> authorized = socket.AuthorizeAsync(credential);
+            bool ended = await Timing.EndsBy(authorized, latest, cancel).ConfigureAwait(false);
+            return ended && await authorized.ConfigureAwait(false) ? socket : null;
+        }
+
+        /// <summary>Closes the WebSocket, also one that is still being opened.</summary>
+        public void Close()
+        {
+            lock (gate)
+                opening?.ContinueWith(opened => opened.Result?.Dispose(), TaskScheduler.Default);
+        }
+
+        private async Task<RequestSocket> OpenAsync(Credential credential, SynchronizationContext context)
+        {
+            Wire wire;
+            try
+            {
+                wire = await Handshake.OpenAsync(Region, credential.Token, lifetime).ConfigureAwait(false);
+            }
+            catch (Exception)
+            {
+                reopening.Begin(); // HTTP attempts report what is wrong with the region or the token.
+                return null;
+            }
+            var socket = new RequestSocket(wire, credential, Calls);
+            Action renew = () => Timing.Abandon(RenewAsync(socket, context));
+            if (await socket.StartAsync(renew, lifetime).ConfigureAwait(false))
+            {
+                reopening.Clear();
+                return socket;
+            }
+            socket.Dispose();
+            reopening.Begin(socket.IsUnsupported ? UnsupportedMs : 0);
+            return null;
+        }
+
+        private async Task RenewAsync(RequestSocket socket, SynchronizationContext context)
+        {
+            Task<Credential> current = tokens.GetAsync(context, Timing.Now + 30000, lifetime);
+            await socket.AuthorizeAsync(await current.ConfigureAwait(false)).ConfigureAwait(false);
+        }
+    }
+}

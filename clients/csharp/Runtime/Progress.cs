@@ -1,0 +1,70 @@
+using System;
+using System.Collections.Generic;
+using System.Threading;
+
+namespace GlobalState
+{
+    /// <summary>What the attempts of one call have established (specification, rules 3.2 and 3.4).</summary>
+    internal sealed class Progress
+    {
+        private readonly Call call;
+        private HashSet<Link> uncertain; // The regions that may have applied the write.
+        private ProblemException lastProblem;
+        private Exception lastError;
+
+        public Progress(Call call, TimeSpan timeout)
+        {
+            this.call = call;
+            Deadline = Timing.Now + (long)timeout.TotalMilliseconds + call.WaitMs;
+            Pinned = call.Link;
+        }
+
+        public long Deadline { get; }
+
+        public SynchronizationContext Context { get; set; } = SynchronizationContext.Current;
+
+        /// <summary>The access token of the latest attempt.</summary>
+        public Credential Credential { get; set; }
+
+        /// <summary>False if the latest response belongs to a request that only delivered a causal token.</summary>
+        public bool WasCallSent { get; set; }
+
+        /// <summary>If set, the only region that further attempts may use.</summary>
+        public Link Pinned { get; private set; }
+
+        public bool IsUncertain => uncertain?.Count > 0;
+
+        public void MarkUncertain(Link link)
+        {
+            (uncertain = uncertain ?? new HashSet<Link>()).Add(link);
+            if (!call.IsRepeatable)
+                Pinned = link;
+        }
+
+        public void Record(Link link, Attempt attempt)
+        {
+            ProblemException problem = attempt.Problem;
+            lastError = attempt.Error;
+            if (problem != null && (problem.Code != null || attempt.Outcome == Outcome.Final))
+                lastProblem = problem;
+            if (attempt.Outcome == Outcome.Uncertain && !call.IsRead)
+                MarkUncertain(link);
+            else if (attempt.Error == null)
+                uncertain = null;
+            else if (attempt.Outcome == Outcome.Final && WasCallSent && problem.Code != null &&
+                     !Handshake.IsDenial(problem))
+                uncertain?.Remove(link);
+        }
+
+        /// <summary>Returns the outcome after a final error response.</summary>
+        public Exception Rejection() => IsUncertain ? new UncertainException(call.Key, lastError) : lastError;
+
+        /// <summary>Returns the outcome when no further attempt is possible.</summary>
+        public Exception Failure()
+        {
+            if (IsUncertain && lastProblem?.Code != "not_yet_stored")
+                return new UncertainException(call.Key, lastError);
+            return (Exception)lastProblem ?? new NotSentException(lastError);
+        }
+    }
+}

@@ -1,0 +1,248 @@
+// The cases of test_csharp.py. usage: CsharpCases.exe CASE [URL STREAM [UNREACHABLE-URL...]]
+using System;
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using GlobalState;
+
+/// <summary>Runs all callbacks on one thread, as a game engine does.</summary>
+sealed class GameLoop : SynchronizationContext
+{
+    readonly BlockingCollection<Action> queue = new BlockingCollection<Action>();
+
+    public override void Post(SendOrPostCallback callback, object state) => queue.Add(() => callback(state));
+
+    public void Run(Func<Task> game)
+    {
+        SetSynchronizationContext(this);
+        Task task = game();
+        task.ContinueWith(_ => queue.Add(() => { }));
+        while (!task.IsCompleted)
+            queue.Take()();
+        task.GetAwaiter().GetResult();
+    }
+}
+
+static class Cases
+{
+    static string[] arguments;
+
+    static void Main(string[] args)
+    {
+        arguments = args;
+        var culture = (CultureInfo)CultureInfo.InvariantCulture.Clone();
+        culture.NumberFormat.NumberDecimalSeparator = ",";
+        culture.NumberFormat.NegativeSign = "~";
+        CultureInfo.DefaultThreadCurrentCulture = culture;
+        var cases = new Dictionary<string, Func<Task>>
+        {
+            ["json"] = JsonValues, ["operations"] = Operations, ["context"] = Context, ["renewal"] = Renewal,
+            ["routes"] = () => Routes(true), ["http_routes"] = () => Routes(false), ["unreachable"] = Unreachable,
+        };
+        new GameLoop().Run(cases[args[0]]);
+        Console.WriteLine("passed");
+    }
+
+    static void Equal(object expected, object actual)
+    {
+        if (!Equals(expected, actual is Json ? actual.ToString() : actual))
+            throw new Exception($"expected {expected}, got {actual}");
+    }
+
+    static async Task<T> Fails<T>(Func<Task> action) where T : Exception
+    {
+        try
+        {
+            await action();
+        }
+        catch (T error)
+        {
+            return error;
+        }
+        throw new Exception($"expected {typeof(T)}");
+    }
+
+    static Task Throws<T>(Func<object> action) where T : Exception => Fails<T>(() => Task.FromResult(action()));
+
+    static GlobalStateClient Connect(bool webSocket = true, Func<CancellationToken, Task<string>> provider = null) =>
+        new GlobalStateClient(new ClientOptions
+        {
+            Regions = { new Region(arguments[1], arguments[2]) },
+            AccessToken = provider == null ? Environment.GetEnvironmentVariable("TOKEN") : null,
+            AccessTokenProvider = provider,
+            WebSocketRequests = webSocket,
+            Timeout = TimeSpan.FromSeconds(90),
+        });
+
+    static async Task JsonValues()
+    {
+        foreach (long n in new[] { long.MinValue, long.MaxValue, 9007199254740993, -1, 0 })
+            Equal(n, Json.Parse(Json.List(n).ToString())[0].AsInt64());
+        const string text = "{\"a\":[1.0,-2e-3,18446744073709551616,true,false,null],\"\":{},\"b\":[]}";
+        Equal(text, Json.Parse(" \n" + text.Replace(",", " ,\t") + "\r"));
+        Equal("\"\\/\b\f\n\r\té😀", Json.Parse("\"\\\"\\\\\\/\\b\\f\\n\\r\\t\\u00E9\\ud83d\\ude00\"").AsString());
+        string all = new string(Enumerable.Range(0, 65536).Select(c => (char)c).ToArray());
+        Equal(all, Json.Parse(((Json)all).ToString()).AsString());
+        Equal("[-0.5,76561198012345679]", Json.List(-0.5, 76561198012345679UL));
+        Equal(-0.002, Json.Parse(text)["a"][1].AsDouble());
+        Equal(1L, Json.Parse(text)["a"][0].AsInt64());
+        Equal(true, Json.Parse(text)["missing"][3]["x"].IsNull);
+        foreach (string bad in new[] { "", "01", "-", "1.", "1e", "+1", "[1,]", "{\"a\"}", "{\"a\":1,}", "{a:1}", "tru",
+            "\"a", "\"\n\"", "\"\\x\"", "\"\\u12\"", "\"\\u12g4\"", "\"\\", "1 2", "1\0", new string('[', 100000) })
+            await Throws<FormatException>(() => Json.Parse(bad));
+        await Throws<InvalidCastException>(() => Json.Parse("9007199254740993").AsDouble());
+        await Throws<InvalidCastException>(() => Json.Parse("9223372036854775808").AsInt64());
+        await Throws<InvalidCastException>(() => Json.Parse("1.5").AsInt64());
+        await Throws<InvalidCastException>(() => Json.Null.With("a", 1));
+        await Throws<OverflowException>(() => (Json)ulong.MaxValue);
+        await Throws<ArgumentOutOfRangeException>(() => (Json)double.NaN);
+        Json cycle = Json.Map();
+        await Throws<InvalidOperationException>(() => cycle.With("self", cycle).ToString());
+    }
+
+    static async Task Operations()
+    {
+        using (GlobalStateClient gs = Connect())
+        {
+            await gs.PatchStateAsync("ops", "a", new Patch(
+                Op.Set("/name", "Åda 😀"), Op.Set("/nothing", null), Op.Set("/old", 1),
+                Op.Increment("/n", 5, "gift"),
+                Op.Add("/tags", "x"), Op.Add("/tags", "y"), Op.Max("/high", long.MaxValue), Op.Min("/low", -1.5),
+                Op.Enable("/on"), Op.Observe("/seen", "u"), Op.Reset("/board", 2), Op.Append("/log", 1),
+                Op.Insert("/list", 0, "a"), Op.Create("/coins", "bounded_counter", 0, 10)));
+            await gs.PatchStateAsync("ops", "a", new Patch(
+                Op.ScoreTo("/board", "a", 10), Op.ScoreBy("/board", "b", 7), Op.ScoreMax("/board", "c", 30),
+                Op.ScoreMin("/board", "d", 2), Op.InsertRange("/list", 1, new Json[] { "b", "c" }),
+                Op.ExpireIn(TimeSpan.FromHours(1))));
+            State state = await gs.PatchStateAsync("ops", "a", new Patch(
+                Op.Require("/n", min: 5, max: 5), Op.Require("/tags", contains: "x", exists: true),
+                Op.Require("/nothing", equals: Json.Null), Op.Unset("/old"), Op.Increment("/n", 5, "gift"),
+                Op.Remove("/tags", "x"), Op.Disable("/on"), Op.AppendRange("/log", new Json[] { 2, 3 }, 2),
+                Op.Delete("/list", 0, 2), Op.ScoreMax("/board", "c", 1), Op.ScoreMin("/board", "d", 9),
+                Op.ExpireAt(new DateTimeOffset(DateTime.UtcNow.Year + 2, 1, 1, 2, 0, 0, TimeSpan.FromHours(2)))));
+            Equal("[\"Åda \\ud83d\\ude00\",null,5,[\"y\"],9223372036854775807,-1.5,false,1,[2,3],[\"c\"],10]",
+                Json.List("name old n tags high low on seen log list coins".Split(' ').Select(n => state.Value[n])));
+            Equal($"{DateTime.UtcNow.Year + 2}-01-01T00:00:00.000Z", state.Document["expiresAt"].AsString());
+            Equal(true, (await gs.PatchStateAsync("ops", "a", Op.ExpireAt(null))).Document["expiresAt"].IsNull);
+            Json top = await gs.GetEntriesAsync("ops", "a", "/board", new CallOptions().Query("top", 4));
+            Equal("[30,10,7,2]", Json.List(top["entries"].Items.Select(entry => entry["score"])));
+            var failed = await Fails<ProblemException>(
+                () => gs.PatchStateAsync("ops", "a", Op.Require("/n", min: 6, reason: "poor")));
+            Equal("guard_failed poor", $"{failed.Code} {failed.Reason}");
+            Equal("{\"op\":\"transfer\",\"path\":\"/c\",\"to\":\"us\",\"by\":1}", Op.Transfer("/c", "us", 1).ToJson());
+        }
+    }
+
+    static async Task Routes(bool webSocket)
+    {
+        string type = webSocket ? "socket" : "http";
+        using (GlobalStateClient gs = Connect(webSocket))
+        {
+            State made = await gs.CreateStateAsync(
+                type, Json.Map().With("n", 1), new CallOptions().Query("prefix", "p:"));
+            Equal("p:", made.Id.Substring(0, 2));
+            string large = new string('é', 30000);
+            await gs.PutStateAsync(type, made.Id, made.Value.With("text", large),
+                new CallOptions().Header("Base-Version", made.ETag));
+            Equal(large, (await gs.GetStateAsync(type, made.Id)).Value["text"].AsString());
+            Equal(412, (await Fails<ProblemException>(() => gs.PatchStateAsync(
+                type, made.Id, Op.Enable("/on"), new CallOptions().Header("If-Match", made.ETag)))).Status);
+            var patch = new Patch(Op.Increment("/n", 2));
+            await gs.PostEventsAsync(Json.Map().With("eventType", "trade")
+                .With("changes", Json.List(patch.For(type, "a"), patch.For(type, "b"))));
+            StatePage first = await gs.ListStatesAsync(type, new CallOptions().Query("limit", 1));
+            StatePage rest = await gs.ListStatesAsync(type, new CallOptions().Query("cursor", first.Next));
+            Equal($"a b {made.Id}", string.Join(" ", first.Items.Concat(rest.Items).Select(state => state.Id)));
+            State minimal = await gs.PatchStateAsync(
+                type, "a", patch, new CallOptions().Header("Prefer", "return=minimal"));
+            Equal(true, minimal.Value.IsNull && minimal.ETag != null);
+            await gs.DeleteStateAsync(type, "a");
+            Equal(null, await gs.GetStateAsync(type, "a"));
+            Equal(JsonKind.Text, (await gs.SendAsync("GET", "/metrics")).Body.Kind);
+            await Fails<ArgumentException>(() => gs.GetStateAsync(type, ".."));
+            await Throws<ArgumentException>(() => new CallOptions().Header("Wait", "1\r\nOther: 2"));
+        }
+    }
+
+    static async Task Context()
+    {
+        Thread game = Thread.CurrentThread;
+        var calls = new ConcurrentQueue<string>();
+        Action<string> note = name => calls.Enqueue(Thread.CurrentThread == game ? name : name + " elsewhere");
+        int asked = 0;
+        Func<CancellationToken, Task<string>> provider = _ =>
+        {
+            note("token");
+            if (++asked == 2)
+                throw new InvalidOperationException("the identity provider is unavailable");
+            return Task.FromResult(asked == 1 ? "invalid" : Environment.GetEnvironmentVariable("TOKEN"));
+        };
+        GlobalStateClient gs = Connect(true, provider);
+        await gs.SendAsync("PUT", "/subscriptions/context", Json.Map().With("types", Json.List("context")));
+        var steps = new SemaphoreSlim(0);
+        LiveQuery query = new LiveQuery().FollowPrefix("context", "a");
+        query.OnSnapshot = _ => { note("snapshot"); steps.Release(); };
+        query.OnChange = _ => { note("change"); steps.Release(); };
+        Task listener = gs.ListenAsync(query);
+        Task worker = gs.WorkAsync(
+            "context", async (item, _) => { await Task.Yield(); note("event"); steps.Release(); });
+        await steps.WaitAsync();
+        await gs.PatchStateAsync("context", "ada", Op.Increment("/n", 7));
+        await steps.WaitAsync();
+        await steps.WaitAsync();
+        Equal(7L, query.States["context/ada"].Value["n"].AsInt64());
+        query.OnChange = _ => throw new ArithmeticException();
+        await gs.DeleteStateAsync("context", "ada");
+        await Fails<ArithmeticException>(() => listener);
+        Equal(0, query.States.Count);
+        gs.Dispose();
+        await Fails<OperationCanceledException>(() => worker);
+        await Fails<ObjectDisposedException>(() => gs.GetStateAsync("context", "ada"));
+        Equal("change event snapshot token", string.Join(" ", calls.Distinct().OrderBy(name => name)));
+    }
+
+    // The first token expires within 30 s, so the node sends the notice token_expires at once.
+    static async Task Renewal()
+    {
+        var renewed = new TaskCompletionSource<bool>();
+        var changed = new TaskCompletionSource<bool>();
+        int asked = 0;
+        Func<CancellationToken, Task<string>> provider = _ =>
+        {
+            if (++asked == 1)
+                return Task.FromResult(Environment.GetEnvironmentVariable("SHORT_TOKEN"));
+            renewed.TrySetResult(true);
+            return Task.FromResult(Environment.GetEnvironmentVariable("TOKEN"));
+        };
+        using (GlobalStateClient gs = Connect(true, provider))
+        {
+            LiveQuery query = new LiveQuery().Follow("renewal");
+            query.OnSnapshot = states => { if (states.Count > 0) changed.TrySetResult(true); };
+            query.OnChange = _ => changed.TrySetResult(true);
+            Task listener = gs.ListenAsync(query);
+            await await Task.WhenAny(renewed.Task, listener);
+            await gs.PatchStateAsync("renewal", "a", Op.Increment("/n", 1));
+            await await Task.WhenAny(changed.Task, listener);
+        }
+    }
+
+    // The first region is unreachable. These writes are not repeatable, so they fail over only if unsent.
+    static async Task Unreachable()
+    {
+        foreach (string url in new[] { arguments[3], arguments[4] })
+        {
+            Func<GlobalStateClient> connect = () => new GlobalStateClient(new ClientOptions
+            {
+                Regions = { new Region(url, url.Replace("http", "ws")), new Region(arguments[1], arguments[2]) },
+                AccessToken = Environment.GetEnvironmentVariable("TOKEN"),
+            });
+            using (GlobalStateClient gs = connect())
+                Equal("{\"n\":1}", (await gs.PatchStateAsync("far", "a", Op.Increment("/n", 1))).Value);
+            using (GlobalStateClient gs = connect())
+                await gs.DeleteStateAsync("far", "a");
+        }
+    }
+}
