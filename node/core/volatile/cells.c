@@ -2,6 +2,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
+#include "node/core/state/erasure.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/render/document.h"
 
@@ -152,8 +153,10 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         return GS_ENOMEM;
     }
     bool was_listed = exists(cell);
+    /* An erasure is not reported as a loss of readers, so that their live queries still deliver the deletion. */
+    const struct gs_aggregate *watched = gs_erasure_has(core, cell->type, cell->id) ? NULL : cell->aggregate;
     struct gs_readers_watch readers =
-        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, cell->aggregate, NULL);
+        gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL);
     gs_readers_report(core, &readers, state->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = state->aggregate;

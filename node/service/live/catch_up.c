@@ -65,10 +65,11 @@ static const struct gs_recent_item *next_unlogged(const struct gs_hub *hub, stru
 }
 
 /* Writes the message up to its cursor. SENT, FILTERED, or an error. */
-static int write_change(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out) {
+static int write_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask,
+                        struct gs_buffer *out) {
     size_t length = out->length;
     bool wanted = false;
-    int error = gs_players_check_change(hub, ask);
+    int error = gs_players_check_change(hub, subscription, ask);
     if (error != 0) {
         return error;
     }
@@ -92,7 +93,7 @@ static int send_unlogged(struct gs_hub *hub, struct gs_subscription *subscriptio
     struct gs_change_ask ask = {
         .hash = item->hash, .type = gs_recent_type(item), .id = gs_recent_id(item), .subscription = subscription};
     int result = takes_states(subscription) ? gs_hub_current_view(hub, &ask, 0, &ask.view) : 0;
-    result = result == 0 ? write_change(hub, &ask, out) : result;
+    result = result == 0 ? write_change(hub, subscription, &ask, out) : result;
     if (result > 0) {
         subscription->unlogged_tick = item->changed;
         subscription->has_volatile = subscription->has_volatile || ask.view == NULL || ask.view->is_volatile;
@@ -207,7 +208,7 @@ static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {
     uint64_t newest = 0;
     int result = gs_scan_newest(scan, scan->change, &newest);
     result = result == 0 ? choose(scan, &ask, newest) : result;
-    result = result == 0 ? write_change(scan->hub, &ask, out) : result;
+    result = result == 0 ? write_change(scan->hub, scan->subscription, &ask, out) : result;
     int error = result > 0 ? pass_change(scan, &ask, newest) : 0;
     return error != 0 ? error : result;
 }

@@ -218,6 +218,7 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
             continue;
         }
         int error = subscription->is_player ? next_of_player(hub, subscription, out) : next_of(hub, subscription, out);
+        gs_players_follow_erasure(hub, subscription);
         if (error == 1) {
             return out->failed != 0 ? out->failed : 1;
         }

@@ -88,10 +88,7 @@ int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription) 
     return is_uncertain ? GS_EBUSY : 0;
 }
 
-int gs_players_check_change(struct gs_hub *hub, const struct gs_change_ask *ask) {
-    if (!ask->subscription->is_player) {
-        return 0;
-    }
+static int check_readers(struct gs_hub *hub, const struct gs_change_ask *ask) {
     const struct gs_slice player = player_of(ask->subscription);
     /* A volatile aggregate may have expired, and been created for other players, since its readers were cached. */
     if (ask->view != NULL && ask->view->is_volatile && !gs_readers_include(ask->view->readers, player)) {
@@ -100,4 +97,22 @@ int gs_players_check_change(struct gs_hub *hub, const struct gs_change_ask *ask)
         return error != 0 ? error : GS_EBUSY; /* that state is older than the admission */
     }
     return gs_hub_check_reader(hub, ask->hash, ask->type, ask->id, player);
+}
+
+int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask) {
+    int error = subscription->is_player ? check_readers(hub, ask) : 0;
+    if (error == GS_EACCESS && (ask->view == NULL || !ask->view->exists) &&
+        gs_erased_has(gs_gateway_erased(hub->tail.gateway), ask->type, ask->id)) {
+        subscription->has_erased = true;
+        return 0;
+    }
+    return error;
+}
+
+void gs_players_follow_erasure(struct gs_hub *hub, struct gs_subscription *subscription) {
+    if (subscription->has_erased && !subscription->behind) {
+        subscription->has_erased = false;
+        subscription->rule_changes++;
+        gs_hub_fall_behind(hub, subscription);
+    }
 }

@@ -8,6 +8,9 @@
  *    rules in between are unknown, so the query is reset, and the player gets current states instead of changes.
  * 3. Each change is checked against the aggregate's current readers, which covers expiry, erasure and repair.
  *
+ * An erased aggregate has no values left to hide, so its deletion passes check 3. A query that `has_erased` is checked
+ * again when it has caught up, and ends unless a rule still admits the player.
+ *
  * Only the hub's thread calls these functions. GS_EACCESS: the query must end. GS_EBUSY: try again in a moment. */
 #ifndef GS_NODE_SERVICE_LIVE_PLAYERS_H
 #define GS_NODE_SERVICE_LIVE_PLAYERS_H
@@ -21,7 +24,9 @@ void gs_players_take_reports(struct gs_hub *hub);
  * query was reset; GS_ENOMEM. */
 int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription);
 /* Check 3. Returns 0 at once for a server. */
-int gs_players_check_change(struct gs_hub *hub, const struct gs_change_ask *ask);
+int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask);
+/* Schedules the check that follows an erasure, if it is due. */
+void gs_players_follow_erasure(struct gs_hub *hub, struct gs_subscription *subscription);
 /* Checks all aggregates of a player's query against their current readers. */
 int gs_players_check_all(struct gs_hub *hub, const struct gs_subscription *subscription);
 

@@ -84,9 +84,10 @@ struct gs_subscription {
     uint64_t show_hash;   /* equal for those who get the same texts; 0 for a server without `show` */
     uint64_t fingerprint; /* of all that decides which changes are sent; the same in every region */
     enum gs_subscription_step step;
-    bool is_player; /* players.h has the meaning of the next three */
+    bool is_player; /* players.h has the meaning of the next four */
     bool is_admitted;
     bool is_revoked;
+    bool has_erased;
     uint32_t rule_changes;
     struct gs_cursor *since;              /* WAIT: owned */
     bool from_now;                        /* its first snapshot has a cursor, and no items */
