@@ -312,6 +312,22 @@ class Live(Base):
             self.assertEqual((change.get("ops"), "state" in change),
                              ([VOLUME] if content == "changes" else None, content == "state"))
 
+    def test_a_reader_receives_the_deletion_of_an_erased_aggregate_and_then_an_error(self):
+        put_schema(self.node, self.type, {"lifetime": {"kind": "volatile", "ttlSeconds": 600}, "access": ACCESS})
+        for name in (self.guild, self.type + "/one"):
+            patch(self.node, name, op("set", "/owner", value=EVE + name))
+            sockets = [self.listen(EVE + name, name, content=content)
+                       for content in ("state", "changes", "none", "versions")]
+            for socket in sockets:
+                self.assertIn("snapshot", socket.receive())
+            succeed(self.node.call("POST", f"/state/{name}/erase", {"reason": "on request"}))
+            for socket in sockets:
+                *changes, last = receive_until(socket, ['"error"'])
+                self.assertEqual({message["change"].get("deleted") for message in changes}, {True}, name)
+                self.assert_redacted(changes)
+                self.assert_ended(last)
+            self.assert_forbidden(self.get(EVE + name, name))
+
     def test_a_query_names_readable_aggregates_by_id(self):
         for sub, names in ((EVE, [self.guild]), (BOB, [self.guild, "guild/absent"]), (BOB, ["guild/*"]),
                            (BOB, ["guild/t*"])):
@@ -471,6 +487,16 @@ class Rate(Base):
         self.assertEqual(self.get(BOB, self.guild).status, 200)
         self.assertEqual({self.node.call("GET", "/state/" + self.guild, bearer=token(ADA)).status for _ in range(9)},
                          {200})
+
+
+class SharedAddress(Base):
+    settings = {"GS_RATE_ADDRESS": "20"}
+
+    def test_players_leave_a_quarter_of_the_rate_limit_to_servers(self):
+        wait_for("a rejection", lambda: self.get(ADA, self.guild).status == 429, every=0)
+        for _ in range(20):
+            self.get(BOB, self.guild)
+        self.assertEqual([self.node.call("GET", "/state/" + self.guild).status for _ in range(5)], [200] * 5)
 
 
 class Regions(unittest.TestCase):

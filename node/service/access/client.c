@@ -3,6 +3,8 @@
 #include "node/base/clock.h"
 #include "node/service/access/address.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/player_quota.h"
+#include "node/service/access/rate_reserve.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 
@@ -89,17 +91,36 @@ static int take(struct gs_request *request, struct gs_rate_limit *limit, struct 
                           (unsigned)answer.limit, whose);
 }
 
-int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault) {
+static struct gs_slice address_key(const struct gs_request *request) {
     /* Whoever has an IPv6 address has all that begin with the same 64 bits. */
     bool ipv4 = IN6_IS_ADDR_V4MAPPED(&request->client);
-    struct gs_slice key = gs_slice_make(&request->client, ipv4 ? sizeof request->client : IPV6_NETWORK_SIZE);
-    return take(request, request->service->address_limit, key, "address", fault);
+    return gs_slice_make(&request->client, ipv4 ? sizeof request->client : IPV6_NETWORK_SIZE);
+}
+
+int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault) {
+    return take(request, request->service->address_limit, address_key(request), "address", fault);
+}
+
+/* Behind a proxy, players and servers have the same address. `request->rate` is still the result for that address. */
+static int limit_player(struct gs_request *request, struct gs_fault *fault) {
+    struct gs_rate_limit *limit = request->service->address_limit;
+    const uint32_t share = gs_players_share(request->rate.limit);
+    const uint32_t reserve = share > 0 ? request->rate.limit - share : 0;
+    if (limit != NULL && request->rate.remaining < reserve &&
+        gs_rate_limit_keep_reserve(limit, address_key(request), reserve, (int64_t)gs_mono_ms())) {
+        request->rate.allowed = false;
+        request->rate.remaining = 0;
+        fault->retry_s = request->rate.retry_s = 1;
+        return gs_problem_set(
+            &fault->problem, GS_ERATE, NULL,
+            "too many requests from this address; the rest of its rate limit is reserved for servers");
+    }
+    return take(request, request->service->player_limit, request->principal->subject, "player", fault);
 }
 
 int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault) {
     const struct gs_principal *principal = request->principal;
-    int error =
-        principal->player ? take(request, request->service->player_limit, principal->subject, "player", fault) : 0;
+    int error = principal->player ? limit_player(request, fault) : 0;
     return error != 0 ? error : take(request, request->service->subject_limit, principal->subject, "subject", fault);
 }
 

@@ -1,4 +1,5 @@
 #include "node/service/access/rate_limit.h"
+#include "node/service/access/rate_reserve.h"
 
 #include <pthread.h>
 #include <sodium.h>
@@ -87,12 +88,27 @@ static uint32_t seconds(uint64_t units, uint32_t rate) {
     return (uint32_t)((ms + 999) / 1000);
 }
 
-struct gs_rate_answer gs_rate_limit_take(struct gs_rate_limit *limit, struct gs_slice key, int64_t now_ms) {
+static uint64_t hash_key(const struct gs_rate_limit *limit, struct gs_slice key) {
     uint8_t hash[crypto_shorthash_BYTES];
     uint64_t number;
     crypto_shorthash(hash, key.bytes, key.length, limit->secret);
     memcpy(&number, hash, sizeof number);
-    number |= 1; /* never that of an empty place */
+    return number | 1; /* never that of an empty place */
+}
+
+bool gs_rate_limit_keep_reserve(struct gs_rate_limit *limit, struct gs_slice key, uint32_t reserve, int64_t now_ms) {
+    const uint64_t number = hash_key(limit, key);
+    struct row *row = &limit->rows[(number >> 32) % ROWS];
+    pthread_mutex_lock(&row->lock);
+    struct bucket *bucket = find(limit, row, number, now_ms);
+    const bool is_reserved = bucket->units < (uint64_t)reserve * UNITS;
+    bucket->units += is_reserved ? UNITS : 0;
+    pthread_mutex_unlock(&row->lock);
+    return is_reserved;
+}
+
+struct gs_rate_answer gs_rate_limit_take(struct gs_rate_limit *limit, struct gs_slice key, int64_t now_ms) {
+    const uint64_t number = hash_key(limit, key);
     struct row *row = &limit->rows[(number >> 32) % ROWS];
     pthread_mutex_lock(&row->lock);
     struct bucket *bucket = find(limit, row, number, now_ms);
