@@ -1,6 +1,6 @@
 #include "node/history/erased_events.h"
 
-enum { PAGE = 256 };
+enum { PAGE = 64 };
 
 /* A record as it is stored: node/history/past.h would hide the operations. */
 struct stored {
@@ -40,26 +40,39 @@ static bool has_operations(const struct gs_event *event, struct gs_slice type, s
     return false;
 }
 
-int gs_erased_count_events(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
-                           uint64_t *ret_count) {
+/* Counts one page of entries, and advances `range->first`. GS_ENOTFOUND after the last page. */
+static int count_page(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
+                      struct gs_history_range *range, uint64_t *total) {
     struct gs_history_entry entries[PAGE];
-    struct gs_history_range range = {.first = 1};
     struct stored stored = {0};
-    uint64_t total = 0;
-    uint32_t count = PAGE;
-    int error = reader->methods->version(reader, type, id, &range.last);
-    while (error == 0 && count == PAGE && range.first <= range.last) {
-        error = reader->methods->entries(reader, type, id, &range, entries, PAGE, &count);
-        for (uint32_t i = 0; error == 0 && i < count; i++) {
-            error = entries[i].position != stored.position ? load(reader, entries[i].position, &stored) : 0;
-            total += entries[i].event < stored.count && has_operations(&stored.events[entries[i].event], type, id);
-            range.first = entries[i].version + 1;
-        }
+    uint32_t count = 0;
+    int error = reader->methods->version(reader, type, id, &range->last);
+    if (error == 0 && range->first <= range->last) {
+        error = reader->methods->entries(reader, type, id, range, entries, PAGE, &count);
+    }
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        error = entries[i].position != stored.position ? load(reader, entries[i].position, &stored) : 0;
+        *total += entries[i].event < stored.count && has_operations(&stored.events[entries[i].event], type, id);
+        range->first = entries[i].version + 1;
     }
     gs_buffer_close(&stored.bytes);
     gs_arena_close(&stored.arena);
-    if (error == 0) {
-        *ret_count = total;
+    return error == 0 && count < PAGE ? GS_ENOTFOUND : error;
+}
+
+int gs_erased_count_events(struct gs_history_pool *pool, struct gs_slice type, struct gs_slice id,
+                           uint64_t *ret_count) {
+    struct gs_history_range range = {.first = 1};
+    struct gs_history_reader *reader = NULL;
+    uint64_t total = 0;
+    int error = 0;
+    while (error == 0 && (error = gs_history_borrow_early(pool, &reader)) == 0) {
+        error = count_page(reader, type, id, &range, &total);
+        gs_history_return(pool, reader);
     }
-    return error;
+    if (error != GS_ENOTFOUND) {
+        return error;
+    }
+    *ret_count = total;
+    return 0;
 }

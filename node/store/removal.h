@@ -1,8 +1,8 @@
 /* The methods with which a store removes the values of erased aggregates (node/runtime/jobs/remover.h has the order).
  *
  * Each call does a bounded amount of work in one transaction, and can be repeated. A transaction may be lost in a
- * crash, but only together with all later ones. All methods return 0, GS_ESTORE (nothing was done; try again),
- * GS_ENOMEM, GS_ECORRUPT, or GS_EIO (the store has failed). */
+ * crash, but only together with all later ones. All methods return 0, GS_ESTORE or GS_EBUSY (nothing was done;
+ * try again), GS_ENOMEM, GS_ECORRUPT, or GS_EIO (the store has failed). */
 #ifndef GS_NODE_STORE_REMOVAL_H
 #define GS_NODE_STORE_REMOVAL_H
 

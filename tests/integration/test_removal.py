@@ -10,6 +10,7 @@ import os
 import random
 import re
 import shutil
+import sqlite3
 import sys
 import unittest
 
@@ -302,6 +303,27 @@ class OneRegion(Case):
             self.assertEqual(self.status(eu)["status"], "running")
             redis.start()
             self.wait_completed(eu)
+
+    def test_the_removal_pauses_while_a_reader_pins_the_wal(self):
+        """Otherwise one large WAL checkpoint would delay all commits when the reader ends."""
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            eu = cluster[EU]
+            path = os.path.join(eu.directory, "data", "globalstate.db")
+            self.declare(cluster)
+            for number in range(200):
+                self.post(eu, {"events": [event("gone", number), event("stays", data={"text": "x" * 60000})]})
+            self.assertEqual(eu.stop(), 0)  # empties the WAL
+            eu.start()
+            reader = sqlite3.connect(path, isolation_level=None)
+            reader.execute("BEGIN")
+            reader.execute("SELECT count(*) FROM sqlite_master").fetchall()
+            self.erase(eu)
+            wait_for("the delay is logged", lambda: "a long read transaction is open" in eu.log(), PATIENCE)
+            self.assertLess(os.path.getsize(path + "-wal"), 4 * 1024 * 1024)
+            self.assertGreater(self.status(eu)["eventsLeftOnDisk"], 64)
+            reader.close()
+            self.wait_completed(eu)
+            self.assert_removed(marks_in_files(eu))
 
     def test_the_removal_resumes_after_a_crash(self):
         for point in ("removal.records:2", "removal.mark:1"):

@@ -162,7 +162,7 @@ static int write_records(struct gs_removal_round *round, struct gs_store *store)
     int error =
         store->methods->removal->rewrite_list(store, gs_slice_make(round->rewrites.bytes, round->rewrites.length));
     round->walk = error == 0 ? round->next_walk : round->walk;
-    round->stage = GS_STAGE_READ;
+    round->stage = error == GS_EBUSY ? GS_STAGE_WRITE : GS_STAGE_READ;
     return error == GS_ENOTFOUND || error == GS_EINVAL ? GS_EBUSY : error;
 }
 

@@ -140,7 +140,7 @@ static void end_step(struct gs_remover *remover, int error) {
         continue_in(remover, BUSY_MS);
         return;
     }
-    report(remover, remover->round.stage == GS_STAGE_SCRUB && is_busy
+    report(remover, remover->round.stage >= GS_STAGE_STATES && error == GS_EBUSY
                         ? "a long read transaction is open in the database"
                         : gs_error_message(error));
     if (remover->failures >= FAILURES_MAX) {

@@ -146,8 +146,8 @@ static int answer_progress(struct gs_request *request, struct gs_response *respo
     bool complete = false;
     int error = gs_look_open(request, &look, fault);
     error = error != 0 ? error : gs_removal_is_complete(look.past.reader, type, id, &complete);
-    error = error != 0 ? error : gs_erased_count_events(look.past.reader, type, id, &left);
     gs_look_close(&look);
+    error = error != 0 ? error : gs_erased_count_events(gs_gateway_history(request->service->gateway), type, id, &left);
     if (error != 0) {
         return fault->problem.code != 0 ? error : gs_fault_set(fault, error);
     }

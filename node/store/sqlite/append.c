@@ -66,12 +66,15 @@ int gs_sqlite_settle(struct gs_sqlite *sqlite) {
 /* Moves the WAL into the database. Without room the WAL just goes on growing; an error of the disk is final. */
 int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages) {
     int result = SQLITE_OK;
+    int logged = 0;
+    int moved = 0;
     if (sqlite->unsettled) {
         result = gs_sqlite_settle(sqlite);
     } else if (sqlite->wal_pages > pages) {
-        result = sqlite3_wal_checkpoint_v2(sqlite->db, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+        result = sqlite3_wal_checkpoint_v2(sqlite->db, NULL, SQLITE_CHECKPOINT_PASSIVE, &logged, &moved);
         result = gs_sqlite_is_full(result) ? SQLITE_FULL : result;
     }
+    sqlite->pinned_pages = result == SQLITE_OK ? logged - moved : 0;
     if (result != SQLITE_OK && !is_harmless(result, false)) {
         return fail_stop(sqlite);
     }

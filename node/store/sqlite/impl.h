@@ -95,6 +95,7 @@ struct gs_sqlite {
     struct gs_row_cache rows;
     uint64_t merging_number; /* of the aggregate whose entries are being merged */
     int wal_pages;           /* in the WAL after the last commit */
+    int pinned_pages;        /* that readers kept the last gs_sqlite_checkpoint_beyond from moving */
     struct gs_file_identity database, wal;
     bool unsettled; /* see gs_sqlite_settle */
     bool failed;    /* what is on disk is not known: nothing is written any more */

@@ -25,9 +25,11 @@ int gs_sqlite_run_on_state(sqlite3 *db, const char *sql, const struct gs_erased_
     return finish(statement, result == SQLITE_OK ? sqlite3_bind_int64(statement, 3, (int64_t)state->version) : result);
 }
 
+/* Pages that a reader pins in the WAL are later moved all at once, so the removal pauses instead of adding to them. */
 static int write_step(struct gs_sqlite *sqlite, int (*write)(struct gs_sqlite *sqlite, const void *context),
                       const void *context) {
     int error = sqlite->failed ? GS_EIO : gs_sqlite_checkpoint_beyond(sqlite, WAL_PAGES_MAX);
+    error = error == 0 && sqlite->pinned_pages > WAL_PAGES_MAX ? GS_EBUSY : error;
     return error != 0 ? error : gs_sqlite_write_behind(sqlite, write, context);
 }
 
