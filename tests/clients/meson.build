@@ -1,6 +1,12 @@
 client_shell = executable('client_shell', 'shell.c', dependencies: client)
 test('client_c', python3, suite: 'integration', timeout: 240, depends: [client_lib, crdt_lib],
   args: [files('test_c.py'), globalstate_exe, client_shell, client_example, get_option('b_sanitize') == 'none' ? meson.project_build_root() : 'none'])
+if get_option('b_sanitize') == 'none' and find_program('go', required: false).found()
+  test('client_go', python3, suite: 'integration', timeout: 600,
+    args: [files('test_go.py'), globalstate_exe, meson.current_build_dir() / 'go'])
+elif get_option('b_sanitize') == 'none'
+  test('client_go', unavailable, args: 'go', suite: 'integration')
+endif
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found()
   test('client_typescript', python3, suite: 'integration', timeout: 600,
     args: [files('test_typescript.py'), globalstate_exe, meson.project_source_root() / 'clients' / 'typescript', openapi_document[0], meson.current_build_dir() / 'typescript'])

@@ -1,0 +1,230 @@
+package globalstate
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	attemptTimeout   = 5 * time.Second // in addition to the request's wait
+	maxResponseBytes = 256 << 20       // of an HTTP body or a WebSocket message
+)
+
+// Response is a response with a status below 400.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   JSON
+}
+
+// class tells whether an attempt may be retried, and where.
+type class int
+
+const (
+	final class = iota
+	notApplied
+	uncertain
+)
+
+// attempt is the result of sending a request to one region once.
+type attempt struct {
+	response   *Response
+	err        error
+	class      class
+	retryAfter time.Duration
+	token      string // the access token that was sent
+}
+
+func classOf(problem *Problem) (_ class, suspends bool) {
+	switch problem.Code {
+	case "overloaded", "starting", "clock_wrong", "store_unavailable", "out_of_memory", "request_timeout",
+		"region_retired", "standby", "draining":
+		return notApplied, true
+	case "rate_limited", "not_caught_up":
+		return notApplied, false
+	case "store_outcome_unknown", NotYetStored:
+		return uncertain, false
+	case "shutting_down":
+		return uncertain, true
+	case "":
+		if problem.Status >= 500 {
+			return uncertain, true
+		}
+	}
+	return final, false
+}
+
+// emptyRead carries a causal token, or tests whether a WebSocket serves requests.
+var emptyRead = &request{
+	method: "POST", path: "/state/read", body: []byte(`{"aggregates":[]}`), reads: true, overSocket: true,
+}
+
+// attempt sends the request once. A request carries one causal token, so any others are sent first.
+func (c *Client) attempt(ctx context.Context, region *region, r *request, deadline time.Time) attempt {
+	tokens, serial := c.causal.foreign(region)
+	if len(tokens) > 1 {
+		if a := c.catchUp(ctx, region, deadline); a.class != final {
+			a.class = notApplied
+			return a
+		}
+		tokens, serial = c.causal.foreign(region)
+	}
+	carried := ""
+	if len(tokens) > 0 {
+		carried = tokens[len(tokens)-1]
+	}
+	return c.exchange(ctx, region, r, carried, serial, deadline)
+}
+
+// catchUp sends all causal tokens of other regions. Concurrent calls take turns, so each token is sent only once.
+func (c *Client) catchUp(ctx context.Context, region *region, deadline time.Time) attempt {
+	turn, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	began := time.Now()
+	select {
+	case region.catchingUp <- struct{}{}:
+		defer func() { <-region.catchingUp }()
+	case <-turn.Done():
+		return attempt{err: turn.Err(), class: notApplied}
+	}
+	if region.failedSince(began) {
+		return attempt{err: errors.New(region.url + " is unavailable"), class: notApplied}
+	}
+	tokens, serial := c.causal.foreign(region)
+	for _, token := range tokens {
+		if a := c.exchange(ctx, region, emptyRead, token, serial, deadline); a.class != final {
+			return a
+		}
+	}
+	return attempt{}
+}
+
+// exchange sends one request over either transport, and updates the region's suspension and the causal tokens.
+func (c *Client) exchange(
+	ctx context.Context, region *region, r *request, carried string, serial uint64, deadline time.Time,
+) attempt {
+	began := time.Now()
+	if end := began.Add(attemptTimeout + r.wait); end.Before(deadline) {
+		deadline = end
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	headers := make(map[string]string, len(r.headers)+1)
+	for name, value := range r.headers {
+		headers[name] = value
+	}
+	if carried != "" {
+		headers["Causal-Token"] = carried
+	}
+	var s *socket
+	if !c.config.DisableWebSocket && fitsSocket(r) {
+		s = c.requestSocket(ctx, region)
+	}
+
+	var a attempt
+	if a.token, a.err = c.accessToken(ctx); a.err != nil {
+		return a
+	}
+	sent := false
+	if s != nil {
+		a.response, sent, a.err = s.request(ctx, r, headers, a.token)
+	}
+	if s == nil || (!sent && ctx.Err() == nil) {
+		s = nil
+		a.response, sent, a.err = c.requestOverHTTP(ctx, region.url, r, headers, a.token)
+	}
+	if a.err != nil {
+		if a.class = notApplied; sent {
+			a.class = uncertain
+		}
+		// A socket that ends suspends its region itself.
+		timedOut := ctx.Err() == context.DeadlineExceeded && time.Since(began) > r.wait
+		if timedOut || (ctx.Err() == nil && s == nil) {
+			region.suspend(began, 0)
+		}
+		return a
+	}
+
+	if a.response.Status >= 400 {
+		carried = ""
+	}
+	c.causal.record(region, a.response.Header.Get("Causal-Token"), serial, carried)
+	suspends := false
+	if a.response.Status >= 400 {
+		problem := problemOf(a.response.Status, a.response.Body)
+		a.err, a.retryAfter = problem, retryAfterOf(a.response.Header)
+		a.class, suspends = classOf(problem)
+	}
+	if suspends {
+		region.suspend(began, a.retryAfter)
+	} else if a.class == final {
+		region.resume()
+	}
+	return a
+}
+
+func retryAfterOf(header http.Header) time.Duration {
+	seconds, err := strconv.ParseUint(header.Get("Retry-After"), 10, 31)
+	if err != nil {
+		return 0
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+// requestOverHTTP also reports whether sending may have begun.
+func (c *Client) requestOverHTTP(
+	ctx context.Context, base string, r *request, headers map[string]string, token string,
+) (_ *Response, sent bool, _ error) {
+	ctx, cancel := c.untilClosed(ctx)
+	defer cancel()
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	request, err := http.NewRequestWithContext(
+		httptrace.WithClientTrace(ctx, trace), r.method, base+r.path, bytes.NewReader(r.body))
+	if err != nil {
+		return nil, false, err
+	}
+	request.Header = authorization(token)
+	if r.body != nil {
+		request.Header.Set("Content-Type", "application/json")
+	}
+	for name, value := range headers {
+		request.Header.Set(name, value)
+	}
+	// net/http silently resends a request whose header map has this exact name, which would hide an uncertain attempt.
+	if key, exists := request.Header[keyHeader]; exists {
+		delete(request.Header, keyHeader)
+		request.Header[strings.ToLower(keyHeader)] = key
+	}
+	response, err := c.http.Do(request)
+	if err != nil {
+		return nil, connected.Load(), err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, maxResponseBytes))
+	if err != nil {
+		return nil, true, err
+	}
+	mediaType, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
+	needsJSON := r.overSocket || mediaType == "application/json"
+	if needsJSON && response.StatusCode < 400 && len(body) > 0 && !json.Valid(body) {
+		return nil, true, errors.New("the response of " + base + " is not JSON")
+	}
+	return &Response{response.StatusCode, response.Header, body}, true, nil
+}
+
+func authorization(token string) http.Header {
+	if token == "" {
+		return http.Header{}
+	}
+	return http.Header{"Authorization": {"Bearer " + token}}
+}

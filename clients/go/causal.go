@@ -1,0 +1,62 @@
+package globalstate
+
+import "sync"
+
+// causalTokens holds the tokens that no later token is known to cover: at most one for each request that was in
+// progress at the same time, and those that the application has added since.
+type causalTokens struct {
+	mutex  sync.Mutex
+	marks  []mark // oldest first
+	serial uint64 // of the newest mark
+}
+
+type mark struct {
+	region *region // nil if the application added the token
+	token  string
+	serial uint64
+}
+
+// foreign returns the tokens that the region may not cover yet, and the serial to pass to record for a request sent
+// now.
+func (t *causalTokens) foreign(r *region) (tokens []string, serial uint64) {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	for _, mark := range t.marks {
+		if mark.region != r {
+			tokens = append(tokens, mark.token)
+		}
+	}
+	return tokens, t.serial
+}
+
+// record adds the token of a response. It replaces the covered token and the region's tokens up to the serial.
+func (t *causalTokens) record(r *region, token string, serial uint64, covered string) {
+	if token == "" {
+		return
+	}
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	kept := t.marks[:0]
+	for _, mark := range t.marks {
+		if (mark.region != r || mark.serial > serial) && mark.token != token && mark.token != covered {
+			kept = append(kept, mark)
+		}
+	}
+	t.serial++
+	t.marks = append(kept, mark{r, token, t.serial})
+}
+
+func (t *causalTokens) newest() string {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	if len(t.marks) == 0 {
+		return ""
+	}
+	return t.marks[len(t.marks)-1].token
+}
+
+func (t *causalTokens) clear() {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	t.marks = nil
+}

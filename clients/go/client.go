@@ -1,0 +1,152 @@
+// Package globalstate is the Go client of Global State. It retries calls with idempotency keys, fails over between
+// regions, provides read-your-writes consistency with causal tokens, and resumes live queries.
+//
+// A call that fails returns a *Problem, a *NotSentError or an *UncertainError. Invalid arguments that the client
+// detects before sending return other errors.
+package globalstate
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gorilla/websocket"
+)
+
+// Config configures a Client. Only Regions is required.
+type Config struct {
+	// Regions lists the regions, nearest first.
+	Regions []Region
+	// Token is a fixed access token.
+	Token string
+	// TokenFunc returns a valid access token, and takes precedence over Token. The client calls it concurrently, before
+	// each attempt, so it should return the same token until that token is about to expire.
+	TokenFunc func(context.Context) (string, error)
+	// Timeout limits a call including its retries, unless its context ends earlier. The default is 30 seconds. The time
+	// for which the call asks the node to wait is added.
+	Timeout time.Duration
+	// DisableWebSocket sends all calls over HTTP. Live queries still use a WebSocket.
+	DisableWebSocket bool
+	// TLS configures https and wss connections.
+	TLS *tls.Config
+}
+
+// Client is safe for concurrent use, and a program normally needs only one. Concurrent calls share one WebSocket for
+// each region and have no guaranteed order.
+type Client struct {
+	config   Config
+	regions  []*region
+	http     *http.Client
+	dialer   websocket.Dialer
+	causal   causalTokens
+	lifetime context.Context // ends with Close
+	cancel   context.CancelFunc
+
+	mutex     sync.Mutex
+	uncertain recent[string, *region] // by idempotency key, the region that may have applied the write
+	volatile  recent[string, bool]    // the aggregate types that reject idempotency keys
+}
+
+// New returns a client. It opens connections when they are first needed.
+func New(config Config) (*Client, error) {
+	if len(config.Regions) == 0 {
+		return nil, errors.New(`globalstate: Config.Regions needs a region, such as {URL: "https://eu.example"}`)
+	}
+	if config.Timeout <= 0 {
+		config.Timeout = 30 * time.Second
+	}
+	c := &Client{config: config}
+	for _, address := range config.Regions {
+		region, err := newRegion(address)
+		if err != nil {
+			return nil, err
+		}
+		c.regions = append(c.regions, region)
+	}
+	c.http = &http.Client{
+		Transport: &http.Transport{
+			Proxy:               http.ProxyFromEnvironment,
+			TLSClientConfig:     config.TLS.Clone(),
+			TLSHandshakeTimeout: attemptTimeout,
+			MaxIdleConnsPerHost: 64,
+			IdleConnTimeout:     time.Minute,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	c.dialer = websocket.Dialer{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config.TLS, ReadBufferSize: 64 << 10}
+	c.lifetime, c.cancel = context.WithCancel(context.Background())
+	return c, nil
+}
+
+// Close closes all connections. Calls, live queries and workers end with an error that matches ErrClosed.
+func (c *Client) Close() {
+	c.cancel()
+	c.http.CloseIdleConnections()
+}
+
+// CausalToken returns the newest causal token, or "". Pass it to AddCausalToken of another client, so that the other
+// client reads this client's writes.
+func (c *Client) CausalToken() string { return c.causal.newest() }
+
+// AddCausalToken makes later calls wait until their region has the writes that the token covers.
+func (c *Client) AddCausalToken(token string) { c.causal.record(nil, token, 0, "") }
+
+// ClearCausalTokens lets calls proceed without earlier writes, for example if a region was lost before it replicated
+// them.
+func (c *Client) ClearCausalTokens() { c.causal.clear() }
+
+func (c *Client) accessToken(ctx context.Context) (token string, err error) {
+	token = c.config.Token
+	if c.config.TokenFunc != nil {
+		if token, err = c.config.TokenFunc(ctx); err != nil {
+			return "", fmt.Errorf("cannot get an access token: %w", err)
+		}
+	}
+	if token = strings.TrimSpace(token); !isHeaderValue(token) {
+		return "", errors.New("the access token contains a control character")
+	}
+	return token, nil
+}
+
+// hasNewToken reports whether a retry after status 401 would use another token.
+func (c *Client) hasNewToken(ctx context.Context, rejected string) bool {
+	token, err := c.accessToken(ctx)
+	return err == nil && token != rejected
+}
+
+// stopped returns an error if the application has ended the context or closed the client.
+func (c *Client) stopped(ctx context.Context) error {
+	if err := ctx.Err(); err != nil || c.lifetime.Err() == nil {
+		return err
+	}
+	return ErrClosed
+}
+
+// sleep returns after the delay, or earlier if stopped would return an error.
+func (c *Client) sleep(ctx context.Context, delay time.Duration) {
+	timer := time.NewTimer(delay)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	case <-c.lifetime.Done():
+	}
+}
+
+// untilClosed returns a context that also ends with Close.
+func (c *Client) untilClosed(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		select {
+		case <-c.lifetime.Done():
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}

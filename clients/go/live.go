@@ -1,0 +1,219 @@
+package globalstate
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/gorilla/websocket"
+
+	"globalstate/op"
+)
+
+var errQueryTooLarge = errors.New("globalstate: the Query exceeds 64 KiB; select aggregates by type or prefix")
+
+// Selector selects one aggregate, all aggregates of a type (ID "*"), or those whose ids begin with Prefix.
+type Selector struct {
+	Type   string `json:"type"`
+	ID     string `json:"id,omitempty"`
+	Prefix string `json:"prefix,omitempty"`
+}
+
+// Content selects what the changes of a live query contain.
+type Content string
+
+// The contents of a live query.
+const (
+	ContentState    Content = "state"    // the state after the change; the default
+	ContentChanges  Content = "changes"  // the operations
+	ContentNone     Content = "none"     // only a notification
+	ContentVersions Content = "versions" // only a notification, which often covers several changes
+)
+
+// Query selects the changes of a live query. Only Aggregates is required.
+type Query struct {
+	Aggregates []Selector `json:"aggregates"`
+	Content    Content    `json:"content,omitempty"`
+	// Fields selects only the changes that touch these paths.
+	Fields []string `json:"fields,omitempty"`
+	// Show limits each state to these paths.
+	Show []string `json:"show,omitempty"`
+	// Since is a cursor to resume after, or "now". In both cases, the initial states are not loaded.
+	Since string `json:"since,omitempty"`
+}
+
+// Change reports one or more events on an aggregate.
+type Change struct {
+	State
+	Ops     []op.Op `json:"ops"`
+	Deleted bool    `json:"deleted"`
+	// Events lists the newest 20 of the Merged events that this change covers.
+	Events []ChangeEvent `json:"events"`
+	Merged int64         `json:"merged"`
+	Cursor string        `json:"cursor"`
+}
+
+// ChangeEvent identifies an event of a Change.
+type ChangeEvent struct {
+	EventID   string `json:"eventId"`
+	EventType string `json:"eventType"`
+	Actor     string `json:"actor"`
+	Region    string `json:"region"`
+}
+
+// Handlers are the optional callbacks of a live query. They run on the goroutine that called Run, and may call the
+// client. While a callback runs, the node merges further changes, so the client does not queue them.
+type Handlers struct {
+	// Snapshot receives all states: at the start, after a reset, and after reconnecting if there are volatile
+	// aggregates.
+	Snapshot func(states []State, cursor string)
+	// Change receives each change once.
+	Change func(Change)
+	// Reset reports that the node cannot deliver the missed changes. A snapshot follows.
+	Reset func(reason string)
+	// Disconnected reports that the connection ended or could not be opened. The live query reconnects and resumes.
+	Disconnected func(error)
+}
+
+// Live is a live query and the current states of its aggregates. Its methods are safe for concurrent use. Callers must
+// not modify the slices and maps in the states that it returns.
+type Live struct {
+	client  *Client
+	query   Query
+	running sync.Mutex
+	tracker // used only by Run
+
+	mutex  sync.RWMutex // Run holds it to write these members, but not to read them.
+	states map[Key]State
+	cursor string
+}
+
+// Live returns a live query, which receives nothing until Run is called.
+func (c *Client) Live(query Query) *Live {
+	return &Live{client: c, query: query, cursor: query.Since, states: map[Key]State{}}
+}
+
+// State returns the current state of an aggregate. States are retained only with ContentState.
+func (l *Live) State(aggregateType, id string) (state State, exists bool) {
+	l.mutex.RLock()
+	defer l.mutex.RUnlock()
+	state, exists = l.states[Key{aggregateType, id}]
+	return state, exists
+}
+
+// States returns the current states, in no particular order.
+func (l *Live) States() []State {
+	l.mutex.RLock()
+	defer l.mutex.RUnlock()
+	states := make([]State, 0, len(l.states))
+	for _, state := range l.states {
+		states = append(states, state)
+	}
+	return states
+}
+
+// Cursor returns the position after the last message whose callback has returned. Use it as Query.Since to resume in
+// another process.
+func (l *Live) Cursor() string {
+	l.mutex.RLock()
+	defer l.mutex.RUnlock()
+	return l.cursor
+}
+
+// Run receives changes over a WebSocket of its own, and resumes in any region after a disconnect. It returns when the
+// context ends, the client is closed, or the node rejects the query with a *Problem. The error is never nil. Calling
+// Run again resumes the live query.
+func (l *Live) Run(ctx context.Context, handlers Handlers) error {
+	if !l.running.TryLock() {
+		return errors.New("globalstate: the live query is already running")
+	}
+	defer l.running.Unlock()
+	c := l.client
+	for count := 0; c.stopped(ctx) == nil; count++ {
+		region := c.choose()
+		a, received := l.connect(ctx, region, handlers)
+		if c.stopped(ctx) != nil {
+			break
+		}
+		if a.class == final {
+			return a.err
+		}
+		if received {
+			count = 0
+		}
+		if handlers.Disconnected != nil {
+			handlers.Disconnected(a.err)
+		}
+		c.sleep(ctx, retryDelay(count, region, c.choose(), a.retryAfter))
+	}
+	return c.stopped(ctx)
+}
+
+// connect runs the live query on one connection. It also reports whether the query received a message.
+func (l *Live) connect(ctx context.Context, region *region, handlers Handlers) (a attempt, received bool) {
+	c, began := l.client, time.Now()
+	ctx, cancel := c.untilClosed(ctx)
+	defer cancel()
+	a.class = notApplied
+	if a.token, a.err = c.accessToken(ctx); a.err != nil {
+		return a, false
+	}
+	var s *socket
+	if s, a.retryAfter, a.err = c.dial(ctx, region, a.token); a.err != nil {
+		problem, _ := a.err.(*Problem)
+		switch {
+		case problem != nil && problem.Status == http.StatusUnauthorized && c.hasNewToken(ctx, a.token):
+		case problem != nil && (problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden):
+			a.class = final
+		case ctx.Err() == nil:
+			region.suspend(began, a.retryAfter)
+		}
+		return a, false
+	}
+	go func() {
+		<-ctx.Done()
+		s.close(ctx.Err(), false)
+	}()
+
+	a.err = s.send(ctx, l.subscribeMessage())
+	for a.err == nil && ctx.Err() == nil {
+		var m message
+		m, a.err = s.receive()
+		switch {
+		case websocket.IsCloseError(a.err, websocket.CloseMessageTooBig):
+			return attempt{err: errQueryTooLarge}, false
+		case a.err != nil:
+		case m.Error != nil && m.Error.Field == "/page" && l.pageCursor != "":
+			l.pageCursor = ""
+			a.err = s.send(ctx, l.subscribeMessage())
+		case m.Error != nil:
+			return attempt{err: m.Error}, received
+		case l.apply(m, handlers) && !received:
+			received = true
+			region.resume()
+		}
+	}
+	s.close(a.err, ctx.Err() == nil && !isTokenFailure(a.err))
+	return a, received
+}
+
+// subscribeMessage returns the message that starts or resumes the live query.
+func (l *Live) subscribeMessage() []byte {
+	subscribe := struct {
+		Query
+		ID   string `json:"id"`
+		Page string `json:"page,omitempty"`
+	}{l.query, "live", l.pageCursor}
+	subscribe.Since = l.cursor
+	if l.pageCursor != "" || l.hasVolatile {
+		subscribe.Since = ""
+	}
+	if l.pageCursor == "" {
+		l.pages = nil
+	}
+	data, _ := json.Marshal(map[string]any{"subscribe": subscribe})
+	return data
+}

@@ -1,0 +1,131 @@
+package globalstate
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Region is the address of a region.
+type Region struct {
+	// URL is the HTTP address, such as "https://eu.example".
+	URL string
+	// Stream is the WebSocket address. The default is /stream on port 8088. For https, the client first tries /stream
+	// on the URL's own port.
+	Stream string
+}
+
+type region struct {
+	url        string
+	streams    []string
+	catchingUp chan struct{} // a lock, held by the call that sends additional causal tokens
+
+	mutex          sync.Mutex
+	stream         int // the index in streams to try first
+	failures       int
+	failedAt       time.Time
+	suspendedUntil time.Time
+	socket         *socket       // serves requests; may have ended
+	opening        chan struct{} // closed when the current attempt to open socket ends
+	openFailures   int
+	reopenAt       time.Time
+}
+
+func newRegion(address Region) (*region, error) {
+	parsed, err := url.Parse(address.URL)
+	if err != nil || parsed.Host == "" || (parsed.Scheme != "http" && parsed.Scheme != "https") {
+		return nil, fmt.Errorf(`globalstate: Region.URL must look like "https://eu.example", not %q`, address.URL)
+	}
+	r := &region{url: strings.TrimRight(address.URL, "/"), catchingUp: make(chan struct{}, 1)}
+	port8088 := net.JoinHostPort(parsed.Hostname(), "8088")
+	switch {
+	case address.Stream != "":
+		stream, err := url.Parse(address.Stream)
+		if err != nil || stream.Host == "" || (stream.Scheme != "ws" && stream.Scheme != "wss") {
+			return nil, fmt.Errorf(`globalstate: Region.Stream must look like "wss://eu.example/stream", not %q`,
+				address.Stream)
+		}
+		r.streams = []string{address.Stream}
+	case parsed.Scheme == "https":
+		r.streams = []string{"wss://" + parsed.Host + "/stream", "wss://" + port8088 + "/stream"}
+	default:
+		r.streams = []string{"ws://" + port8088 + "/stream"}
+	}
+	return r, nil
+}
+
+// suspend records that an attempt failed. Attempts that began before the last failure do not double the suspension,
+// because one outage fails all concurrent calls.
+func (r *region) suspend(began time.Time, retryAfter time.Duration) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if r.failures == 0 || !began.Before(r.failedAt) {
+		r.failedAt = time.Now()
+		r.suspendedUntil = r.failedAt.Add(doubled(250*time.Millisecond, r.failures, 30*time.Second))
+		r.failures++
+	}
+	if retryAfter > 0 {
+		r.suspendedUntil = time.Now().Add(retryAfter)
+	}
+}
+
+func (r *region) resume() {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.failures, r.suspendedUntil = 0, time.Time{}
+}
+
+func (r *region) failedSince(began time.Time) bool {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return r.failures > 0 && r.failedAt.After(began)
+}
+
+// suspension returns the remaining time, or 0.
+func (r *region) suspension() time.Duration {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if r.failures == 0 || time.Now().After(r.suspendedUntil) {
+		return 0
+	}
+	return time.Until(r.suspendedUntil)
+}
+
+// choose returns the first region that is not suspended, or else the region whose suspension ends first.
+func (c *Client) choose() *region {
+	best, shortest := c.regions[0], c.regions[0].suspension()
+	for _, r := range c.regions[1:] {
+		if remaining := r.suspension(); remaining < shortest {
+			best, shortest = r, remaining
+		}
+	}
+	return best
+}
+
+// retryDelay returns the delay between a failed attempt, counted from 0, and the next attempt.
+func retryDelay(attempt int, failed, next *region, retryAfter time.Duration) time.Duration {
+	if next != failed && next.suspension() == 0 {
+		return 0
+	}
+	if delay := backoff(attempt); delay > retryAfter {
+		return delay
+	}
+	return retryAfter
+}
+
+func backoff(attempt int) time.Duration {
+	var jitter [1]byte // Go 1.19 gives math/rand the same seed in every process.
+	_, _ = rand.Read(jitter[:])
+	return doubled(50*time.Millisecond, attempt, 2*time.Second) * (256 + time.Duration(jitter[0])) / 512
+}
+
+func doubled(first time.Duration, times int, limit time.Duration) time.Duration {
+	if times > 16 || first<<times > limit {
+		return limit
+	}
+	return first << times
+}

@@ -1,0 +1,145 @@
+package globalstate
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+)
+
+// send makes one call, with a generated idempotency key if the request needs one.
+func (c *Client) send(ctx context.Context, r *request) (*Response, error) {
+	deadline := time.Now().Add(c.config.Timeout + r.wait)
+	if end, ok := ctx.Deadline(); ok && end.Before(deadline) {
+		deadline = end
+	}
+	key, supplied := r.headers[keyHeader]
+	c.mutex.Lock()
+	earlier, isVolatile := c.uncertain.values[key], c.volatile.values[r.aggregateType]
+	c.mutex.Unlock()
+	if supplied || isVolatile || !r.needsKey {
+		if key == "" {
+			delete(r.headers, keyHeader)
+		}
+		return c.retry(ctx, r, deadline, earlier)
+	}
+
+	var random [18]byte
+	if _, err := rand.Read(random[:]); err != nil {
+		return nil, &NotSentError{fmt.Errorf("cannot generate an idempotency key: %w", err)}
+	}
+	r.headers[keyHeader] = base64.RawURLEncoding.EncodeToString(random[:])
+	response, err := c.retry(ctx, r, deadline, nil)
+	if problem, ok := err.(*Problem); !ok || problem.Code != "volatile_type" || problem.Field != keyHeader {
+		return response, err
+	}
+	if r.aggregateType != "" {
+		c.mutex.Lock()
+		c.volatile.put(r.aggregateType, true)
+		c.mutex.Unlock()
+	}
+	delete(r.headers, keyHeader)
+	return c.retry(ctx, r, deadline, nil)
+}
+
+// progress is what the attempts of a call have established.
+type progress struct {
+	pinned    *region  // the only region that further attempts may use, or nil
+	uncertain *region  // the first region that may have applied the write, or nil
+	several   bool     // another region may also have applied it
+	problem   *Problem // the last one that was not final
+}
+
+// retry makes attempts until one is final. earlier is the region in which an earlier call with this key was uncertain.
+func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earlier *region) (*Response, error) {
+	p := progress{pinned: r.region}
+	if earlier != nil && !r.reads {
+		p.pinned, p.uncertain = earlier, earlier
+	}
+	canResend := r.headers[keyHeader] != "" || r.polls || (r.method != "POST" && r.method != "PATCH")
+	next := func() *region {
+		if p.pinned != nil {
+			return p.pinned
+		}
+		return c.choose()
+	}
+	for count, renewals := 0, 0; ; count++ {
+		if err := c.stopped(ctx); err != nil {
+			return nil, c.unanswered(r, p, err)
+		}
+		region := next()
+		a := c.attempt(ctx, region, r, deadline)
+		problem, _ := a.err.(*Problem)
+		var delay time.Duration
+		switch {
+		case a.err == nil:
+			return a.response, nil
+		case a.class == final && problem != nil && problem.Status == http.StatusUnauthorized &&
+			c.hasNewToken(ctx, a.token):
+			p.problem = problem
+			if renewals++; renewals > 1 { // The token function may return a new, invalid token every time.
+				delay = backoff(count)
+			}
+		case a.class == final && problem != nil && p.isSettledBy(problem, region):
+			return nil, problem
+		case a.class == final:
+			p.problem = nil
+			return nil, c.unanswered(r, p, a.err)
+		default:
+			if problem != nil && problem.Code != "" {
+				p.problem = problem
+			}
+			if a.class == uncertain && !r.reads {
+				p.addUncertain(region, r)
+			}
+			delay = retryDelay(count, region, next(), a.retryAfter)
+		}
+		if err := c.stopped(ctx); err != nil {
+			return nil, c.unanswered(r, p, err)
+		}
+		if (p.uncertain != nil && !canResend) || delay >= time.Until(deadline) {
+			return nil, c.unanswered(r, p, a.err)
+		}
+		c.sleep(ctx, delay)
+	}
+}
+
+func (p *progress) addUncertain(r *region, request *request) {
+	if p.uncertain != nil {
+		p.several = p.several || p.uncertain != r
+		return
+	}
+	p.uncertain = r
+	if !request.isRepeatable() {
+		p.pinned = r
+	}
+}
+
+// isSettledBy reports whether a final error response proves that no attempt was applied. The node checks the token
+// before it looks up the idempotency key, and another region may not have received the key yet.
+func (p *progress) isSettledBy(problem *Problem, r *region) bool {
+	return p.uncertain == nil || p.uncertain == r && !p.several && problem.Code != "" &&
+		problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden
+}
+
+// unanswered returns the outcome of a call that no response has settled.
+func (c *Client) unanswered(r *request, p progress, cause error) error {
+	key := r.headers[keyHeader]
+	if p.uncertain != nil && p.pinned != nil && key != "" {
+		c.mutex.Lock()
+		c.uncertain.put(key, p.pinned)
+		c.mutex.Unlock()
+	}
+	canceled := errors.Is(cause, context.Canceled) || errors.Is(cause, ErrClosed)
+	switch {
+	case p.problem != nil && !canceled && (p.uncertain == nil || p.problem.Code == NotYetStored):
+		return p.problem
+	case p.uncertain != nil:
+		return &UncertainError{key, cause}
+	default:
+		return &NotSentError{cause}
+	}
+}
