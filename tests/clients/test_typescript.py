@@ -116,11 +116,17 @@ def addresses(*nodes):
 @unittest.skipUnless(browser.find(), "no Chromium here")
 class Browser(unittest.TestCase):
     def test_page(self):
-        """A page writes and listens, and is told again after its node was killed."""
+        """A page works with a player token, then writes and listens, and resumes after its node was killed."""
         site = self.enterContext(browser.site(os.path.join(GAME, "node_modules", "globalstate", "dist")))
         cluster = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_CORS_ORIGINS=site.url))
-        site.settings = {"regions": addresses(cluster[EU]), "token": token()}
+        site.settings = {"regions": addresses(cluster[EU]), "token": token(),
+                         "playerToken": token("ada", scope="player")}
+        schema = {"access": {"read": ["id"], "write": {"/theme": {"who": ["id"], "ops": ["set"]}}}}
+        wait_for("the schema is accepted", lambda: cluster[EU].call("PUT", "/schema/hero", schema).status == 200)
+        cluster[EU].call("PUT", "/state/hero/ada", {"name": "Ada"})
         self.enterContext(browser.browse(site.url))
+        self.assertEqual(site.told.get(timeout=120),
+                         {"name": "Ada", "theme": str(2 ** 60 + 1), "conflicts": [], "other": "forbidden"})
         told = [site.told.get(timeout=60), site.told.get(timeout=20)]
         self.assertIn({"aggregateId": "ada", "state": {"gold": 5}, "merged": 1}, told)
         self.assertIn({"etag": True, "causalToken": True}, told)

@@ -2,7 +2,7 @@
 // string that begins with a random marker.
 
 const MARKER = `bigint-${Math.random().toString(36).slice(2)}${Math.random().toString(36).slice(2)}:`;
-const MARKED = new RegExp(`"${MARKER}(-?\\d+)"`, "g");
+const MARKED = new RegExp(`"${MARKER}([-+.e\\d]+)"`, "g");
 const LONG_NUMBER = /(?:^|[:,[\s])-?\d{16}/;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
@@ -22,8 +22,13 @@ export function stringifyJson(value: unknown): string {
     let marked = false;
     const text = JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
         const member = typeof this[key] === "bigint" ? this[key] : converted;
-        marked ||= typeof member === "bigint";
-        return typeof member === "bigint" ? `${MARKER}${member}` : converted;
+        // JSON.stringify writes 1e20 as an integer, which the node would reject as out of range.
+        const isHuge = typeof member === "number" && Number.isFinite(member) && Math.abs(member) >= 2 ** 63;
+        if (typeof member !== "bigint" && !isHuge) {
+            return converted;
+        }
+        marked = true;
+        return MARKER + (isHuge ? member.toExponential() : member);
     });
     return marked ? text.replace(MARKED, "$1") : text;
 }

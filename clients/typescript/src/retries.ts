@@ -63,9 +63,9 @@ export class Retries {
         let problem: Problem | undefined;
         let renewed = false;
         let token = await currentToken();
+        let region = choose();
         for (let attempt = 0; ; attempt++) {
             call.signal?.throwIfAborted();
-            const region = choose();
             const outcome = await this.transport.attempt(region, call, token, end);
             if ("reply" in outcome) {
                 return outcome.reply;
@@ -99,6 +99,7 @@ export class Retries {
             await sleep(pauseMs, call.signal);
             token = await currentToken();
             renewed = false;
+            region = pauseMs === 0 ? next : choose();
         }
     }
 }

@@ -87,13 +87,15 @@ test("integers keep their value, and everything else is plain JSON", () => {
         f: 2n ** 63n - 1n,
     });
     assert.equal(stringifyJson(parseJson(text)), text);
+    assert.equal(stringifyJson([-1e20, NaN]), "[-1e+20,null]");
     assert.equal(parseJson("12345678901234567890.5"), 12345678901234567000);
     Object.assign(BigInt.prototype, { toJSON: () => "text" });
     assert.equal(stringifyJson({ n: 1n, at: new Date(0) }), '{"n":1,"at":"1970-01-01T00:00:00.000Z"}');
     Reflect.deleteProperty(BigInt.prototype, "toJSON");
 });
 
-test("a write fails over after a failed TLS handshake, but not after an error on an open connection", async () => {
+test("a write fails over after a failed TLS handshake, but not after an error on an open connection", async (t) => {
+    t.mock.method(Date, "now", () => 1e12); // the suspension of a region does not end, however slow the machine is
     const handshakes = ["DEPTH_ZERO_SELF_SIGNED_CERT", "CERT_HAS_EXPIRED", "ERR_TLS_CERT_ALTNAME_INVALID",
         "UNABLE_TO_VERIFY_LEAF_SIGNATURE", "ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE"];
     const later = [{ code: "ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC" }, { code: "EHOSTUNREACH", syscall: "read" }];
