@@ -185,11 +185,17 @@ struct gs_change {
     uint32_t cleared_count; /* unset: one per type found under the name (the root map alone for the empty path) */
     uint32_t dot_count;
     const struct gs_cleared *cleared;
-    const gs_dot *dots;     /* superseded dots, sorted */
-    enum gs_type type;      /* create */
-    uint32_t mark_count;    /* leaderboard: increments of the member's score that are superseded, by origin */
-    int64_t bound;          /* bounded counter */
-    gs_origin target;       /* transfer, takeover */
+    const gs_dot *dots;  /* superseded dots, sorted */
+    enum gs_type type;   /* create */
+    uint32_t mark_count; /* leaderboard: increments of the member's score that are superseded, by origin */
+    int64_t bound;       /* bounded counter */
+    union {
+        gs_origin target; /* transfer, takeover */
+        struct {          /* append: as in struct gs_op */
+            gs_hlc placed;
+            uint32_t keep;
+        };
+    };
     struct gs_slice member; /* leaderboard */
     const struct gs_counter_mark *marks;
     struct gs_slice value;
@@ -202,8 +208,6 @@ struct gs_change {
      * replayed without some events, where the dots that the writer superseded are not the right ones. */
     bool trims;
     uint32_t season; /* of a change with a member: the one that its writer saw */
-    uint32_t keep;   /* append: as in struct gs_op */
-    gs_hlc placed;
 };
 
 /* The index of the change's last dot. */

@@ -348,7 +348,9 @@ class Cluster:
         wait_for(lambda: [node.status()["peers"] if node.alive() else f"{node.region} has ended: {node.log()[-2000:]}"
                           for node in self],
                  lambda: all(peer["reach"] == "direct" for node in self for peer in node.status()["peers"]), seconds)
-        if self.is_new and all(node.starts == 1 and "membersAgreed" in node.status() for node in self):
+        statuses = [node.status() for node in self] if self.is_new and all(node.starts == 1 for node in self) else []
+        # An earlier incarnation, named REGION~XXXX, delays the agreement until it is closed.
+        if statuses and all("membersAgreed" in status and "~" not in "".join(status["vector"]) for status in statuses):
             self.wait_agreed(seconds)
         self.is_new = False
 

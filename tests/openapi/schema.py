@@ -86,6 +86,10 @@ class Schema:
         for at, item in enumerate(value):
             self.check(schema, item, f"{where}/{at}")
 
+    def check_maxProperties(self, most, value, where, _schema):
+        if len(value) > most:
+            fail(where, "has too many members")
+
     def check_required(self, names, value, where, _schema):
         for name in names:
             if name not in value:

@@ -66,7 +66,7 @@ static void a_misspelt_type_is_answered_with_all_of_them(void **state) {
     assert_int_equal(gs_ops_parse(value, "/ops", &arena, &ops, &count, &problem), GS_EINVAL);
     assert_string_equal(problem.field, "/ops/0/type");
     assert_non_null(strstr(problem.detail, "the types are map, list, set, "));
-    assert_string_equal(strrchr(problem.detail, ' '), " register"); /* the last one: none was cut off */
+    assert_string_equal(strrchr(problem.detail, ' '), " log"); /* the last one: none was cut off */
     gs_arena_close(&arena);
 }
 

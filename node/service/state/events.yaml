@@ -209,7 +209,7 @@ AppliedEvent:
   required: [once, alreadyApplied, eventType, aggregateType, aggregateId, version, vectorClock, ops]
   properties:
     once: {$ref: "#/components/schemas/ChangeName"}
-    alreadyApplied: {type: boolean, enum: [true]}
+    alreadyApplied: {type: boolean, description: Always true.}
     eventType: {$ref: "#/components/schemas/Name"}
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
