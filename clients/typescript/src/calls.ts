@@ -119,6 +119,18 @@ function argumentOf(header: string): string {
     return header.charAt(0).toLowerCase() + header.slice(1).replaceAll("-", "");
 }
 
+function headerOf(id: OperationId, name: string): string | undefined {
+    const [, , , headerNames]: Route = ROUTES[id];
+    return Object.hasOwn(COMMON_HEADERS, name) ? COMMON_HEADERS[name as keyof typeof COMMON_HEADERS]
+        : headerNames.find((each) => argumentOf(each) === name);
+}
+
+/** True if the operation accepts this argument beside its path and body. */
+export function hasOption(id: OperationId, name: string): boolean {
+    const [, , parameters]: Route = ROUTES[id];
+    return ["signal", "timeout", "via", ...parameters].includes(name) || headerOf(id, name) !== undefined;
+}
+
 /** Assigns each argument to the path, the query, a header or the body. */
 function bind(id: OperationId, args: Record<string, unknown>): { path: string; options: RequestOptions } {
     const [, template, parameters, headerNames, hasBody]: Route = ROUTES[id];
@@ -134,8 +146,7 @@ function bind(id: OperationId, args: Record<string, unknown>): { path: string; o
         } else if (parameters.includes(name)) {
             query[name] = value;
         } else {
-            const header = Object.hasOwn(COMMON_HEADERS, name) ? COMMON_HEADERS[name as keyof typeof COMMON_HEADERS]
-                : headerNames.find((each) => argumentOf(each) === name);
+            const header = headerOf(id, name);
             if (header === undefined) {
                 const known = [...parameters, ...headerNames.map(argumentOf), "signal", "timeout", "via"];
                 throw new TypeError(`${id} has no option "${name}"; its options include ${known.join(", ")}`);

@@ -3,7 +3,7 @@ import type {
     NewEventOverSeveral, Op, Patch, State, StateList, Subscribe,
 } from "./api.js";
 import {
-    type Arguments, type CallOptions, Calls, type Methods, type OperationId, type RequestOptions, type Route,
+    type Arguments, type CallOptions, Calls, hasOption, type Methods, type OperationId, type RequestOptions, type Route,
 } from "./calls.js";
 import type { WebSocketType } from "./connection.js";
 import { type Operations, ROUTES } from "./generated/operations.js";
@@ -94,6 +94,7 @@ export class GlobalState {
     readonly #retries: Retries;
     readonly #calls: Calls;
     readonly #live: Live;
+    readonly #warned = new Set<string>();
 
     constructor(options: Options) {
         const { token, WebSocket = (globalThis as { WebSocket?: WebSocketType }).WebSocket } = options;
@@ -220,10 +221,20 @@ export class GlobalState {
         this.#transport.close();
     }
 
+    /** Version 0.2 ignored unknown options, so they cause a warning instead of an error. */
     #invoke(id: OperationId, options: object, args: object): Promise<Reply> {
         const [, , query, headers]: Route = ROUTES[id];
-        const applicable = Object.entries(options).filter(([name]) =>
-            !SHARED_OPTIONS.has(name) || query.includes(name) || headers.includes(SHARED_OPTIONS.get(name) ?? ""));
+        const applicable = Object.entries(options).filter(([name, value]) => {
+            if (SHARED_OPTIONS.has(name)) {
+                return query.includes(name) || headers.includes(SHARED_OPTIONS.get(name) ?? "");
+            }
+            const isKnown = value === undefined || hasOption(id, name);
+            if (!isKnown && !this.#warned.has(`${id} ${name}`)) {
+                this.#warned.add(`${id} ${name}`);
+                console.warn(`globalstate: ${id} has no option "${name}", which is ignored`);
+            }
+            return isKnown;
+        });
         return this.#calls.invoke(id, { ...Object.fromEntries(applicable), ...args });
     }
 }

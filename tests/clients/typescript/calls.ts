@@ -63,7 +63,7 @@ test("every operation that an application can send has a builder", () => {
     }
 });
 
-test("options reach the request, and an unknown option is an error", async () => {
+test("options reach the request, and an unknown option is reported", async (context) => {
     const [gs, sent] = mock();
     await gs.listStates("item", { where: ["/a=1", "/b>2"], order: "-/b", prefix: "x y" });
     await gs.getState("player", "a/b", { atVersion: 3, fields: ["/a", "/b"] });
@@ -72,11 +72,17 @@ test("options reach the request, and an unknown option is an error", async () =>
     assert.deepEqual(sent.map(({ url }) => decodeURIComponent(url)), ["eu/state/item?where=/a=1&where=/b>2&order=-/b&prefix=x y",
         "eu/state/player/a/b?atVersion=3&fields=/a,/b", "eu/state/board/1?fields=/gold", "eu/state/item?where=a&where=b"]);
     assert.equal(sent[2]?.headers["Prefer"], "return=minimal");
-    await assert.rejects(gs.listStates("item", { atVersion: 1 } as object), /listStates has no option "atVersion"/);
+    await assert.rejects(gs.api.listStates({ type: "item", ...{ atVersion: 1 } as object }), /has no option "atVersion"/);
     await assert.rejects(gs.api.getSchema({} as { type: string }), /requires "type"/);
     await assert.rejects(gs.patchState("a", "b", gain, { idempotencyKey: "a\nb" }), /Idempotency-Key must be/);
     assert.equal(sent.length, 4);
     await gs.getState("player", "ada", { storedIn: 2 } as object);
+    const warn = context.mock.method(console, "warn", () => undefined);
+    await gs.listStates("item", { atVersion: 1 } as object);
+    await gs.listStates("item", { atVersion: 1 } as object);
+    assert.equal(sent.at(-1)?.url, "eu/state/item");
+    assert.deepEqual(warn.mock.calls.map((call) => call.arguments),
+        [['globalstate: listStates has no option "atVersion", which is ignored']]);
 });
 
 test("integers keep their value, and everything else is plain JSON", () => {

@@ -13,7 +13,7 @@ export type AnalyticsRate = number;
 export type AnalyticsSince = Time;
 export type Anomaly = { aggregateType: Name; aggregateId: Name; actor: string; path?: string; eventType: string;
     measure: "size" | "sum" | "speed"; seen: number; expected: number; since: Time; score: number };
-export type AppliedEvent = { once: ChangeName; alreadyApplied: true; eventType: Name; aggregateType: Name;
+export type AppliedEvent = { once: ChangeName; alreadyApplied: boolean; eventType: Name; aggregateType: Name;
     aggregateId: Name; version: Count; vectorClock: VectorClock; ops: unknown[] };
 export type AuditEntry = { number: Count; time: Time; lastTime: Time; kind: "write" | "admin" | "read" | "refusal";
     subject: string; address: string; action: string; target?: string; status: number; code?: string;
