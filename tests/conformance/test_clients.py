@@ -168,6 +168,13 @@ class Calls:
         self.assertEqual(len({request.key for request in self.sent(is_write)}), 120)
         self.assertEqual(rule.actions, [])
 
+    def test_denied_retry_stays_uncertain(self):
+        driver = self.connect()
+        self.increment(driver, "bob").ok()  # HTTP libraries silently resend a request when a reused connection closes
+        self.faults.once(is_write, lose_response)
+        self.faults.always(is_write, reply(problem(403, "forbidden")))
+        self.assert_outcome(self.increment(driver, key="mine-" + self.type), "uncertain", key="mine-" + self.type)
+
     def test_not_sent(self):
         driver = self.client(timeout_ms=SHORT_TIMEOUT_MS)
 
@@ -351,12 +358,6 @@ class WebSocketCalls(Calls, Case):
                  lambda: self.increment(driver, aggregate, key=attempts[0].key).result()["outcome"] == "ok",
                  WAIT_SECONDS)
         self.assert_applied_once(aggregate)
-
-    def test_denied_retry_stays_uncertain(self):
-        driver = self.connect()
-        self.faults.once(is_write, lose_response)
-        self.faults.always(is_write, reply(problem(403, "forbidden")))
-        self.assert_outcome(self.increment(driver, key="mine-" + self.type), "uncertain", key="mine-" + self.type)
 
     def test_unapplied_write_fails_over(self):
         driver = self.connect()
