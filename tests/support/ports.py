@@ -8,17 +8,24 @@ FIRST, END = 18200, 32000
 _claims: List[socket.socket] = []
 
 
-def free_port() -> int:
-    """A port nobody listens on. While this process lives no other test is given it: a name in the kernel says so."""
+def free_port(count: int = 1) -> int:
+    """A port nobody listens on. While this process lives no other test is given it: a name in the kernel says so.
+
+    With `count`, the port is the first of that many consecutive ones."""
     while True:
-        port = random.randrange(FIRST, END)
-        claim = socket.socket(socket.AF_UNIX)
-        try:
-            claim.bind(f"\0globalstate-test-port-{port}")
-            with socket.socket() as probe:
-                probe.bind(("127.0.0.1", port))
-        except OSError:
-            claim.close()
-            continue
-        _claims.append(claim)
-        return port
+        first = random.randrange(FIRST, END - count + 1)
+        if all(_claim(port) for port in range(first, first + count)):
+            return first
+
+
+def _claim(port: int) -> bool:
+    claim = socket.socket(socket.AF_UNIX)
+    try:
+        claim.bind(f"\0globalstate-test-port-{port}")
+        with socket.socket() as probe:
+            probe.bind(("127.0.0.1", port))
+    except OSError:
+        claim.close()
+        return False
+    _claims.append(claim)
+    return True

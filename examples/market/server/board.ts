@@ -1,0 +1,29 @@
+// The weekly leaderboard of the best sales, and its prize.
+import { type GlobalState, op } from "globalstate";
+import { type Person, PRIZE_GOLD } from "./model.js";
+
+/** Records each sale of this region on the leaderboard, until `signal` aborts. */
+export function recordSales(gs: GlobalState, signal: AbortSignal): Promise<void> {
+    return gs.work("best-sales", async (event) => {
+        const { seller, price } = event.data as { seller: Person; price: number };
+        await gs.patchState("market", "main", [
+            op.score("/bestSales", seller.id, { max: price }),
+            op.set(`/names/${seller.id}`, seller.name),
+        ], { prefer: "return=minimal" });
+    }, { settings: { eventTypes: ["auction.sold"], regions: "own", from: "start" }, signal, error: console.error });
+}
+
+export async function startWeek(gs: GlobalState, week: number): Promise<void> {
+    await gs.patchState("market", "main", [op.reset("/bestSales", week)], { prefer: "return=minimal" });
+}
+
+/** Pays the winner of a past week. Returns false if another region can still deliver scores for that week. */
+export async function payPrize(gs: GlobalState, week: number): Promise<boolean> {
+    const { entries: [winner], final } = await gs.getEntries("market", "main", "/bestSales", { season: week, top: 1 });
+    if (final && winner?.member !== undefined) {
+        await gs.patchState("player", winner.member, {
+            once: `prize-${week}`, ops: [op.increment("/gold", PRIZE_GOLD)],
+        });
+    }
+    return final === true;
+}

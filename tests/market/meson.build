@@ -1,0 +1,8 @@
+test('tutorial', python3, args: files('test_tutorial.py'), suite: 'tidy')
+
+if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found() and find_program('chromium', required: false).found()
+  test('market', python3, suite: 'integration', timeout: 900,
+    args: [files('test_market.py'), globalstate_exe, meson.project_source_root(), meson.current_build_dir() / 'game'])
+elif get_option('b_sanitize') == 'none'
+  test('market', unavailable, args: 'npm and Chromium', suite: 'integration')
+endif
