@@ -28,7 +28,7 @@ subdir('include/globalstate')
 subdir('crdt')
 subdir('gossip')
 subdir('node')
-subdir('clients/c')
+subdir('clients/c/src')
 if get_option('tests')
   subdir('tests')
 endif

@@ -14,8 +14,7 @@ static int show(void *context, const char *event) {
 
 int main(int count, char **arguments) {
     const char *local[] = {"http://localhost:8087", NULL}; /* addresses of regions, the nearest first */
-    struct gs_client_options options = {.regions = count > 1 ? (const char *const *)arguments + 1 : local,
-                                        .token = getenv("TOKEN")};
+    struct gs_client_options options = {count > 1 ? (const char *const *)arguments + 1 : local, getenv("TOKEN"), 0};
     struct gs_client *client = gs_client_new(&options);
     struct gs_live *live = gs_live_new("player", NULL, NULL);
     struct gs_reply reply;

@@ -1,8 +1,9 @@
-/* Reads, writes and follows the state of a game from a C program, over HTTP. The library is libgs_client.a (pkg-config:
- * globalstate-client); it needs libcurl and nothing else of this project.
+/* The blocking client, which reads, writes and follows the state of a game over HTTP. A game loop should use
+ * client_async.h instead. The library is libgs_client.a (pkg-config: globalstate-client).
  *
  *     const char *regions[] = {"https://eu.example", "https://us.example", NULL};
- *     struct gs_client *client = gs_client_new(&(struct gs_client_options){.regions = regions, .token = token});
+ *     struct gs_client_options options = {regions, token, 0};
+ *     struct gs_client *client = gs_client_new(&options);
  *     struct gs_reply reply;
  *     if (gs_client_patch_state(client, "player", "ada",
  *                               "{\"ops\":[{\"op\":\"increment\",\"path\":\"/gold\",\"by\":100}]}", &reply) == 0)
@@ -40,14 +41,18 @@ extern "C" {
 struct gs_client;
 
 enum gs_client_error {
-    GS_EREFUSED = -1000, /* for a reason that error.h has no name for: reply.code says which */
-    GS_ENOANSWER = -1001 /* no region answered in time; nothing was written. GS_EUNCERTAIN: it may have been */
+    GS_EREFUSED = -1000,  /* for a reason that error.h has no name for: reply.code says which */
+    GS_ECANCELED = -1002, /* gs_async_cancel ended the task */
+    GS_ENOANSWER = -1001  /* no region answered in time; nothing was written. GS_EUNCERTAIN: it may have been */
 };
+
+/* Returns a static one-line description of any error code. */
+const char *gs_client_strerror(int error);
 
 struct gs_client_options {
     const char *const *regions; /* addresses, the nearest first, and NULL at the end; copied */
     const char *token;          /* NULL: none; copied */
-    uint32_t timeout_ms;        /* of a call, with all that is repeated; 0: 30,000 */
+    uint32_t timeout_ms;        /* of a call with all retries, plus any wait that it requests; 0: 30,000 */
 };
 
 /* NULL when out of memory, or without a region. */
@@ -83,7 +88,8 @@ struct gs_request {
     const char *method; /* "GET" */
     const char *path;   /* "/state/player?limit=100", percent-encoded where it has to be */
     const char *body;   /* JSON; NULL: none */
-    /* NULL: made for PUT, PATCH, DELETE and POST /events. "": none; then a lost PATCH or POST is not repeated. */
+    /* NULL generates a key for PUT, PATCH, DELETE, POST /events and POST /state/TYPE. "" sends none; a PATCH or POST
+     * whose response is lost is then not retried. */
     const char *key;
     const char *const *headers; /* more of them, "Stored-In: 2", and NULL at the end; NULL: none */
 };

@@ -98,10 +98,13 @@ struct gs_problem {
     char field[GS_PROBLEM_FIELD_MAX];
     char detail[GS_PROBLEM_DETAIL_MAX];
 };
-
+#ifdef __GNUC__
 /* Fills `problem` (ignored when NULL) and returns `code`, so that a failure is reported in one line:
  * `return gs_problem_set(problem, GS_EPATH, path, "…")`. `field` may be NULL. */
 int gs_problem_set(struct gs_problem *problem, int code, const char *field, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+#else
+int gs_problem_set(struct gs_problem *problem, int code, const char *field, const char *format, ...);
+#endif
 
 #endif

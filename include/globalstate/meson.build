@@ -1,5 +1,4 @@
-# For programs of others: the client's header, and those of the CRDT library.
-install_headers('client.h', subdir: 'globalstate')
+# The headers of the CRDT library. clients/c/src installs those of the client, and error.h.
 install_headers(
   'aggregate.h',
   'codec.h',
@@ -7,7 +6,6 @@ install_headers(
   'delta.h',
   'dot.h',
   'entries.h',
-  'error.h',
   'fields.h',
   'hlc.h',
   'json.h',

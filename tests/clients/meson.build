@@ -1,3 +1,5 @@
+client_example = executable('client_example', '../../clients/c/example.c', dependencies: client)
+executable('client_game_loop', '../../clients/c/game_loop.c', dependencies: client)
 client_shell = executable('client_shell', 'shell.c', dependencies: client)
 test('client_c', python3, suite: 'integration', timeout: 240, depends: [client_lib, crdt_lib],
   args: [files('test_c.py'), globalstate_exe, client_shell, client_example, get_option('b_sanitize') == 'none' ? meson.project_build_root() : 'none'])
@@ -6,6 +8,13 @@ if get_option('b_sanitize') == 'none' and find_program('go', required: false).fo
     args: [files('test_go.py'), globalstate_exe, meson.current_build_dir() / 'go'])
 elif get_option('b_sanitize') == 'none'
   test('client_go', unavailable, args: 'go', suite: 'integration')
+endif
+client_async_checks = executable('client_async_checks', 'async_checks.c', dependencies: [client, cmocka])
+test('client_c_async', python3, suite: 'integration', timeout: 300,
+  args: [files('test_c_async.py'), globalstate_exe, client_async_checks, 'Checks'])
+if get_option('b_sanitize') == 'none'
+  test('client_c_projects', python3, suite: 'integration', timeout: 600,
+    args: [files('test_c_async.py'), globalstate_exe, client_async_checks, 'Projects'])
 endif
 if get_option('b_sanitize') == 'none' and find_program('npm', required: false).found()
   test('client_typescript', python3, suite: 'integration', timeout: 600,

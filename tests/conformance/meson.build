@@ -42,3 +42,4 @@ foreach name : ['c', 'csharp', 'go', 'typescript']
     test('conformance_' + name, python3, args: [files('test_clients.py'), globalstate_exe, name], suite: 'integration', timeout: 900)
   endif
 endforeach
+executable('c_driver', 'drivers/c/driver.c', dependencies: client) # compiled here with the project's warnings

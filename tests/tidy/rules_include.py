@@ -25,6 +25,7 @@ ADAPTERS = {
     "uv.h": ("gossip/transport", "node/store/", "node/cache/", "node/runtime/", "node/front/",
              "node/base/system/process.c", "node/base/system/wake.h", "node/service/live/", "node/cli/"),
     "msgpack.h": ("node/service/request/message_pack",),
+    "wslay/": ("clients/c/src/websocket.c",),
     "zstd.h": ("gossip/compress.c",),
     "cmocka.h": (),
 }

@@ -1,6 +1,6 @@
 /* The C client looks into documents: what is there is found, and no text leads it out of itself. */
-#include "clients/c/client.h"
-#include "clients/c/json.h"
+#include "clients/c/src/client.h"
+#include "clients/c/src/json.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,7 @@
 #ifndef GS_CLIENTS_C_JSON_H
 #define GS_CLIENTS_C_JSON_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "text.h"
 
 /* A part of a text that somebody else keeps. */
 struct gs_json_part {
@@ -27,5 +26,12 @@ struct gs_json_part gs_json_at(struct gs_json_part json, const char *pointer);
 struct gs_json_part gs_json_whole(const char *json);
 /* Is it this text, which needs no escapes? */
 bool gs_json_is_text(struct gs_json_part value, const char *text);
+bool gs_json_is_name(struct gs_json_part name, const char *text);
+/* Returns the integer, or `otherwise` if the value is not an integer. */
+int64_t gs_json_integer(struct gs_json_part value, int64_t otherwise);
+/* Appends the decoded string. Any other value appends nothing. */
+void gs_json_decode(struct gs_json_part value, struct gs_text *out);
+/* Returns true if the text is exactly one JSON value in valid UTF-8, nested at most `depth_max` deep. */
+bool gs_json_is_valid(const char *json, int depth_max);
 
 #endif

@@ -1,4 +1,4 @@
-#include "clients/c/json.h"
+#include "json.h"
 
 #include <globalstate/client.h>
 
@@ -190,6 +190,10 @@ bool gs_json_is_text(struct gs_json_part value, const char *text) {
            memcmp(value.at + 1, text, length) == 0;
 }
 
+bool gs_json_is_name(struct gs_json_part name, const char *text) {
+    return name.at != NULL && name.length == strlen(text) && memcmp(name.at, text, name.length) == 0;
+}
+
 const char *gs_json_find(const char *json, const char *pointer, size_t *ret_length) {
     struct gs_json_part value = gs_json_at(gs_json_whole(json), pointer);
     if (value.at != NULL) {
@@ -198,12 +202,31 @@ const char *gs_json_find(const char *json, const char *pointer, size_t *ret_leng
     return value.at;
 }
 
-int64_t gs_json_find_integer(const char *json, const char *pointer, int64_t otherwise) {
-    struct gs_json_part value = gs_json_at(gs_json_whole(json), pointer);
+int64_t gs_json_integer(struct gs_json_part value, int64_t otherwise) {
     char *end = NULL;
     errno = 0;
     long long number = value.at != NULL ? strtoll(value.at, &end, 10) : 0;
     return value.at != NULL && value.length > 0 && end == value.at + value.length && errno == 0 ? number : otherwise;
+}
+
+int64_t gs_json_find_integer(const char *json, const char *pointer, int64_t otherwise) {
+    return gs_json_integer(gs_json_at(gs_json_whole(json), pointer), otherwise);
+}
+
+void gs_json_decode(struct gs_json_part value, struct gs_text *out) {
+    if (value.at == NULL || *value.at != '"' || value.length < 2) {
+        return;
+    }
+    const char *at = value.at + 1;
+    char bytes[4];
+    size_t count;
+    if (memchr(at, '\\', value.length - 2) == NULL) {
+        gs_text_append(out, at, value.length - 2);
+        return;
+    }
+    while ((count = next_character(&at, value.at + value.length - 1, bytes)) > 0) {
+        gs_text_append(out, bytes, count);
+    }
 }
 
 bool gs_json_find_text(const char *json, const char *pointer, char *ret_text, size_t size) {

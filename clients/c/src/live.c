@@ -1,6 +1,6 @@
 /* Live changes by long polling: a request waits at the node until there is something. */
-#include "clients/c/client.h"
-#include "clients/c/json.h"
+#include "client.h"
+#include "json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -73,11 +73,11 @@ static int fetch(struct gs_live *live, struct gs_client *client, const char *sin
     error = error == 0 && live->limit > 0 ? gs_text_append(&path, limit, strlen(limit)) : error;
     if (error == 0) {
         const struct gs_request request = {.method = "GET", .path = path.bytes, .headers = headers};
-        error = gs_client_send_for(client, &request, wait_ms, wait_ms + ANSWER_MS, &reply);
+        error = gs_client_send_for(client, &request, wait_ms, ANSWER_MS, &reply);
     }
     free(path.bytes);
-    bool passes =
-        client->answer.status == 429 || client->answer.status == 503 || strcmp(client->code, "not_caught_up") == 0;
+    bool passes = client->answer.status == 429 || client->answer.status == 503 ||
+                  strcmp(client->retry.code, "not_caught_up") == 0;
     if (error != 0 && passes) {
         return GS_ENOANSWER;
     }

@@ -1,5 +1,5 @@
-#include "clients/c/client.h"
-#include "clients/c/json.h"
+#include "json.h"
+#include "policy.h"
 
 #include <string.h>
 

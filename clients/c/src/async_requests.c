@@ -1,0 +1,55 @@
+/* The asynchronous requests that have their own functions. */
+#include "async.h"
+
+#include <stdlib.h>
+
+int64_t gs_async_send(struct gs_async *client, const struct gs_request *request, gs_done_callback *done,
+                      void *context) {
+    return gs_call_start(client, request, NULL, client->policy.timeout_ms, done, context);
+}
+
+static int64_t send_state(struct gs_async *client, const char *method, const char *type, const char *id,
+                          const char *body, gs_done_callback *done, void *context) {
+    if (type == NULL || type[0] == '\0' || (id != NULL && id[0] == '\0')) {
+        return GS_EINVAL;
+    }
+    struct gs_text path = {0};
+    gs_text_add_escaped(&path, "/state/", type);
+    if (id != NULL) {
+        gs_text_add_escaped(&path, "/", id);
+    }
+    const struct gs_request request = {.method = method, .path = path.bytes, .body = body};
+    int64_t task = path.failed ? GS_ENOMEM : gs_async_send(client, &request, done, context);
+    free(path.bytes);
+    return task;
+}
+
+int64_t gs_async_get_state(struct gs_async *client, const char *type, const char *id, gs_done_callback *done,
+                           void *context) {
+    return id != NULL ? send_state(client, "GET", type, id, NULL, done, context) : GS_EINVAL;
+}
+
+int64_t gs_async_patch_state(struct gs_async *client, const char *type, const char *id, const char *patch,
+                             gs_done_callback *done, void *context) {
+    return id != NULL && patch != NULL ? send_state(client, "PATCH", type, id, patch, done, context) : GS_EINVAL;
+}
+
+int64_t gs_async_put_state(struct gs_async *client, const char *type, const char *id, const char *state,
+                           gs_done_callback *done, void *context) {
+    return id != NULL && state != NULL ? send_state(client, "PUT", type, id, state, done, context) : GS_EINVAL;
+}
+
+int64_t gs_async_create_state(struct gs_async *client, const char *type, const char *state, gs_done_callback *done,
+                              void *context) {
+    return state != NULL ? send_state(client, "POST", type, NULL, state, done, context) : GS_EINVAL;
+}
+
+int64_t gs_async_delete_state(struct gs_async *client, const char *type, const char *id, gs_done_callback *done,
+                              void *context) {
+    return id != NULL ? send_state(client, "DELETE", type, id, NULL, done, context) : GS_EINVAL;
+}
+
+int64_t gs_async_post_events(struct gs_async *client, const char *events, gs_done_callback *done, void *context) {
+    const struct gs_request request = {.method = "POST", .path = "/events", .body = events};
+    return events != NULL ? gs_async_send(client, &request, done, context) : GS_EINVAL;
+}

@@ -1,0 +1,374 @@
+/* One request with its attempts, over a WebSocket or HTTP. policy.h decides what follows each attempt. */
+#include "async.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    ATTEMPT_IDS = 1024, /* a message id is the task's id times this, plus the number of the attempt */
+    HEADERS_MAX = 32,
+    HTTP_GRACE_MS = 1000, /* libcurl reports timeouts, except while a transfer waits for a connection */
+    WEBSOCKET_BODY_MAX = 1 << 20,
+    WEBSOCKET_DEPTH_MAX = 24,
+    HELPERS_MAX = 32
+};
+
+enum state { DELAYED, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT };
+
+struct call {
+    struct gs_task task;
+    enum state state;
+    struct gs_link *link; /* of the attempt in flight; NULL for HTTP */
+    int64_t connection, attempt_id;
+    uint64_t link_received, token_serial;
+    uint64_t causal_serial, carried;
+    uint64_t helps_with; /* if not 0, the call only carries the causal token with this serial, in one attempt */
+    bool fits_websocket;
+    struct gs_retry retry;
+    struct gs_request request;
+    const char *headers[HEADERS_MAX + 1];
+    struct gs_text strings, key; /* `request` points into `strings` */
+    struct gs_answer answer;
+};
+
+static const struct gs_request empty_read = {.method = "POST", .path = "/state/read", .body = "{\"aggregates\":[]}"};
+static void step(struct gs_async *client, struct gs_task *task);
+
+static void close_call(struct gs_task *task) {
+    struct call *call = (struct call *)task;
+    free(call->strings.bytes);
+    free(call->key.bytes);
+    gs_answer_close(&call->answer);
+}
+
+static const struct gs_task_kind call_kind = {step, close_call};
+
+static void end(struct call *call, int error) {
+    gs_task_end_with(&call->task, error, &call->answer, gs_text_or_empty(&call->key));
+}
+
+static void add_header(struct gs_text *text, const char *name, const char *value) {
+    if (value[0] != '\0' && !text->failed) {
+        gs_text_add_quoted(text, text->bytes[text->length - 1] == '{' ? "" : ",", name);
+        gs_text_add_quoted(text, ":", value);
+    }
+}
+
+static int send_on_link(struct gs_async *client, const struct call *call, const struct gs_exchange *exchange) {
+    const struct gs_request *request = exchange->request;
+    struct gs_text text = {0}, name = {0};
+    gs_text_add(&text, "{\"request\":{\"id\":");
+    gs_text_add_integer(&text, call->attempt_id);
+    gs_text_add_quoted(&text, ",\"method\":", request->method);
+    gs_text_add_quoted(&text, ",\"path\":", request->path);
+    gs_text_add(&text, ",\"headers\":{");
+    add_header(&text, "Idempotency-Key", exchange->key);
+    add_header(&text, "Causal-Token", exchange->causal_token);
+    for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
+        size_t length = strcspn(*line, ":");
+        gs_text_clear(&name);
+        text.failed = gs_text_append(&name, *line, length) != 0 || text.failed;
+        add_header(&text, gs_text_or_empty(&name), *line + length + 1 + strspn(*line + length + 1, " "));
+    }
+    free(name.bytes);
+    gs_text_add(&text, request->body != NULL ? "},\"body\":" : "}");
+    gs_text_add(&text, request->body != NULL ? request->body : "");
+    gs_text_add(&text, "}}");
+    return gs_link_send(client, call->link, &text);
+}
+
+static int send_by_http(struct gs_async *client, const struct call *call, const struct gs_exchange *exchange) {
+    struct gs_message *message = gs_message_new(GS_MESSAGE_HTTP, call->attempt_id);
+    if (message == NULL || gs_transfer_prepare(&message->transfer, exchange) != 0) {
+        gs_message_free(message);
+        return GS_ENOMEM;
+    }
+    gs_io_send(client->io, message);
+    return 0;
+}
+
+static int64_t create(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
+                      uint32_t timeout_ms, gs_done_callback *done, void *context);
+
+/* Selects the causal token for this attempt. If the region lacks several, the attempt only carries the first one, and
+ * helper calls carry others in parallel. A call repeats this until one token is left, whether or not helpers fail. */
+static const char *choose_causal_token(struct gs_async *client, struct call *call) {
+    struct gs_region *region = call->retry.region;
+    const char *text = "";
+    int helpers = 0;
+    call->carried = 0;
+    call->causal_serial = client->causal.serial;
+    call->retry.preparing = false;
+    for (size_t i = 0; i < client->causal.count && helpers < HELPERS_MAX; i++) {
+        struct gs_causal_token *token = &client->causal.tokens[i];
+        if (token->region == region || (call->helps_with != 0 && token->serial != call->helps_with)) {
+            continue;
+        }
+        if (call->carried == 0) {
+            call->carried = token->serial;
+            text = token->text;
+            continue;
+        }
+        call->retry.preparing = true;
+        if (token->sent_to != region && client->task_count < GS_ASYNC_TASKS_MAX / 2) {
+            int64_t id = create(client, &empty_read, region, client->policy.timeout_ms, NULL, NULL);
+            struct call *helper = (struct call *)gs_task_find(client, id, &call_kind);
+            if (helper != NULL) {
+                helper->helps_with = token->serial;
+                gs_task_schedule(&helper->task, 0);
+            }
+            token->sent_to = region;
+            helpers++;
+        }
+    }
+    return text;
+}
+
+/* Starts an attempt, or waits for the region's WebSocket. Runs no callback. Error: GS_ENOMEM. */
+static int attempt(struct gs_async *client, struct call *call) {
+    uint32_t timeout_ms = gs_retry_choose(&client->policy, &call->retry);
+    struct gs_link *link = &client->links[call->retry.region - client->policy.regions];
+    uint64_t ready_ms = call->fits_websocket ? gs_link_prepare(client, link) : GS_NEVER;
+    uint64_t now = gs_system_ms();
+    if (ready_ms > now && ready_ms != GS_NEVER && ready_ms + (ready_ms - now) < call->retry.end_ms) {
+        call->state = AWAITS_LINK;
+        gs_task_schedule(&call->task, ready_ms);
+        return 0;
+    }
+    const char *causal_token = choose_causal_token(client, call);
+    const struct gs_exchange exchange = {.url = call->retry.region->url.bytes,
+                                         .request = call->retry.preparing ? &empty_read : &call->request,
+                                         .token = gs_text_or_empty(&client->token),
+                                         .causal_token = causal_token,
+                                         .key = call->retry.preparing ? "" : gs_text_or_empty(&call->key),
+                                         .timeout_ms = timeout_ms};
+    call->attempt_id = call->task.id * ATTEMPT_IDS + (call->attempt_id + 1) % ATTEMPT_IDS;
+    call->token_serial = client->token_serial;
+    call->link = ready_ms == 0 ? link : NULL;
+    call->connection = link->id;
+    call->link_received = link->received_count;
+    int error = call->link != NULL ? send_on_link(client, call, &exchange) : send_by_http(client, call, &exchange);
+    if (error == 0) {
+        call->state = IN_FLIGHT;
+        gs_task_schedule(&call->task, now + timeout_ms + (call->link != NULL ? 0 : HTTP_GRACE_MS));
+    }
+    return error;
+}
+
+static void evaluate(struct gs_async *client, struct call *call, enum gs_sent sent) {
+    uint32_t delay_ms = 0;
+    int result = gs_retry_evaluate(&client->policy, &call->retry, sent, &call->answer, &delay_ms);
+    if (result == 0 && gs_retry_drops_key(&client->policy, &call->retry, &call->answer)) {
+        call->request.key = "";
+        result = gs_retry_begin(&client->policy, &call->retry, &call->request, call->retry.wait_ms,
+                                client->policy.timeout_ms, &call->key);
+        result = result == 0 ? GS_RETRY : result;
+    }
+    if (result == GS_RETRY && call->helps_with == 0) {
+        call->state = DELAYED;
+        gs_task_schedule(&call->task, delay_ms > 0 ? gs_system_ms() + delay_ms : 0);
+    } else {
+        end(call, result == GS_RETRY ? GS_ENOANSWER : result);
+    }
+}
+
+/* Handles the response in call->answer. */
+static void handle_response(struct gs_async *client, struct call *call) {
+    const struct gs_answer *answer = &call->answer;
+    if (gs_causal_record(&client->causal, call->retry.region, call->causal_serial, call->carried, answer) != 0) {
+        evaluate(client, call, GS_SENT_MAYBE);
+    } else if (answer->status == 401 && gs_async_renew(client, call->token_serial)) {
+        /* The delay limits the request rate if every new token is invalid too. */
+        uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, call->retry.attempts++);
+        call->state = call->token_serial != client->token_serial ? DELAYED : AWAITS_TOKEN;
+        gs_task_schedule(&call->task, call->state == DELAYED ? retry_ms : call->retry.end_ms);
+    } else if (call->retry.preparing && answer->status < 400) {
+        gs_answer_clear(&call->answer);
+        call->state = DELAYED;
+        gs_task_schedule(&call->task, 0);
+    } else {
+        evaluate(client, call, GS_SENT_ANSWERED);
+    }
+}
+
+/* Returns NULL if the message belongs to an earlier attempt or to a canceled call. */
+static struct call *find_attempt(struct gs_async *client, int64_t id) {
+    struct call *call = (struct call *)gs_task_find(client, id / ATTEMPT_IDS, &call_kind);
+    return call != NULL && call->state == IN_FLIGHT && call->attempt_id == id && !call->task.canceled ? call : NULL;
+}
+
+void gs_call_receive_http(struct gs_async *client, struct gs_message *message) {
+    struct call *call = find_attempt(client, message->id);
+    if (call == NULL) {
+        return;
+    }
+    struct gs_answer earlier = call->answer;
+    call->answer = message->answer;
+    message->answer = earlier;
+    if (message->transfer.sent == GS_SENT_ANSWERED) {
+        handle_response(client, call);
+    } else {
+        evaluate(client, call, message->transfer.sent);
+    }
+}
+
+void gs_call_receive_response(struct gs_async *client, struct gs_json_part response) {
+    struct call *call = find_attempt(client, gs_json_integer(gs_json_at(response, "/id"), 0));
+    if (call == NULL) {
+        return;
+    }
+    struct gs_answer *answer = &call->answer;
+    struct gs_json_part body = gs_json_at(response, "/body");
+    struct gs_text value = {0};
+    gs_answer_clear(answer);
+    answer->status = (long)gs_json_integer(gs_json_at(response, "/status"), 0);
+    bool readable = answer->status >= 200 && gs_text_append(&answer->body, body.at, body.length) == 0;
+    for (struct gs_json_items items = gs_json_items(gs_json_at(response, "/headers")); gs_json_next(&items);) {
+        gs_text_clear(&value);
+        gs_json_decode(items.value, &value);
+        readable = readable && !value.failed &&
+                   gs_answer_add_header(answer, items.name.at, items.name.length, value.bytes, value.length) == 0;
+    }
+    free(value.bytes);
+    if (readable) {
+        handle_response(client, call);
+    } else {
+        evaluate(client, call, GS_SENT_MAYBE);
+    }
+}
+
+static bool lost_link(const struct call *call) {
+    return call->state == IN_FLIGHT && call->link != NULL && call->link->id != call->connection;
+}
+
+void gs_calls_wake(struct gs_async *client) {
+    for (struct gs_task *task = client->first; task != NULL; task = task->next) {
+        const struct call *call = (struct call *)task;
+        if (task->kind == &call_kind && (call->state == AWAITS_LINK || lost_link(call) ||
+                                         (call->state == AWAITS_TOKEN && call->token_serial != client->token_serial))) {
+            gs_task_schedule(task, 0);
+        }
+    }
+}
+
+/* Handles an attempt that timed out or lost its WebSocket. */
+static void fail_attempt(struct gs_async *client, struct call *call) {
+    bool lost = lost_link(call);
+    gs_answer_clear(&call->answer);
+    strncat(call->answer.error, lost ? "the WebSocket closed before the response" : "the request timed out",
+            sizeof call->answer.error - 1);
+    if (!lost && call->link != NULL && call->link->received_count == call->link_received) {
+        gs_link_close(client, call->link, true);
+    }
+    call->retry.region_handled = lost_link(call);
+    evaluate(client, call, GS_SENT_MAYBE);
+}
+
+static void step(struct gs_async *client, struct gs_task *task) {
+    struct call *call = (struct call *)task;
+    bool in_flight = call->state == IN_FLIGHT, expired = gs_system_ms() >= call->retry.end_ms;
+    /* Without memory for this message, the transfer runs until its timeout, and its result is ignored. */
+    struct gs_message *abort =
+        in_flight && call->link == NULL ? gs_message_new(GS_MESSAGE_ABORT, call->attempt_id) : NULL;
+    if (abort != NULL) {
+        gs_io_send(client->io, abort);
+    }
+    if (task->canceled) {
+        gs_retry_abandon(&client->policy, &call->retry, in_flight);
+        gs_answer_clear(&call->answer);
+        end(call, GS_ECANCELED);
+    } else if (in_flight) {
+        fail_attempt(client, call);
+    } else if (expired && call->answer.status >= 400) {
+        call->retry.region_handled = true;
+        evaluate(client, call, GS_SENT_ANSWERED);
+    } else if (expired) {
+        end(call, gs_retry_abandon(&client->policy, &call->retry, false));
+    } else if (attempt(client, call) != 0) {
+        end(call, gs_retry_abandon(&client->policy, &call->retry, false) == GS_EUNCERTAIN ? GS_EUNCERTAIN : GS_ENOMEM);
+    }
+}
+
+/* The node cannot attribute a malformed WebSocket message to a request, so unusual bodies use HTTP. */
+static bool fits_websocket(const struct gs_request *request) {
+    const char *method = request->method, *path = request->path;
+    size_t length = strcspn(path, "?"), slashes = 0;
+    for (size_t i = 0; i < length; i++) {
+        slashes += path[i] == '/';
+    }
+    bool gets = strcmp(method, "GET") == 0, posts = strcmp(method, "POST") == 0;
+    bool changes = strcmp(method, "PATCH") == 0 || strcmp(method, "PUT") == 0 || strcmp(method, "DELETE") == 0;
+    /* Only closing its connection cancels a waiting `take`, which would otherwise lease events to a stopped worker. */
+    bool served = gs_request_is_take_or_done(request) ? gs_request_wait_ms(request) == 0
+                                                      : posts && length == 7 && gs_text_starts_with(path, "/events");
+    if (gs_text_starts_with(path, "/state/")) {
+        served = slashes == 2   ? gets || posts
+                 : slashes == 3 ? gets || changes
+                                : gets && slashes == 4 && gs_text_starts_with(path + length - 8, "/entries");
+    }
+    return served && (request->body == NULL || (strlen(request->body) <= WEBSOCKET_BODY_MAX &&
+                                                gs_json_is_valid(request->body, WEBSOCKET_DEPTH_MAX)));
+}
+
+static int check(const struct gs_request *request) {
+    if (request->method == NULL || request->method[0] == '\0' ||
+        request->method[strspn(request->method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '\0' || request->path == NULL ||
+        request->path[0] != '/' || !gs_text_is_printable(request->path) || strchr(request->path, ' ') != NULL ||
+        !gs_text_is_printable(request->key)) {
+        return GS_EINVAL;
+    }
+    for (size_t i = 0; request->headers != NULL && request->headers[i] != NULL; i++) {
+        if (i == HEADERS_MAX || !gs_text_is_printable(request->headers[i]) ||
+            strchr(request->headers[i], ':') == NULL) {
+            return GS_EINVAL;
+        }
+    }
+    return request->body != NULL && strlen(request->body) > GS_ASYNC_BODY_MAX ? GS_ETOOBIG : 0;
+}
+
+static int copy_request(struct call *call, const struct gs_request *request) {
+    const char **strings[HEADERS_MAX + 3] = {&call->request.method, &call->request.path, &call->request.body};
+    size_t offsets[HEADERS_MAX + 3], count = 3;
+    call->request = (struct gs_request){request->method, request->path, request->body, NULL, call->headers};
+    for (size_t i = 0; request->headers != NULL && i < HEADERS_MAX && request->headers[i] != NULL; i++) {
+        call->headers[i] = request->headers[i];
+        strings[count++] = &call->headers[i];
+    }
+    for (size_t i = 0; i < count; i++) {
+        offsets[i] = call->strings.length;
+        gs_text_append(&call->strings, *strings[i], *strings[i] != NULL ? strlen(*strings[i]) + 1 : 0);
+    }
+    for (size_t i = 0; i < count && !call->strings.failed; i++) {
+        *strings[i] = *strings[i] != NULL ? call->strings.bytes + offsets[i] : NULL;
+    }
+    return call->strings.failed ? GS_ENOMEM : 0;
+}
+
+/* Adds a call that is not scheduled yet. */
+static int64_t create(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
+                      uint32_t timeout_ms, gs_done_callback *done, void *context) {
+    int error = client->task_count < GS_ASYNC_TASKS_MAX ? check(request) : GS_EBUSY;
+    struct call *call = error == 0 ? calloc(1, sizeof *call) : NULL;
+    if (call == NULL) {
+        return error != 0 ? error : GS_ENOMEM;
+    }
+    error = copy_request(call, request);
+    if (error == 0) {
+        error =
+            gs_retry_begin(&client->policy, &call->retry, request, gs_request_wait_ms(request), timeout_ms, &call->key);
+    }
+    call->retry.pinned = region != NULL ? region : call->retry.pinned;
+    call->fits_websocket = !client->http_only && fits_websocket(request);
+    return gs_task_start(client, &call->task, &call_kind, error, done, context);
+}
+
+int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
+                      uint32_t timeout_ms, gs_done_callback *done, void *context) {
+    int64_t id = create(client, request, region, timeout_ms, done, context);
+    struct gs_task *task = gs_task_find(client, id, &call_kind);
+    /* The call starts now, unless it would overtake calls that are waiting for the next poll. */
+    if (task != NULL && (client->due_ms == 0 || attempt(client, (struct call *)task) != 0)) {
+        gs_task_schedule(task, 0);
+    }
+    return id;
+}

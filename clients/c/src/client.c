@@ -1,0 +1,125 @@
+/* A client, and one request that is sent until it is answered. */
+#include "client.h"
+
+#include "errors.h"
+#include "system.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+struct gs_client *gs_client_new(const struct gs_client_options *options) {
+    struct gs_client *client = calloc(1, sizeof *client);
+    int error = client == NULL ? GS_ENOMEM : gs_policy_open(&client->policy, options->regions, options->timeout_ms);
+    if (error == 0) {
+        client->curl = curl_easy_init();
+        error = client->curl == NULL ? GS_ENOMEM : 0;
+    }
+    if (error != 0 || gs_client_set_token(client, options->token) != 0) {
+        gs_client_free(client);
+        return NULL;
+    }
+    return client;
+}
+
+void gs_client_free(struct gs_client *client) {
+    if (client == NULL) {
+        return;
+    }
+    gs_policy_close(&client->policy);
+    if (client->curl != NULL) {
+        curl_easy_cleanup(client->curl);
+    }
+    gs_answer_close(&client->answer);
+    free(client->token.bytes);
+    free(client->causal_token.bytes);
+    free(client->key.bytes);
+    free(client->detail.bytes);
+    free(client);
+}
+
+int gs_client_set_token(struct gs_client *client, const char *token) {
+    return gs_text_set(&client->token, token);
+}
+
+const char *gs_client_causal_token(const struct gs_client *client) {
+    return gs_text_or_empty(&client->causal_token);
+}
+
+int gs_client_set_causal_token(struct gs_client *client, const char *token) {
+    int error = gs_text_set(&client->causal_token, token);
+    client->causal_region = error == 0 ? NULL : client->causal_region;
+    return error;
+}
+
+/* What the region has answered stands for all that it had; also for what another one had, if it was told to wait. */
+static int note_causal_token(struct gs_client *client, const struct gs_region *region) {
+    bool knew = client->causal_region == region || client->causal_token.length == 0;
+    if (client->answer.causal_token.length == 0 || (!knew && client->answer.status >= 400)) {
+        return 0;
+    }
+    client->causal_region = region;
+    return gs_text_set(&client->causal_token, client->answer.causal_token.bytes);
+}
+
+/* Makes one attempt. Returns GS_ENOMEM or the result of gs_retry_evaluate. */
+static int try_once(struct gs_client *client, const struct gs_request *request, uint32_t *ret_delay_ms) {
+    uint32_t timeout_ms = gs_retry_choose(&client->policy, &client->retry);
+    const struct gs_region *region = client->retry.region;
+    struct gs_exchange exchange = {
+        .url = region->url.bytes,
+        .request = request,
+        .token = gs_text_or_empty(&client->token),
+        .causal_token = client->causal_region != region ? gs_text_or_empty(&client->causal_token) : "",
+        .key = gs_text_or_empty(&client->key),
+        .timeout_ms = timeout_ms,
+    };
+    enum gs_sent sent = GS_SENT_NOT;
+    int error = gs_exchange(client->curl, &exchange, &client->answer, &sent);
+    if (error == 0 && sent == GS_SENT_ANSWERED) {
+        error = note_causal_token(client, region);
+    }
+    return error != 0 ? error : gs_retry_evaluate(&client->policy, &client->retry, sent, &client->answer, ret_delay_ms);
+}
+
+/* What the caller gets to see. */
+static int reply_with(struct gs_client *client, int error, struct gs_reply *ret_reply) {
+    const struct gs_answer *answer = &client->answer;
+    char detail[1024] = "";
+    if (error != 0) {
+        snprintf(client->retry.code, sizeof client->retry.code, "%s",
+                 error == GS_ENOMEM ? "out_of_memory" : "no_answer");
+        snprintf(detail, sizeof detail, "%s", answer->error);
+    } else if (answer->status >= 400) {
+        error = gs_error_of_problem(client->retry.code);
+        gs_json_find_text(gs_text_or_empty(&answer->body), "/detail", detail, sizeof detail);
+    }
+    if (gs_text_set(&client->detail, detail) != 0) {
+        error = GS_ENOMEM;
+    }
+    *ret_reply = (struct gs_reply){
+        .status = answer->status,
+        .json = gs_text_or_empty(&answer->body),
+        .etag = gs_text_or_empty(&answer->etag),
+        .code = client->retry.code,
+        .detail = gs_text_or_empty(&client->detail),
+        .key = gs_text_or_empty(&client->key),
+    };
+    return error;
+}
+
+int gs_client_send_for(struct gs_client *client, const struct gs_request *request, uint32_t wait_ms,
+                       uint32_t timeout_ms, struct gs_reply *ret_reply) {
+    uint32_t delay_ms = 0;
+    int error = gs_retry_begin(&client->policy, &client->retry, request, wait_ms, timeout_ms, &client->key);
+    error = error == 0 ? try_once(client, request, &delay_ms) : error;
+    while (error == GS_RETRY) {
+        gs_system_sleep(delay_ms);
+        error = try_once(client, request, &delay_ms);
+    }
+    if (error == 0 && gs_retry_drops_key(&client->policy, &client->retry, &client->answer)) {
+        struct gs_request without = *request;
+        without.key = "";
+        return gs_client_send_for(client, &without, wait_ms, timeout_ms, ret_reply);
+    }
+    return reply_with(client, error, ret_reply);
+}

@@ -1,0 +1,174 @@
+#include "http.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { CONNECT_MS = 3000 };
+
+void gs_answer_clear(struct gs_answer *answer) {
+    gs_text_clear(&answer->body);
+    gs_text_clear(&answer->etag);
+    gs_text_clear(&answer->causal_token);
+    answer->status = 0;
+    answer->retry_after_ms = 0;
+    answer->error[0] = '\0';
+}
+
+void gs_answer_close(struct gs_answer *answer) {
+    free(answer->body.bytes);
+    free(answer->etag.bytes);
+    free(answer->causal_token.bytes);
+}
+
+static bool is_named(const char *name, size_t length, const char *wanted) {
+    return length == strlen(wanted) && curl_strnequal(name, wanted, length);
+}
+
+int gs_answer_add_header(struct gs_answer *answer, const char *name, size_t name_length, const char *value,
+                         size_t length) {
+    if (is_named(name, name_length, "ETag")) {
+        return gs_text_append(&answer->etag, value, length);
+    }
+    if (is_named(name, name_length, "Causal-Token")) {
+        return gs_text_append(&answer->causal_token, value, length);
+    }
+    if (is_named(name, name_length, "Retry-After") && length > 0) {
+        unsigned long seconds = strtoul(value, NULL, 10);
+        answer->retry_after_ms = seconds < 3600 ? (uint32_t)seconds * 1000 : 3600000;
+    }
+    return 0;
+}
+
+static size_t take_body(char *bytes, size_t size, size_t count, void *context) {
+    struct gs_transfer *transfer = context;
+    struct gs_text *body = &transfer->answer->body;
+    bool fits = transfer->answer_max == 0 || body->length + size * count <= transfer->answer_max;
+    return fits && gs_text_append(body, bytes, size * count) == 0 ? size * count : 0;
+}
+
+static size_t take_header(char *line, size_t size, size_t count, void *context) {
+    const char *end = line + size * count;
+    const char *colon = memchr(line, ':', size * count);
+    if (colon == NULL) {
+        return size * count;
+    }
+    const char *value = colon + 1;
+    while (value < end && *value == ' ') {
+        value++;
+    }
+    while (end > value && (end[-1] == '\r' || end[-1] == '\n' || end[-1] == ' ')) {
+        end--;
+    }
+    int error = gs_answer_add_header(context, line, (size_t)(colon - line), value, (size_t)(end - value));
+    return error == 0 ? size * count : 0;
+}
+
+/* Adds a line, unless the value is "". */
+static void add_header(struct gs_text *headers, const char *start, const char *value) {
+    if (value[0] != '\0') {
+        gs_text_add(headers, start);
+        gs_text_append(headers, value, strlen(value) + 1);
+    }
+}
+
+int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *exchange) {
+    const struct gs_request *request = exchange->request;
+    struct gs_text *headers = &transfer->headers;
+    transfer->timeout_ms = exchange->timeout_ms;
+    gs_text_add(&transfer->url, exchange->url);
+    gs_text_add(&transfer->url, request->path);
+    gs_text_add(&transfer->method, request->method);
+    add_header(headers, "Authorization: Bearer ", exchange->token);
+    add_header(headers, "Causal-Token: ", exchange->causal_token);
+    add_header(headers, "Idempotency-Key: ", exchange->key);
+    if (request->body != NULL) {
+        gs_text_add(&transfer->body, request->body);
+        add_header(headers, "Content-Type: ", "application/json");
+    }
+    for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
+        add_header(headers, "", *line);
+    }
+    return transfer->url.failed || transfer->method.failed || transfer->body.failed || headers->failed ? GS_ENOMEM : 0;
+}
+
+/* libcurl calls this when a connection, with its TLS handshake, is ready and the request is about to be sent. If a
+ * reused connection closes, libcurl resends the request by itself. That would hide an uncertain attempt of a write. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is libcurl's */
+static int on_sending(void *context, char *peer, char *local, int peer_port, int local_port) {
+    struct gs_transfer *transfer = context;
+    (void)peer;
+    (void)local;
+    (void)peer_port;
+    (void)local_port;
+    if (transfer->sent == GS_SENT_MAYBE && strcmp(transfer->method.bytes, "GET") != 0) {
+        return CURL_PREREQFUNC_ABORT;
+    }
+    transfer->sent = GS_SENT_MAYBE;
+    return CURL_PREREQFUNC_OK;
+}
+
+int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, struct gs_answer *answer) {
+    transfer->answer = answer;
+    transfer->sent = GS_SENT_NOT;
+    for (size_t at = 0; at < transfer->headers.length; at += strlen(transfer->headers.bytes + at) + 1) {
+        struct curl_slist *longer = curl_slist_append(transfer->list, transfer->headers.bytes + at);
+        if (longer == NULL) {
+            return GS_ENOMEM;
+        }
+        transfer->list = longer;
+    }
+    curl_easy_setopt(curl, CURLOPT_URL, transfer->url.bytes);
+    curl_easy_setopt(curl, CURLOPT_NOBODY, strcmp(gs_text_or_empty(&transfer->method), "HEAD") == 0 ? 1L : 0L);
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, transfer->method.bytes);
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, transfer->list);
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)transfer->timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, answer->error);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, answer);
+    curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, on_sending);
+    curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
+    if (transfer->body.bytes != NULL) {
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)transfer->body.length);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, transfer->body.bytes);
+    }
+    return 0;
+}
+
+void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, CURLcode code) {
+    struct gs_answer *answer = transfer->answer;
+    if (code == CURLE_OK) {
+        transfer->sent = GS_SENT_ANSWERED;
+        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
+    } else if (answer->error[0] == '\0' || code == CURLE_ABORTED_BY_CALLBACK) {
+        answer->error[0] = '\0';
+        strncat(answer->error, curl_easy_strerror(code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code),
+                sizeof answer->error - 1);
+    }
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
+}
+
+void gs_transfer_close(struct gs_transfer *transfer) {
+    curl_slist_free_all(transfer->list);
+    free(transfer->url.bytes);
+    free(transfer->method.bytes);
+    free(transfer->body.bytes);
+    free(transfer->headers.bytes);
+}
+
+int gs_exchange(CURL *curl, const struct gs_exchange *exchange, struct gs_answer *answer, enum gs_sent *ret_sent) {
+    struct gs_transfer transfer = {0};
+    int error = gs_transfer_prepare(&transfer, exchange);
+    gs_answer_clear(answer);
+    curl_easy_reset(curl); /* connections stay */
+    error = error == 0 ? gs_transfer_begin(&transfer, curl, answer) : error;
+    if (error == 0) {
+        gs_transfer_end(&transfer, curl, curl_easy_perform(curl));
+        *ret_sent = transfer.sent;
+    }
+    gs_transfer_close(&transfer);
+    return error;
+}

@@ -1,0 +1,22 @@
+/* The I/O thread. It runs HTTP transfers and WebSockets, and makes no decisions about retries. DNS lookups, loading
+ * certificates and TLS handshakes take milliseconds even with nonblocking sockets, so they cannot run in a game loop.
+ */
+#ifndef GS_CLIENTS_C_IO_H
+#define GS_CLIENTS_C_IO_H
+
+#include "message.h"
+
+struct gs_io;
+
+/* At most `websockets_max` WebSockets may be open at a time. Returns NULL if resources run out. */
+struct gs_io *gs_io_new(size_t websockets_max);
+void gs_io_free(struct gs_io *io);
+
+/* Takes the message. The I/O thread handles messages in order. */
+void gs_io_send(struct gs_io *io, struct gs_message *message);
+/* Moves the delivered messages to `queue`. The I/O thread stops reading WebSockets while 16 MiB are waiting. */
+void gs_io_receive(struct gs_io *io, struct gs_messages *queue);
+/* Blocks until a message is delivered, or for at most `timeout_ms`. */
+void gs_io_wait(struct gs_io *io, uint32_t timeout_ms);
+
+#endif

@@ -1,0 +1,265 @@
+/* The WebSocket to each region: opening, token renewal, liveness, and the choice of the one that carries the live
+ * queries (clients/SPECIFICATION.md, sections 5 to 7). */
+#include "async.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { OPEN_MS = 5000, CALLS_WAIT_MS = 1000, SILENCE_MS = 20000, TOKEN_ENDED = 4001 };
+
+int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *text) {
+    struct gs_message *message = text->failed ? NULL : gs_message_new(GS_MESSAGE_TEXT, link->id);
+    if (message == NULL) {
+        free(text->bytes);
+        return GS_ENOMEM;
+    }
+    message->answer.body = *text;
+    gs_io_send(client->io, message);
+    return 0;
+}
+
+/* Closes the link if memory runs out. */
+static void send_or_close(struct gs_async *client, struct gs_link *link, struct gs_text *text) {
+    if (gs_link_send(client, link, text) != 0) {
+        gs_link_close(client, link, true);
+    }
+}
+
+/* Sets the URL that libcurl connects to, and writes the handshake request. */
+static bool write_handshake(const struct gs_async *client, const struct gs_link *link, struct gs_transfer *transfer) {
+    static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    bool configured = link->health.url.length > 0;
+    const char *url = configured ? link->health.url.bytes : link->region->url.bytes;
+    bool secure = curl_strnequal(url, "https:", 6) || curl_strnequal(url, "wss:", 4);
+    const char *host = strstr(url, "://") != NULL ? strstr(url, "://") + 3 : url;
+    const char *path = host + strcspn(host, "/");
+    bool own_port = configured || (secure && !link->other_port);
+    size_t name_length = *host == '[' ? strcspn(host, "]") + (strchr(host, ']') != NULL) : strcspn(host, ":/");
+    gs_text_add(&transfer->url, secure ? "https://" : "http://");
+    size_t authority = transfer->url.length;
+    gs_text_append(&transfer->url, host, own_port ? (size_t)(path - host) : name_length);
+    gs_text_add(&transfer->url, own_port ? "" : ":8088");
+    uint8_t random[22];
+    if (transfer->url.failed || !gs_system_random(random, sizeof random)) {
+        return false;
+    }
+    struct gs_text *out = &transfer->body;
+    gs_text_add(out, "GET ");
+    gs_text_add(out, configured && *path != '\0' ? path : "/stream");
+    gs_text_add(out, " HTTP/1.1\r\nHost: ");
+    gs_text_add(out, transfer->url.bytes + authority);
+    gs_text_add(out, "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13");
+    gs_text_add(out, "\r\nSec-WebSocket-Key: ");
+    for (size_t i = 0; i < sizeof random; i++) { /* 16 bytes in base64: the last digit has two significant bits */
+        gs_text_append(out, &base64[random[i] & (i + 1 < sizeof random ? 0x3f : 0x30)], 1);
+    }
+    gs_text_add(out, client->token.length > 0 ? "==\r\nAuthorization: Bearer " : "==");
+    gs_text_add(out, gs_text_or_empty(&client->token));
+    gs_text_add(out, "\r\n\r\n");
+    return !out->failed;
+}
+
+/* Leaves the link closed if memory runs out. */
+static void open_link(struct gs_async *client, struct gs_link *link) {
+    int64_t id = -++client->connections;
+    struct gs_message *message = gs_message_new(GS_MESSAGE_OPEN, id);
+    struct gs_message *abort = gs_message_new(GS_MESSAGE_ABORT, id);
+    if (message == NULL || abort == NULL || !write_handshake(client, link, &message->transfer)) {
+        gs_message_free(message);
+        gs_message_free(abort);
+        gs_region_suspend(&link->health, 0);
+        return;
+    }
+    gs_io_send(client->io, message);
+    link->state = GS_LINK_OPENING;
+    link->id = id;
+    link->abort = abort;
+    link->serves = link->renewing = false;
+    link->token_serial = client->token_serial;
+    link->busy_since_ms = link->received_ms = gs_system_ms();
+    link->pinged_ms = 0;
+    gs_async_schedule(client, link->received_ms + OPEN_MS);
+}
+
+static uint64_t available_ms(const struct gs_link *link) {
+    uint64_t own = link->health.suspended_until_ms, region = link->region->suspended_until_ms;
+    return own > region ? own : region;
+}
+
+/* Returns the first link that is not suspended, or else the link whose suspension ends first. */
+static struct gs_link *choose_live(struct gs_async *client, uint64_t now) {
+    struct gs_link *best = &client->links[0];
+    for (size_t i = 1; i < client->policy.region_count && available_ms(best) > now; i++) {
+        best = available_ms(&client->links[i]) < available_ms(best) ? &client->links[i] : best;
+    }
+    return best;
+}
+
+void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed) {
+    if (link->state == GS_LINK_CLOSED) {
+        return;
+    }
+    if (failed) {
+        gs_region_suspend(&link->health, 0);
+        link->other_port = link->state == GS_LINK_OPENING ? !link->other_port : link->other_port;
+    }
+    if (failed && link->state == GS_LINK_OPEN) {
+        gs_region_suspend(link->region, 0);
+    }
+    gs_io_send(client->io, link->abort);
+    link->abort = NULL;
+    link->state = GS_LINK_CLOSED;
+    link->id = 0;
+    if (client->live == link) {
+        uint64_t now = gs_system_ms();
+        const struct gs_link *next = choose_live(client, now);
+        uint32_t delay_ms = gs_policy_backoff_ms(&client->policy, client->live_attempts++);
+        client->live = NULL;
+        client->live_due_ms = next != link && available_ms(next) <= now ? 0 : now + delay_ms;
+        gs_async_schedule(client, client->live_due_ms);
+    }
+    gs_calls_wake(client);
+}
+
+/* Requests wait until the node accepts the token, so that none runs with the old one. */
+static void send_token(struct gs_async *client, struct gs_link *link) {
+    if (link->state == GS_LINK_OPEN && !link->renewing && link->token_serial != client->token_serial) {
+        struct gs_text text = {0};
+        gs_text_add_quoted(&text, "{\"token\":", gs_text_or_empty(&client->token));
+        gs_text_add(&text, "}");
+        link->token_serial = client->token_serial;
+        link->renewing = true;
+        link->busy_since_ms = gs_system_ms();
+        send_or_close(client, link, &text);
+    }
+}
+
+uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link) {
+    if (link->state == GS_LINK_CLOSED &&
+        (link->health.suspended_until_ms <= gs_system_ms() || link->token_serial != client->token_serial)) {
+        open_link(client, link);
+    }
+    send_token(client, link);
+    if (link->state == GS_LINK_CLOSED || (link->state == GS_LINK_OPEN && !link->serves)) {
+        return GS_NEVER;
+    }
+    return link->state == GS_LINK_OPEN && !link->renewing ? 0 : link->busy_since_ms + CALLS_WAIT_MS;
+}
+
+static void become_ready(struct gs_async *client, struct gs_link *link) {
+    link->state = GS_LINK_OPEN;
+    link->renewing = false;
+    link->health.failures = 0;
+    link->health.suspended_until_ms = 0;
+    send_token(client, link);
+    gs_calls_wake(client);
+    gs_queries_wake(client);
+}
+
+static void handle_opened(struct gs_async *client, struct gs_link *link) {
+    if (client->http_only) {
+        become_ready(client, link);
+        return;
+    }
+    struct gs_text text = {0};
+    gs_text_add(&text, "{\"request\":{\"id\":0,\"method\":\"POST\",\"path\":\"/state/read\",");
+    gs_text_add(&text, "\"body\":{\"aggregates\":[]}}}");
+    link->state = GS_LINK_PROBING;
+    link->received_ms = gs_system_ms(); /* the time until this poll does not count against the probe */
+    send_or_close(client, link, &text);
+}
+
+static void handle_closed(struct gs_async *client, struct gs_link *link, const struct gs_answer *answer) {
+    bool was_live = client->live == link, denied = answer->status == 401 || answer->status == 403;
+    uint64_t serial = link->token_serial;
+    bool other_port = link->other_port;
+    gs_link_close(client, link, answer->status != TOKEN_ENDED);
+    link->other_port = denied ? other_port : link->other_port;
+    if (answer->status == TOKEN_ENDED) {
+        gs_async_renew(client, serial);
+    } else if (denied && was_live && !(answer->status == 401 && gs_async_renew(client, serial))) {
+        gs_queries_reject(client, answer);
+    } else if (denied && was_live) { /* the token was at fault, not the region */
+        link->health.suspended_until_ms = 0;
+        uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, client->live_attempts);
+        client->live_due_ms = serial != client->token_serial ? retry_ms : client->token_promised_until_ms;
+        gs_async_schedule(client, client->live_due_ms);
+    }
+}
+
+static void handle_text(struct gs_async *client, struct gs_link *link, struct gs_json_part kind,
+                        struct gs_json_part body) {
+    bool is_general_error = gs_json_is_name(kind, "error") && gs_json_at(body, "/id").at == NULL;
+    if (link->state == GS_LINK_PROBING && (gs_json_is_name(kind, "response") || is_general_error)) {
+        link->serves = !is_general_error;
+        become_ready(client, link);
+    } else if (gs_json_is_name(kind, "response")) {
+        gs_call_receive_response(client, body);
+    } else if (is_general_error && link->renewing) {
+        gs_link_close(client, link, false);
+    } else if (gs_json_is_name(kind, "notice") && gs_json_is_text(gs_json_at(body, "/code"), "token_accepted")) {
+        become_ready(client, link);
+    } else if (gs_json_is_name(kind, "notice") && gs_json_is_text(gs_json_at(body, "/code"), "token_expires")) {
+        gs_async_renew(client, link->token_serial);
+    } else if (link == client->live) {
+        gs_query_receive(client, kind, body);
+    }
+}
+
+void gs_links_receive(struct gs_async *client, const struct gs_message *message) {
+    struct gs_link *link = client->links;
+    while (link->id != message->id) {
+        if (++link == client->links + client->policy.region_count) {
+            return;
+        }
+    }
+    link->received_ms = message->at_ms;
+    link->received_count++;
+    link->pinged_ms = 0;
+    if (message->kind == GS_MESSAGE_OPENED) {
+        handle_opened(client, link);
+    } else if (message->kind == GS_MESSAGE_CLOSED) {
+        handle_closed(client, link, &message->answer);
+    } else {
+        struct gs_json_items items = gs_json_items(gs_json_whole(gs_text_or_empty(&message->answer.body)));
+        while (link->id == message->id && gs_json_next(&items)) {
+            handle_text(client, link, items.name, items.value);
+        }
+    }
+}
+
+static uint64_t timer_ms(const struct gs_link *link) {
+    if (link->state != GS_LINK_OPEN) {
+        return link->state == GS_LINK_CLOSED ? GS_NEVER : link->received_ms + OPEN_MS;
+    }
+    return (link->pinged_ms != 0 ? link->pinged_ms : link->received_ms) + SILENCE_MS;
+}
+
+void gs_links_step(struct gs_async *client, uint64_t now_ms) {
+    for (struct gs_link *link = client->links; link < client->links + client->policy.region_count; link++) {
+        send_token(client, link);
+        if (timer_ms(link) <= now_ms && link->state == GS_LINK_OPEN && link->pinged_ms == 0) {
+            link->pinged_ms = gs_system_ms();
+            send_or_close(client, link, &(struct gs_text){0});
+        } else if (timer_ms(link) <= now_ms) {
+            gs_link_close(client, link, true);
+        }
+        gs_async_schedule(client, timer_ms(link));
+    }
+    if (client->query_count == 0) {
+        client->live = NULL;
+        return;
+    }
+    if (client->live == NULL && client->live_due_ms <= now_ms) {
+        struct gs_link *link = choose_live(client, gs_system_ms());
+        if (link->state == GS_LINK_CLOSED) {
+            open_link(client, link);
+        }
+        client->live = link->state != GS_LINK_CLOSED ? link : NULL;
+        client->live_due_ms = client->live == NULL ? now_ms + CALLS_WAIT_MS : 0;
+        gs_queries_wake(client);
+    }
+    if (client->live == NULL) {
+        gs_async_schedule(client, client->live_due_ms);
+    }
+}

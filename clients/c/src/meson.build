@@ -1,0 +1,29 @@
+# The client library. Both the repository's project and the client's own project (../meson.build) include this file.
+client_include = include_directories('../../../include')
+client_dependencies = [
+  dependency('libcurl', version: '>=7.80'),
+  meson.get_compiler('c').find_library('wslay', has_headers: 'wslay/wslay.h'),
+  dependency('threads'),
+]
+client_lib = static_library(
+  'gs_client',
+  files(
+    'async.c', 'async_requests.c', 'call.c', 'causal.c', 'client.c', 'errors.c', 'http.c', 'io.c', 'json.c',
+    'json_valid.c', 'link.c', 'live.c', 'message.c', 'patch.c', 'policy.c', 'presence.c', 'query.c', 'repeatable.c',
+    'requests.c', 'states.c', 'system.c', 'text.c', 'thread.c', 'websocket.c', 'worker.c',
+  ),
+  c_args: '-D_XOPEN_SOURCE=700',
+  include_directories: client_include,
+  dependencies: client_dependencies,
+  install: true,
+)
+foreach header : ['client.h', 'client_async.h', 'client_patch.h', 'error.h']
+  install_headers('../../../include/globalstate' / header, subdir: 'globalstate')
+endforeach
+import('pkgconfig').generate(
+  client_lib,
+  name: 'globalstate-client',
+  filebase: 'globalstate-client',
+  description: 'Reads, writes and follows the state of a game',
+)
+client = declare_dependency(link_with: client_lib, include_directories: client_include, dependencies: client_dependencies)

@@ -1,0 +1,46 @@
+/* The messages between the application's thread and the I/O thread. A queue owns the messages in it. */
+#ifndef GS_CLIENTS_C_MESSAGE_H
+#define GS_CLIENTS_C_MESSAGE_H
+
+#include "http.h"
+
+/* The largest response or WebSocket message, and the most unsent bytes of a WebSocket. */
+enum { GS_MESSAGE_MAX = 64 << 20 };
+
+enum gs_message_kind {
+    GS_MESSAGE_HTTP,   /* runs `transfer`; returns with `answer` */
+    GS_MESSAGE_OPEN,   /* connects to transfer.url and sends transfer.body, a WebSocket handshake */
+    GS_MESSAGE_ABORT,  /* ends the transfer or WebSocket with this id, without a reply */
+    GS_MESSAGE_TEXT,   /* a WebSocket message in answer.body, in either direction; if empty, a ping or pong */
+    GS_MESSAGE_OPENED, /* the node accepted the handshake */
+    GS_MESSAGE_CLOSED  /* answer.status is the HTTP status of a rejected handshake, a close code, or 0 */
+};
+
+struct gs_message {
+    struct gs_message *next;
+    enum gs_message_kind kind;
+    int64_t id;     /* positive for a transfer, negative for a WebSocket */
+    uint64_t at_ms; /* when the I/O thread delivered the message */
+    struct gs_transfer transfer;
+    struct gs_answer answer;
+    CURL *curl;                     /* only the I/O thread uses this member and the next */
+    struct gs_websocket *websocket; /* NULL until the connection is established */
+};
+
+struct gs_messages {
+    struct gs_message *first, *last;
+    size_t bytes;
+};
+
+/* Returns NULL when out of memory. */
+struct gs_message *gs_message_new(enum gs_message_kind kind, int64_t id);
+void gs_message_free(struct gs_message *message);
+
+void gs_messages_push(struct gs_messages *queue, struct gs_message *message);
+/* Returns NULL if the queue is empty. */
+struct gs_message *gs_messages_pop(struct gs_messages *queue);
+/* Moves all messages to the end of `queue`. */
+void gs_messages_move(struct gs_messages *queue, struct gs_messages *from);
+void gs_messages_clear(struct gs_messages *queue);
+
+#endif

@@ -1,0 +1,257 @@
+#include "policy.h"
+
+#include "system.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    TIMEOUT_MS = 30000,
+    ATTEMPT_MS = 5000,
+    SUSPEND_MS = 250,
+    SUSPEND_MAX_MS = 30000,
+    BACKOFF_MS = 50,
+    BACKOFF_MAX_MS = 2000,
+    WAIT_HEADER_MAX_MS = 10000,
+    WAIT_MAX_MS = 60000
+};
+
+/* The class of an attempt's result is a combination of these flags, and 0 if the result is final. */
+enum { NOT_APPLIED = 1, UNCERTAIN = 2, SUSPENDS = 4 };
+
+int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms) {
+    size_t count = 0;
+    uint8_t bytes[16];
+    while (urls != NULL && urls[count] != NULL) {
+        count++;
+    }
+    if (count == 0 || !gs_system_random(bytes, sizeof bytes)) {
+        return count == 0 ? GS_EINVAL : GS_EIO;
+    }
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        snprintf(policy->key_base + 2 * i, 3, "%02x", bytes[i]);
+    }
+    policy->random = gs_text_hash(policy->key_base, 32) | 1;
+    policy->timeout_ms = timeout_ms != 0 ? timeout_ms : TIMEOUT_MS;
+    policy->regions = calloc(count, sizeof *policy->regions);
+    int error = policy->regions == NULL ? GS_ENOMEM : 0;
+    for (size_t i = 0; i < count && error == 0; i++) {
+        size_t length = strlen(urls[i]);
+        while (length > 0 && urls[i][length - 1] == '/') {
+            length--;
+        }
+        error = gs_text_append(&policy->regions[policy->region_count++].url, urls[i], length);
+    }
+    return error;
+}
+
+void gs_policy_close(struct gs_policy *policy) {
+    for (size_t i = 0; i < policy->region_count; i++) {
+        free(policy->regions[i].url.bytes);
+    }
+    free(policy->regions);
+}
+
+void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms) {
+    uint32_t ms = region->failures < 7 ? (uint32_t)SUSPEND_MS << region->failures : SUSPEND_MAX_MS;
+    region->failures++;
+    region->suspended_until_ms = gs_system_ms() + (retry_after_ms != 0 ? retry_after_ms : ms);
+}
+
+uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts) {
+    uint32_t half = (attempts < 6 ? (uint32_t)BACKOFF_MS << attempts : BACKOFF_MAX_MS) / 2;
+    policy->random = policy->random * 6364136223846793005 + 1442695040888963407;
+    return half + (uint32_t)(policy->random >> 33) % half;
+}
+
+static int classify(long status, const char *code) {
+    static const struct {
+        const char *code;
+        int flags;
+    } classes[] = {
+        {"overloaded", NOT_APPLIED | SUSPENDS},
+        {"starting", NOT_APPLIED | SUSPENDS},
+        {"clock_wrong", NOT_APPLIED | SUSPENDS},
+        {"store_unavailable", NOT_APPLIED | SUSPENDS},
+        {"out_of_memory", NOT_APPLIED | SUSPENDS},
+        {"request_timeout", NOT_APPLIED | SUSPENDS},
+        {"region_retired", NOT_APPLIED | SUSPENDS},
+        {"standby", NOT_APPLIED | SUSPENDS},
+        {"draining", NOT_APPLIED | SUSPENDS},
+        {"rate_limited", NOT_APPLIED},
+        {"not_caught_up", NOT_APPLIED},
+        {"store_outcome_unknown", UNCERTAIN},
+        {"not_yet_stored", UNCERTAIN},
+        {"shutting_down", UNCERTAIN | SUSPENDS},
+    };
+    for (size_t i = 0; status >= 400 && i < sizeof classes / sizeof classes[0]; i++) {
+        if (strcmp(code, classes[i].code) == 0) {
+            return classes[i].flags;
+        }
+    }
+    return status >= 500 && code[0] == '\0' ? UNCERTAIN | SUSPENDS : 0; /* from a proxy in front of the region */
+}
+
+bool gs_policy_is_transient(int error, const struct gs_reply *reply) {
+    return error == GS_ENOANSWER || error == GS_EUNCERTAIN || classify(reply->status, reply->code) != 0;
+}
+
+uint32_t gs_request_wait_ms(const struct gs_request *request) {
+    for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
+        if (curl_strnequal(*line, "Wait:", 5)) {
+            unsigned long ms = strtoul(*line + 5, NULL, 10);
+            return ms < WAIT_HEADER_MAX_MS ? (uint32_t)ms : WAIT_HEADER_MAX_MS;
+        }
+    }
+    int64_t ms = 0;
+    for (const char *at = strchr(request->path, '?'); at != NULL; at = strchr(at + 1, '&')) {
+        ms = gs_text_starts_with(at + 1, "wait=") ? strtoll(at + 6, NULL, 10) : ms;
+    }
+    if (request->body != NULL && gs_request_is_take_or_done(request)) {
+        ms = gs_json_find_integer(request->body, "/waitMs", ms);
+    }
+    return ms < 0 ? 0 : ms < WAIT_MAX_MS ? (uint32_t)ms : WAIT_MAX_MS;
+}
+
+bool gs_request_is_take_or_done(const struct gs_request *request) {
+    const char *last = gs_text_starts_with(request->path, "/subscriptions/") ? strchr(request->path + 15, '/') : NULL;
+    return last != NULL && strcmp(request->method, "POST") == 0 &&
+           (strcmp(last, "/take") == 0 || strcmp(last, "/done") == 0);
+}
+
+int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request, uint32_t wait_ms,
+                   uint32_t timeout_ms, struct gs_text *key) {
+    const char *method = request->method, *path = request->path;
+    const char *type = gs_text_starts_with(path, "/state/") ? path + 7 : "";
+    size_t type_length = strcspn(type, "/?");
+    bool posts = strcmp(method, "POST") == 0, patches = strcmp(method, "PATCH") == 0;
+    *retry = (struct gs_retry){
+        .end_ms = gs_system_ms() + timeout_ms + wait_ms,
+        .type_hash = type_length > 0 ? gs_text_hash(type, type_length) : 0,
+        .wait_ms = wait_ms,
+        .reads = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||
+                 (posts && (strcmp(path, "/state/read") == 0 || gs_text_starts_with(path, "/state/read?") ||
+                            strcmp(path, "/stream/ticket") == 0)),
+        .repeatable =
+            request->body != NULL && (patches || strcmp(path, "/events") == 0) && gs_is_repeatable(request->body),
+    };
+    bool creates = type_length > 0 && type[type_length] != '/';
+    retry->generated_key =
+        request->key == NULL && !retry->reads && (!posts || creates || gs_text_starts_with(path, "/events"));
+    for (uint32_t i = 0; i < policy->volatile_count && i < GS_VOLATILE_TYPES; i++) {
+        retry->generated_key = retry->generated_key && policy->volatile_types[i] != retry->type_hash;
+    }
+    char generated[64] = "";
+    if (retry->generated_key) {
+        snprintf(generated, sizeof generated, "%s-%" PRIu64, policy->key_base, ++policy->keys);
+    }
+    if (gs_text_set(key, request->key != NULL ? request->key : generated) != 0) {
+        return GS_ENOMEM;
+    }
+    retry->key_hash = key->length > 0 ? gs_text_hash(key->bytes, key->length) : 0;
+    retry->may_repeat = key->length > 0 || !(posts || patches) || gs_request_is_take_or_done(request);
+    bool may_be_resent = !retry->generated_key && !retry->reads && key->length > 0;
+    for (uint32_t i = 0; may_be_resent && i < policy->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
+        if (policy->uncertain[i].key == retry->key_hash) {
+            retry->uncertain = true;
+            retry->pinned = retry->uncertain_in = policy->uncertain[i].region;
+        }
+    }
+    return 0;
+}
+
+static struct gs_region *choose(struct gs_policy *policy, const struct gs_retry *retry, uint64_t now) {
+    struct gs_region *best = &policy->regions[0];
+    for (size_t i = 1; i < policy->region_count && best->suspended_until_ms > now; i++) {
+        best = policy->regions[i].suspended_until_ms < best->suspended_until_ms ? &policy->regions[i] : best;
+    }
+    return retry->pinned != NULL ? retry->pinned : best;
+}
+
+uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry) {
+    uint64_t now = gs_system_ms();
+    uint64_t left_ms = retry->end_ms > now ? retry->end_ms - now : 1;
+    retry->region = choose(policy, retry, now);
+    retry->failures = retry->region->failures;
+    retry->region_handled = false;
+    return ATTEMPT_MS + retry->wait_ms < left_ms ? ATTEMPT_MS + retry->wait_ms : (uint32_t)left_ms;
+}
+
+static void mark_uncertain(struct gs_retry *retry) {
+    if (!retry->reads && !retry->preparing) {
+        retry->uncertain_in = !retry->uncertain || retry->uncertain_in == retry->region ? retry->region : NULL;
+        retry->uncertain = true;
+        retry->pinned = retry->repeatable ? retry->pinned : retry->region;
+    }
+}
+
+int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_flight) {
+    if (in_flight) {
+        mark_uncertain(retry);
+    }
+    if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0) {
+        uint32_t slot = policy->uncertain_count++ % GS_UNCERTAIN_KEYS;
+        policy->uncertain[slot].key = retry->key_hash;
+        policy->uncertain[slot].region = retry->pinned;
+    }
+    return retry->uncertain ? GS_EUNCERTAIN : GS_ENOANSWER;
+}
+
+/* Only a region that looked up the idempotency key can establish that an earlier attempt was not applied. */
+static bool settles(const struct gs_retry *retry, long status) {
+    return status < 400 || (status != 401 && status != 403 && retry->code[0] != '\0' && !retry->preparing &&
+                            retry->uncertain_in == retry->region);
+}
+
+int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
+                      const struct gs_answer *answer, uint32_t *ret_delay_ms) {
+    struct gs_region *region = retry->region;
+    retry->code[0] = '\0';
+    if (sent == GS_SENT_ANSWERED && answer->status >= 400) {
+        gs_json_find_text(gs_text_or_empty(&answer->body), "/code", retry->code, sizeof retry->code);
+    }
+    int flags = sent == GS_SENT_ANSWERED ? classify(answer->status, retry->code)
+                                         : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
+    if (flags == 0) {
+        region->failures = 0;
+        region->suspended_until_ms = 0;
+        return !retry->uncertain || settles(retry, answer->status) ? 0 : gs_retry_abandon(policy, retry, false);
+    }
+    if ((flags & SUSPENDS) != 0 && !retry->region_handled && region->failures <= retry->failures) {
+        gs_region_suspend(region, answer->retry_after_ms);
+    }
+    if ((flags & UNCERTAIN) != 0) {
+        mark_uncertain(retry);
+    }
+    uint64_t now = gs_system_ms();
+    const struct gs_region *next = choose(policy, retry, now);
+    uint32_t delay_ms = gs_policy_backoff_ms(policy, retry->attempts++);
+    delay_ms = answer->retry_after_ms > delay_ms ? answer->retry_after_ms : delay_ms;
+    delay_ms = next != region && next->suspended_until_ms <= now ? 0 : delay_ms;
+    if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms) {
+        int error = gs_retry_abandon(policy, retry, false);
+        bool has_problem = retry->code[0] != '\0' && (!retry->uncertain || strcmp(retry->code, "not_yet_stored") == 0);
+        return has_problem ? 0 : error;
+    }
+    *ret_delay_ms = delay_ms;
+    return GS_RETRY;
+}
+
+bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry, const struct gs_answer *answer) {
+    char field[32] = "";
+    if (!retry->generated_key || strcmp(retry->code, "volatile_type") != 0 ||
+        !gs_json_find_text(gs_text_or_empty(&answer->body), "/field", field, sizeof field) ||
+        strcmp(field, "Idempotency-Key") != 0) {
+        return false;
+    }
+    bool known = retry->type_hash == 0;
+    for (uint32_t i = 0; i < policy->volatile_count && i < GS_VOLATILE_TYPES; i++) {
+        known = known || policy->volatile_types[i] == retry->type_hash;
+    }
+    if (!known) {
+        policy->volatile_types[policy->volatile_count++ % GS_VOLATILE_TYPES] = retry->type_hash;
+    }
+    return true;
+}

@@ -1,0 +1,77 @@
+/* The rules for region selection, idempotency keys and retries (clients/SPECIFICATION.md, sections 1 to 3). The
+ * blocking and the asynchronous client share them. This module does no I/O. */
+#ifndef GS_CLIENTS_C_POLICY_H
+#define GS_CLIENTS_C_POLICY_H
+
+#include "http.h"
+
+enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 256, GS_RETRY = 1 };
+
+struct gs_region {
+    struct gs_text url;
+    uint64_t suspended_until_ms;
+    uint32_t failures; /* consecutive */
+};
+
+struct gs_policy {
+    struct gs_region *regions;
+    size_t region_count;
+    uint32_t timeout_ms;
+    char key_base[33];
+    uint64_t keys, random;
+    uint64_t volatile_types[GS_VOLATILE_TYPES]; /* a ring of hashes; writes to these types have no key */
+    uint32_t volatile_count;
+    struct {
+        uint64_t key;
+        struct gs_region *region;
+    } uncertain[GS_UNCERTAIN_KEYS]; /* a ring */
+    uint32_t uncertain_count;
+};
+
+/* The progress of one call. */
+struct gs_retry {
+    uint64_t end_ms, key_hash, type_hash; /* a hash is 0 if there is no key or type */
+    uint32_t wait_ms, attempts;
+    bool reads, repeatable, may_repeat, generated_key;
+    bool preparing;                 /* the current attempt only sends a causal token, not the request */
+    bool uncertain;                 /* a region may have applied the write */
+    struct gs_region *uncertain_in; /* that region, or NULL if there are several */
+    struct gs_region *pinned;       /* the only region that further attempts may use, or NULL */
+    struct gs_region *region;       /* of the current attempt */
+    uint32_t failures;              /* the region's count when the attempt began, so that one outage counts once */
+    bool region_handled;            /* the caller has already decided whether the failure suspends the region */
+    char code[64];                  /* the problem code of the last attempt, or "" */
+};
+
+/* `policy` is zeroed. Close it after a failure too. */
+int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms);
+void gs_policy_close(struct gs_policy *policy);
+
+void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);
+/* Returns a randomized delay that grows with the number of earlier attempts. */
+uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts);
+/* Returns true if a later request may succeed after this error of a call. */
+bool gs_policy_is_transient(int error, const struct gs_reply *reply);
+
+/* Returns the time for which the request asks the node to wait. */
+uint32_t gs_request_wait_ms(const struct gs_request *request);
+bool gs_request_is_take_or_done(const struct gs_request *request);
+/* Is a write the same in however many regions it is done? `body` is that of a PATCH or of POST /events. */
+bool gs_is_repeatable(const char *body);
+
+/* Starts a call that ends after `timeout_ms` plus `wait_ms`, and sets its idempotency key. Error: GS_ENOMEM. */
+int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request, uint32_t wait_ms,
+                   uint32_t timeout_ms, struct gs_text *key);
+/* Selects retry->region for the next attempt, and returns that attempt's timeout. */
+uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
+/* Evaluates an attempt. Returns GS_RETRY with a delay, 0 if `answer` is the result of the call, GS_ENOANSWER or
+ * GS_EUNCERTAIN. */
+int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
+                      const struct gs_answer *answer, uint32_t *ret_delay_ms);
+/* Ends a call without a result. `in_flight` means that the current attempt may have reached its region. Returns
+ * GS_ENOANSWER or GS_EUNCERTAIN. */
+int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_flight);
+/* Returns true if the result rejects a generated key because the type is volatile. Start again without a key. */
+bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry, const struct gs_answer *answer);
+
+#endif

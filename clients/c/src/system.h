@@ -1,0 +1,16 @@
+/* The clock and the random source. This module and thread.h contain all calls to the operating system. */
+#ifndef GS_CLIENTS_C_SYSTEM_H
+#define GS_CLIENTS_C_SYSTEM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Monotonic time. */
+uint64_t gs_system_us(void);
+uint64_t gs_system_ms(void);
+void gs_system_sleep(uint32_t ms);
+/* Fills at most 256 bytes with unpredictable values. Returns false on failure. */
+bool gs_system_random(void *bytes, size_t length);
+
+#endif

@@ -1,0 +1,25 @@
+/* One thread with a mutex and a condition variable. It is separate from system.h so that programs that use only the
+ * blocking client need no thread library. */
+#ifndef GS_CLIENTS_C_THREAD_H
+#define GS_CLIENTS_C_THREAD_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct gs_thread {
+    pthread_t handle;
+    pthread_mutex_t mutex;
+    pthread_cond_t condition;
+};
+
+/* The new thread receives no signals. After a failure, there is nothing to join. */
+bool gs_thread_start(struct gs_thread *thread, void *(*run)(void *context), void *context);
+void gs_thread_join(struct gs_thread *thread);
+void gs_thread_lock(struct gs_thread *thread);
+void gs_thread_unlock(struct gs_thread *thread);
+/* The caller holds the lock. The wait may end early. */
+void gs_thread_wait(struct gs_thread *thread, uint32_t timeout_ms);
+void gs_thread_notify(struct gs_thread *thread);
+
+#endif

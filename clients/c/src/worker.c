@@ -1,0 +1,213 @@
+/* A worker's loop of take, handle and done (clients/SPECIFICATION.md, section 8). */
+#include "async.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { LIMIT = 100, LIMIT_MAX = 1000, WAIT_MS = 30000 };
+
+enum state { IDLE, TAKING, HANDLING, PENDING, ACKNOWLEDGING };
+
+struct worker {
+    struct gs_task task;
+    enum gs_work_result (*handle)(void *context, const char *event);
+    struct gs_region *region;
+    uint32_t limit, failures;
+    enum state state;
+    int64_t call;
+    struct gs_text take_path, done_path;
+    struct gs_text batch;        /* the response to `take` */
+    struct gs_json_items events; /* the position in `batch` */
+    struct gs_text event;        /* a copy for the handler */
+    struct gs_text failed_ids;   /* elements of a JSON array */
+    struct gs_text blocked;      /* a line of two JSON strings, type and id, for each aggregate with a failed event */
+    struct gs_answer rejection;  /* the response that ends the worker, if its status is not 0 */
+};
+
+static void close_worker(struct gs_task *task) {
+    struct worker *worker = (struct worker *)task;
+    free(worker->take_path.bytes);
+    free(worker->done_path.bytes);
+    free(worker->batch.bytes);
+    free(worker->event.bytes);
+    free(worker->failed_ids.bytes);
+    free(worker->blocked.bytes);
+    gs_answer_close(&worker->rejection);
+}
+
+static void back_off(struct worker *worker) {
+    worker->state = IDLE;
+    gs_task_schedule(&worker->task,
+                     gs_system_ms() + gs_policy_backoff_ms(&worker->task.client->policy, worker->failures++));
+}
+
+static void on_reply(void *context, int error, const struct gs_reply *reply) {
+    struct worker *worker = context;
+    bool took = worker->state == TAKING;
+    worker->state = IDLE;
+    if (error == 0 && took && gs_text_set(&worker->batch, reply->json) == 0) {
+        worker->events = gs_json_items(gs_json_at(gs_json_whole(worker->batch.bytes), "/events"));
+        struct gs_json_items first = worker->events;
+        worker->state = gs_json_next(&first) ? HANDLING : IDLE;
+        gs_text_clear(&worker->blocked);
+        gs_text_clear(&worker->failed_ids);
+    }
+    if (error == 0 || (error == GS_EGONE && !took)) {
+        worker->failures = 0;
+    } else if (reply->status < 400 || gs_policy_is_transient(error, reply)) {
+        back_off(worker);
+        return;
+    } else {
+        worker->rejection.status = reply->status;
+        gs_text_add(&worker->rejection.body, reply->json);
+    }
+    gs_task_schedule(&worker->task, 0);
+}
+
+/* Takes the body. */
+static void post(struct gs_async *client, struct worker *worker, enum state state, struct gs_text *body) {
+    const struct gs_request request = {
+        .method = "POST", .path = (state == TAKING ? worker->take_path : worker->done_path).bytes, .body = body->bytes};
+    worker->state = state;
+    worker->call = body->failed
+                       ? GS_ENOMEM
+                       : gs_call_start(client, &request, worker->region, client->policy.timeout_ms, on_reply, worker);
+    free(body->bytes);
+    if (worker->call < 0) {
+        back_off(worker); /* the node redelivers the events of an unacknowledged lease */
+    }
+}
+
+static void take(struct gs_async *client, struct worker *worker) {
+    struct gs_text body = {0};
+    gs_text_add(&body, "{\"limit\":");
+    gs_text_add_integer(&body, worker->limit);
+    gs_text_add(&body, ",\"waitMs\":");
+    gs_text_add_integer(&body, WAIT_MS);
+    gs_text_add(&body, "}");
+    post(client, worker, TAKING, &body);
+}
+
+static void acknowledge(struct gs_async *client, struct worker *worker) {
+    struct gs_json_part lease = gs_json_at(gs_json_whole(worker->batch.bytes), "/lease");
+    struct gs_text body = {.failed = worker->failed_ids.failed};
+    gs_text_add(&body, "{\"lease\":");
+    gs_text_append(&body, lease.at, lease.length);
+    gs_text_add(&body, ",\"failed\":[");
+    gs_text_add(&body, gs_text_or_empty(&worker->failed_ids));
+    gs_text_add(&body, "]}");
+    post(client, worker, ACKNOWLEDGING, &body);
+}
+
+/* Returns true if one of the current event's aggregates is blocked. If `blocks` is true, blocks all of them. */
+static bool check_blocked(struct worker *worker, bool blocks) {
+    struct gs_json_part aggregate = worker->events.value;
+    struct gs_json_items others = gs_json_items(
+        gs_json_at(aggregate, gs_json_at(aggregate, "/changes").at != NULL ? "/changes" : "/alsoChanged"));
+    struct gs_text line = {0};
+    bool found = false;
+    bool more = gs_json_at(aggregate, "/aggregateId").at != NULL || gs_json_next(&others);
+    aggregate = others.value.at != NULL ? others.value : aggregate;
+    for (; more; more = gs_json_next(&others), aggregate = others.value) {
+        struct gs_json_part type = gs_json_at(aggregate, "/aggregateType"), id = gs_json_at(aggregate, "/aggregateId");
+        gs_text_clear(&line);
+        gs_text_append(&line, type.at, type.length);
+        gs_text_append(&line, id.at, id.length);
+        gs_text_add(&line, "\n");
+        worker->blocked.failed = worker->blocked.failed || line.failed;
+        if (worker->blocked.failed || strstr(gs_text_or_empty(&worker->blocked), gs_text_or_empty(&line)) != NULL) {
+            found = true;
+        } else if (blocks) {
+            gs_text_add(&worker->blocked, gs_text_or_empty(&line));
+        }
+    }
+    free(line.bytes);
+    return found;
+}
+
+static void fail_event(struct worker *worker) {
+    struct gs_json_part id = gs_json_at(worker->events.value, "/eventId");
+    gs_text_add(&worker->failed_ids, worker->failed_ids.length > 0 ? "," : "");
+    gs_text_append(&worker->failed_ids, id.at, id.length);
+    check_blocked(worker, true);
+}
+
+static void handle_events(struct gs_async *client, struct worker *worker) {
+    while (gs_json_next(&worker->events)) {
+        gs_text_clear(&worker->event);
+        bool skips = worker->task.canceled || check_blocked(worker, false) ||
+                     gs_text_append(&worker->event, worker->events.value.at, worker->events.value.length) != 0;
+        enum gs_work_result result = skips ? GS_WORK_FAILED : worker->handle(worker->task.context, worker->event.bytes);
+        if (result == GS_WORK_PENDING) {
+            worker->state = PENDING;
+            return;
+        }
+        if (result != GS_WORK_DONE) {
+            fail_event(worker);
+        }
+        if (gs_system_us() >= client->budget_end_us) {
+            gs_task_schedule(&worker->task, 0);
+            return;
+        }
+    }
+    acknowledge(client, worker);
+}
+
+/* A canceled worker reports its unhandled events as failed, and ends when the node has received that report. */
+static void step(struct gs_async *client, struct gs_task *task) {
+    struct worker *worker = (struct worker *)task;
+    if (task->canceled && worker->state == PENDING) {
+        fail_event(worker);
+        worker->state = HANDLING;
+    }
+    if (worker->state == HANDLING) {
+        handle_events(client, worker);
+    } else if (task->canceled && worker->state != ACKNOWLEDGING) {
+        gs_task_disown(client, worker->call, true);
+        gs_task_end(task, GS_ECANCELED, NULL);
+    } else if (worker->rejection.status != 0) {
+        gs_task_end_with(task, 0, &worker->rejection, "");
+    } else if (worker->state == IDLE) {
+        take(client, worker);
+    }
+}
+
+static const struct gs_task_kind worker_kind = {step, close_worker};
+
+int64_t gs_async_work(struct gs_async *client, const struct gs_work_options *options, gs_done_callback *done,
+                      void *context) {
+    if (options->subscription == NULL || options->subscription[0] == '\0' || options->handle == NULL ||
+        options->limit > LIMIT_MAX || options->region >= client->policy.region_count) {
+        return GS_EINVAL;
+    }
+    struct worker *worker = calloc(1, sizeof *worker);
+    if (worker == NULL) {
+        return GS_ENOMEM;
+    }
+    worker->handle = options->handle;
+    worker->region = &client->policy.regions[options->region];
+    worker->limit = options->limit != 0 ? options->limit : LIMIT;
+    gs_text_add_escaped(&worker->take_path, "/subscriptions/", options->subscription);
+    gs_text_add(&worker->take_path, "/take");
+    gs_text_add_escaped(&worker->done_path, "/subscriptions/", options->subscription);
+    gs_text_add(&worker->done_path, "/done");
+    bool failed = worker->take_path.failed || worker->done_path.failed;
+    int64_t id = gs_task_start(client, &worker->task, &worker_kind, failed ? GS_ENOMEM : 0, done, context);
+    if (id > 0) {
+        gs_task_schedule(&worker->task, 0);
+    }
+    return id;
+}
+
+int gs_async_finish_event(struct gs_async *client, int64_t id, bool succeeded) {
+    struct worker *worker = (struct worker *)gs_task_find(client, id, &worker_kind);
+    if (worker == NULL || worker->state != PENDING) {
+        return GS_ENOTFOUND;
+    }
+    if (!succeeded) {
+        fail_event(worker);
+    }
+    worker->state = HANDLING;
+    gs_task_schedule(&worker->task, 0);
+    return 0;
+}

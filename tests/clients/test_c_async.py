@@ -1,0 +1,97 @@
+"""The asynchronous C client against one node, and the client's own CMake and Meson projects.
+
+usage: test_c_async.py GLOBALSTATE ASYNC_CHECKS [Checks | Projects]
+"""
+import glob, os, re, subprocess, sys, tempfile, unittest
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "integration"))
+from cluster import REGIONS, Cluster
+from http_client import token
+
+PROGRAM, CHECKS = map(os.path.abspath, sys.argv[1:3])
+del sys.argv[1:3]
+CLIENT = os.path.normpath(os.path.join(HERE, "..", "..", "clients", "c"))
+STRICT = ["-Wall", "-Wextra", "-pedantic", "-Werror"]
+CONSUMER = """cmake_minimum_required(VERSION 3.16)
+project(game CXX)
+find_package(globalstate-client 0.2 REQUIRED)
+add_executable(game game.cpp)
+target_compile_features(game PRIVATE cxx_std_17)
+target_link_libraries(game globalstate::client)
+"""
+
+
+class WithNode(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Cluster(PROGRAM, regions=REGIONS[:1]))[REGIONS[0]]
+        self.urls = [f"http://127.0.0.1:{self.node.http_port}", f"ws://127.0.0.1:{self.node.stream_port}/stream"]
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+
+    def run_command(self, *command, **settings):
+        environment = {**os.environ, "TOKEN": token(), "no_proxy": "*", **settings}
+        done = subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=280)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+
+class Checks(WithNode):
+    def test_checks(self):
+        jobs = [{"aggregateType": "job", "aggregateId": "j", "eventType": "made", "data": {"n": n}} for n in (1, 2)]
+        volatile = {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 900}}
+        for request in [("PUT", "/schema/position", volatile),
+                        ("PUT", "/subscriptions/jobs", {"types": ["job"], "ackSeconds": 600}),
+                        *(("POST", "/events", job) for job in jobs)]:
+            self.assertLess(self.node.call(*request).status, 300)
+        self.run_command(CHECKS, *self.urls, token())
+
+
+class Projects(WithNode):
+    """Each project is installed, and the README's example is built against only the installed files."""
+
+    def setUp(self):
+        super().setUp()
+        self.prefix = os.path.join(self.folder, "prefix")
+        with open(os.path.join(CLIENT, "README.md"), encoding="utf-8") as file:
+            example = re.search(r"```c\n(.*?)```", file.read(), re.DOTALL)[1]
+        with open(os.path.join(CLIENT, "game_loop.c"), encoding="utf-8") as file:
+            self.assertEqual(example, file.read())
+        for name, text in {"game.c": example, "game.cpp": example, "CMakeLists.txt": CONSUMER}.items():
+            with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
+                file.write(text)
+
+    def play(self, program):
+        self.run_command(os.path.join(self.folder, program), *self.urls)
+        self.assertEqual(self.node.state("player/ada"), {"gold": 30, "wins": 3})
+
+    def test_cmake(self):
+        self.run_command("cmake", "-GNinja", "-S", CLIENT, "-B", "library", f"-DCMAKE_INSTALL_PREFIX={self.prefix}")
+        self.run_command("cmake", "--build", "library", "--target", "install")
+        self.run_command("cmake", "-GNinja", "-S", ".", "-B", "game", f"-DCMAKE_PREFIX_PATH={self.prefix}")
+        self.run_command("cmake", "--build", "game")
+        self.play("game/game")
+
+    def test_meson(self):
+        self.run_command("meson", "setup", "--buildtype=plain", f"--prefix={self.prefix}", "library", CLIENT)
+        self.run_command("meson", "install", "-C", "library")
+        packages = os.path.dirname(glob.glob(self.prefix + "/**/globalstate-client.pc", recursive=True)[0])
+        flags = self.run_command("pkg-config", "--cflags", "--libs", "globalstate-client",
+                                 PKG_CONFIG_PATH=packages).split()
+        blocking = os.path.join(CLIENT, "example.c")
+        self.run_command("c++", "-std=c++17", *STRICT, "-shared", "-fPIC", "game.cpp", *flags, "-o", "game.so")
+        self.run_command("c++", "-std=c++17", *STRICT, "-x", "c++", blocking, *flags, "-o", "example")
+        folders = [flag for flag in flags if flag.startswith(("-I", "-L"))]
+        self.run_command("cc", blocking, *folders, "-lgs_client", "-lcurl", "-o", "example")
+        self.run_command("cc", "-std=c11", *STRICT, "game.c", *flags, "-o", "game")
+        self.play("game")
+        # For a compiler other than GCC or Clang, the headers use no extensions and include only standard headers.
+        for header in glob.glob(self.prefix + "/include/globalstate/*.h"):
+            with open(header, encoding="utf-8") as file:
+                text = re.sub(r"#ifdef __GNUC__.*?#else", "", file.read(), flags=re.DOTALL)
+            self.assertEqual(set(re.findall(r"\b__\w+", text)) - {"__cplusplus"}, set(), header)
+            included = set(re.findall(r"#include <(\w+)\.h>", text))
+            self.assertLessEqual(included, {"stdarg", "stdbool", "stddef", "stdint"})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,318 @@
+/* The conformance driver of the asynchronous C client. ../../README.md defines the protocol. */
+#include <globalstate/client_async.h>
+#include <globalstate/client_patch.h>
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { TEXT_MAX = 8192, NAME_MAX_LENGTH = 256, REGIONS_MAX = 8, INPUT_MAX = 1 << 16 };
+
+/* A command in progress. */
+struct command {
+    struct command *next;
+    int64_t id, task;
+    char *line;
+    int64_t started, finished; /* the increments of `load` */
+    bool failed;
+    char *failed_events; /* the ids for which the handler of `work` has failed, concatenated */
+    const char *comma;   /* precedes the next value of a snapshot */
+};
+
+static struct gs_async *client;
+static struct command *commands;
+
+/* Returns the member, or NULL. The text stays valid for the next seven calls. */
+static const char *text_of(const char *json, const char *pointer) {
+    static char texts[8][TEXT_MAX];
+    static unsigned count;
+    char *text = texts[count++ % 8];
+    return gs_json_find_text(json, pointer, text, TEXT_MAX) ? text : NULL;
+}
+
+static bool is(const char *json, const char *pointer, const char *wanted) {
+    const char *text = text_of(json, pointer);
+    return text != NULL && strcmp(text, wanted) == 0;
+}
+
+static int64_t decimal_of(const char *json, const char *pointer) {
+    const char *text = text_of(json, pointer);
+    return text != NULL ? strtoll(text, NULL, 10) : 0;
+}
+
+static void print_value(const char *json) {
+    size_t length = 0;
+    if (gs_json_find(json, "/state/n", &length) != NULL) {
+        printf("\"%" PRId64 "\"", gs_json_find_integer(json, "/state/n", 0));
+    } else {
+        printf("null");
+    }
+}
+
+static void print_result(const struct command *command, int error, const struct gs_reply *reply) {
+    printf("{\"id\":%" PRId64 ",\"outcome\":", command->id);
+    if (error == 0 || (error == GS_ENOTFOUND && is(command->line, "/do", "get"))) {
+        printf("\"ok\",\"value\":");
+        print_value(reply->json);
+    } else if (error == GS_EUNCERTAIN) {
+        printf("\"uncertain\",\"key\":\"%s\"", reply->key);
+    } else if (error == GS_ENOANSWER || error == GS_ECANCELED) {
+        printf(error == GS_ENOANSWER ? "\"not_sent\"" : "\"canceled\"");
+    } else {
+        printf("\"rejected\",\"status\":%ld,\"code\":\"%s\"", reply->status, reply->code);
+    }
+    printf("}\n");
+}
+
+static void forget(struct command *command) {
+    struct command **link = &commands;
+    while (*link != command) {
+        link = &(*link)->next;
+    }
+    *link = command->next;
+    free(command->line);
+    free(command->failed_events);
+    free(command);
+}
+
+static void on_done(void *context, int error, const struct gs_reply *reply) {
+    print_result(context, error, reply);
+    forget(context);
+}
+
+static int64_t check(int64_t result) {
+    if (result < 0) {
+        fprintf(stderr, "driver: %s\n", gs_client_strerror((int)result));
+        exit(1);
+    }
+    return result;
+}
+
+static void open_client(const char *line) {
+    static char texts[2][REGIONS_MAX][NAME_MAX_LENGTH];
+    const char *urls[2][REGIONS_MAX + 1] = {{NULL}};
+    for (int i = 0; i < 2 * REGIONS_MAX; i++) {
+        char pointer[40], *text = texts[i % 2][i / 2];
+        snprintf(pointer, sizeof pointer, "/regions/%d/%s", i / 2, i % 2 == 0 ? "url" : "stream");
+        urls[i % 2][i / 2] = gs_json_find_text(line, pointer, text, NAME_MAX_LENGTH) ? text : NULL;
+    }
+    size_t length = 0;
+    const char *websocket = gs_json_find(line, "/webSocket", &length);
+    const struct gs_async_options options = {.regions = urls[0],
+                                             .streams = urls[1],
+                                             .token = text_of(line, "/token"),
+                                             .timeout_ms = (uint32_t)gs_json_find_integer(line, "/timeoutMs", 0),
+                                             .http_only = websocket != NULL && *websocket == 'f'};
+    client = gs_async_new(&options);
+    check(client != NULL ? 0 : GS_EINVAL);
+}
+
+static int64_t write_field(struct command *command) {
+    const char *line = command->line;
+    struct gs_patch *patch = gs_patch_new();
+    char path[2 * TEXT_MAX + 16];
+    if (is(line, "/do", "set")) {
+        gs_patch_set(patch, "/n", gs_of_integer(decimal_of(line, "/value")));
+    } else if (text_of(line, "/once") != NULL) {
+        gs_patch_increment_once(patch, "/n", decimal_of(line, "/by"), text_of(line, "/once"));
+    } else {
+        gs_patch_increment(patch, "/n", decimal_of(line, "/by"));
+    }
+    snprintf(path, sizeof path, "/state/%s/%s", text_of(line, "/type"), text_of(line, "/aggregate"));
+    const struct gs_request request = {"PATCH", path, gs_patch_json(patch), text_of(line, "/key"), NULL};
+    int64_t task = gs_async_send(client, &request, on_done, command);
+    gs_patch_free(patch);
+    return task;
+}
+
+static void on_read_for_copy(void *context, int error, const struct gs_reply *reply) {
+    struct command *command = context;
+    size_t length = 0;
+    const char *found = gs_json_find(reply->json, "/state", &length);
+    if (error != 0 || found == NULL) {
+        on_done(context, error, reply);
+        return;
+    }
+    char *state = strndup(found, length);
+    check(gs_async_put_state(client, text_of(command->line, "/type"), text_of(command->line, "/to"), state, on_done,
+                             command));
+    free(state);
+}
+
+static void on_loaded(void *context, int error, const struct gs_reply *reply);
+
+static void load_one(struct command *command) {
+    char id[32];
+    snprintf(id, sizeof id, "a%" PRId64, command->started++ % gs_json_find_integer(command->line, "/aggregates", 1));
+    struct gs_patch *patch = gs_patch_new();
+    gs_patch_increment(patch, "/n", 1);
+    check(gs_async_patch_state(client, text_of(command->line, "/type"), id, gs_patch_json(patch), on_loaded, command));
+    gs_patch_free(patch);
+}
+
+static void on_loaded(void *context, int error, const struct gs_reply *reply) {
+    struct command *command = context;
+    command->finished++;
+    if (error != 0 && !command->failed) {
+        command->failed = true;
+        print_result(command, error, reply);
+    }
+    if (!command->failed && command->started < gs_json_find_integer(command->line, "/count", 0)) {
+        load_one(command);
+    } else if (command->finished == command->started && command->failed) {
+        forget(command);
+    } else if (command->finished == command->started) {
+        on_done(command, 0, reply);
+    }
+}
+
+static void print_item(void *context, const char *json) {
+    struct command *command = context;
+    printf("%s\"%s\":", command->comma, text_of(json, "/aggregateId"));
+    print_value(json);
+    command->comma = ",";
+}
+
+static void on_update(void *context, const struct gs_update *update) {
+    struct command *command = context;
+    printf("{\"id\":%" PRId64 ",\"cursor\":\"%s\",\"event\":", command->id, update->cursor);
+    if (update->kind == GS_UPDATE_SNAPSHOT) {
+        printf("\"snapshot\",\"values\":{");
+        command->comma = "";
+        gs_async_each_state(client, update->query, print_item, command);
+        printf("}}\n");
+    } else if (update->kind == GS_UPDATE_CHANGE) {
+        printf("\"change\",\"aggregate\":\"%s\",\"merged\":%" PRId64 ",\"value\":", update->id,
+               gs_json_find_integer(update->json, "/merged", -1));
+        print_value(update->json);
+        printf(",\"eventIds\":[");
+        for (int i = 0;; i++) {
+            char pointer[40];
+            snprintf(pointer, sizeof pointer, "/events/%d/eventId", i);
+            const char *id = text_of(update->json, pointer);
+            if (id == NULL) {
+                break;
+            }
+            printf("%s\"%s\"", i > 0 ? "," : "", id);
+        }
+        printf("]}\n");
+    } else {
+        printf("\"reset\"}\n");
+    }
+}
+
+static enum gs_work_result handle(void *context, const char *event) {
+    struct command *command = context;
+    const char *before = command->failed_events != NULL ? command->failed_events : "";
+    char id[NAME_MAX_LENGTH], quoted[NAME_MAX_LENGTH + 2];
+    gs_json_find_text(event, "/eventId", id, sizeof id);
+    snprintf(quoted, sizeof quoted, "\"%s\"", id);
+    bool fails = is(event, "/eventType", "fail") && strstr(before, quoted) == NULL;
+    if (fails) {
+        size_t size = strlen(before) + sizeof quoted;
+        char *longer = malloc(size);
+        if (longer == NULL) {
+            exit(1);
+        }
+        snprintf(longer, size, "%s%s", before, quoted);
+        free(command->failed_events);
+        command->failed_events = longer;
+    }
+    printf("{\"id\":%" PRId64 ",\"event\":\"handled\",\"eventId\":%s,\"failed\":%s}\n", command->id, quoted,
+           fails ? "true" : "false");
+    return fails ? GS_WORK_FAILED : GS_WORK_DONE;
+}
+
+/* Runs a command that has its result at once. Returns false for other commands. */
+static bool run_immediate(const char *line) {
+    if (is(line, "/do", "open")) {
+        open_client(line);
+    } else if (is(line, "/do", "token")) {
+        check(gs_async_set_token(client, text_of(line, "/token")));
+    } else if (is(line, "/do", "cancel")) {
+        for (const struct command *command = commands; command != NULL; command = command->next) {
+            if (command->id == gs_json_find_integer(line, "/call", -1)) {
+                gs_async_cancel(client, command->task);
+            }
+        }
+    } else if (!is(line, "/do", "causal")) {
+        return false;
+    } else if (text_of(line, "/token") != NULL) {
+        check(gs_async_add_causal_token(client, text_of(line, "/token")));
+    }
+    printf("{\"id\":%" PRId64 ",\"outcome\":\"ok\",\"token\":\"%s\"}\n", gs_json_find_integer(line, "/id", 0),
+           gs_async_causal_token(client));
+    return true;
+}
+
+static void start(const char *line) {
+    struct command *command = calloc(1, sizeof *command);
+    if (command == NULL || (command->line = strdup(line)) == NULL) {
+        exit(1);
+    }
+    command->id = gs_json_find_integer(line, "/id", 0);
+    command->next = commands;
+    commands = command;
+    if (is(line, "/do", "get") || is(line, "/do", "copy")) {
+        gs_done_callback *done = is(line, "/do", "get") ? on_done : on_read_for_copy;
+        command->task =
+            check(gs_async_get_state(client, text_of(line, "/type"), text_of(line, "/aggregate"), done, command));
+    } else if (is(line, "/do", "listen")) {
+        const struct gs_selector all = {.type = text_of(line, "/type")};
+        const struct gs_watch_options options = {.aggregates = &all,
+                                                 .aggregate_count = 1,
+                                                 .content = text_of(line, "/content"),
+                                                 .since = text_of(line, "/since"),
+                                                 .update = on_update};
+        command->task = check(gs_async_watch(client, &options, on_done, command));
+    } else if (is(line, "/do", "work")) {
+        const struct gs_work_options options = {.subscription = text_of(line, "/subscription"), .handle = handle};
+        command->task = check(gs_async_work(client, &options, on_done, command));
+    } else if (is(line, "/do", "load")) {
+        while (command->started < gs_json_find_integer(line, "/concurrency", 1) &&
+               command->started < gs_json_find_integer(line, "/count", 0)) {
+            load_one(command);
+        }
+    } else {
+        command->task = check(write_field(command));
+    }
+}
+
+/* Runs the complete lines that have arrived. Returns false at the end of the input. */
+static bool read_commands(void) {
+    static char input[INPUT_MAX];
+    static size_t length;
+    struct pollfd wait = {.fd = STDIN_FILENO, .events = POLLIN};
+    if (poll(&wait, 1, client != NULL ? 0 : -1) <= 0) {
+        return true;
+    }
+    ssize_t count = read(STDIN_FILENO, input + length, sizeof input - length);
+    length += count > 0 ? (size_t)count : 0;
+    for (char *end; (end = memchr(input, '\n', length)) != NULL;) {
+        *end = '\0';
+        if (!run_immediate(input)) {
+            start(input);
+        }
+        length -= (size_t)(end + 1 - input);
+        memmove(input, end + 1, length);
+    }
+    return count > 0;
+}
+
+int main(void) {
+    while (read_commands()) {
+        if (client != NULL) {
+            gs_async_poll(client);
+            fflush(stdout);
+            gs_async_wait(client, 3);
+        }
+    }
+    gs_async_free(client);
+    while (commands != NULL) {
+        forget(commands);
+    }
+    return 0;
+}
