@@ -348,19 +348,27 @@ class Cluster:
         wait_for(lambda: [node.status()["peers"] if node.alive() else f"{node.region} has ended: {node.log()[-2000:]}"
                           for node in self],
                  lambda: all(peer["reach"] == "direct" for node in self for peer in node.status()["peers"]), seconds)
-        statuses = [node.status() for node in self] if self.is_new and all(node.starts == 1 for node in self) else []
-        # An earlier incarnation, named REGION~XXXX, delays the agreement until it is closed.
-        if statuses and all("membersAgreed" in status and "~" not in "".join(status["vector"]) for status in statuses):
+        if self.is_new and self.will_agree([node.status() for node in self]):
             self.wait_agreed(seconds)
         self.is_new = False
+
+    def will_agree(self, statuses):
+        """True if the regions of a new cluster are linked, and have yet to replicate their agreement on the members."""
+        if not self.is_new or not all(node.starts == 1 and node.alive() for node in self):
+            return False
+        # An earlier incarnation, named REGION~XXXX, delays the agreement until it is closed.
+        return all("membersAgreed" in status and "~" not in "".join(status["vector"]) and
+                   all(peer["reach"] == "direct" for peer in status["peers"]) for status in statuses) and \
+            not all(status["membersAgreed"] for status in statuses)
 
     def wait_agreed(self, seconds=READY_SECONDS):
         wait_for("all regions agree on the members",
                  lambda: all(node.status()["membersAgreed"] for node in self if node.alive()), seconds)
 
     def wait_converged(self, seconds=30):
-        """Equal vectors in all running regions, which include the feature level that each declares."""
+        """Equal vectors in all running regions, which include the feature level and the members that each declares."""
         def agree():
             statuses = [node.status() for node in self if node.alive()]
-            return all(status["vector"] == statuses[0]["vector"] and not will_declare(status) for status in statuses)
+            return not self.will_agree(statuses) and all(
+                status["vector"] == statuses[0]["vector"] and not will_declare(status) for status in statuses)
         wait_for(lambda: f"equal vectors: {self.vectors()}", agree, seconds, every=0.1)

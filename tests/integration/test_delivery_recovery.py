@@ -62,6 +62,7 @@ class Recovery(unittest.TestCase):
 
     def test_acknowledgments_return_from_a_peer_after_a_restore(self):
         with Cluster(PROGRAM, regions=(REGION, PEER)) as cluster:
+            cluster.wait_linked()
             node, peer = cluster[REGION], cluster[PEER]
             data, backup = (os.path.join(node.directory, name) for name in ("data", "backup"))
             settings = {"types": ["player"], "from": "start", "ackSeconds": 300}

@@ -180,7 +180,7 @@ class Erasure(unittest.TestCase):
         self.ap.extra["GS_BOOTSTRAP_EVENTS"] = "100"
         self.ap.start()
         self.cluster.wait_converged()
-        self.assertIn("a snapshot was installed", self.ap.log())
+        wait_for("the snapshot is logged", lambda: "a snapshot was installed" in self.ap.log())
         for method, path in (("GET", ADA), ("GET", "/events/hero/ada"), ("DELETE", ADA)):
             self.assertEqual(self.ap.call(method, path).status, 410)
         self.assertEqual(self.progress(self.ap),

@@ -227,7 +227,8 @@ class HostileListener(unittest.TestCase):
     def test_bad_answers(self):
         answers = [b"", b"HTTP/1.1 200 OK\r\n\r\n", b"\xff" * 100, frame(b"\x00" * 200), struct.pack(">I", 2**32 - 1),
                    "echo", "silence"]
-        with Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False) as cluster, \
+        # An acknowledgment of the first events would change the vector.
+        with Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False, GS_ACK_INTERVAL="3600000") as cluster, \
                 socket.create_server(("127.0.0.1", 0)) as door:
             node = cluster["eu-west"]
             node.seeds.append(f"127.0.0.1:{door.getsockname()[1]}")

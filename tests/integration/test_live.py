@@ -26,6 +26,7 @@ class Live(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Cluster(PROGRAM, regions=cls.regions, **cls.settings)
         cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.wait_linked()
         cls.node = cls.cluster[EU]
 
     def connect(self, *aggregates, node=None, bearer=None, **more):

@@ -87,6 +87,7 @@ class Regions(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Cluster(PROGRAM)
         cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.wait_linked()
         cls.eu, cls.us, cls.ap = cls.cluster
 
     def listener(self, *names, **wish):

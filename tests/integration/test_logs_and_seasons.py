@@ -31,8 +31,7 @@ class LogsAndSeasons(unittest.TestCase):
         cls.cluster = Cluster(PROGRAM, network=cls.network)
         cls.addClassCleanup(cls.cluster.close)
         cls.eu, cls.us, cls.ap = (cls.cluster[region] for region in REGIONS)
-        wait_for("every region takes appends", lambda: all(
-            node.call("PATCH", "/state/first/one", {"ops": [append(1)]}).status == 200 for node in cls.cluster))
+        cls.cluster.wait_linked()
 
     def tearDown(self):
         self.heal()

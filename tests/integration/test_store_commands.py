@@ -8,13 +8,14 @@ from cluster import Cluster, wait_for
 from http_client import token
 
 PROGRAM = sys.argv.pop(1)
-EVENTS = 60 * 10 + 15 * 10 + 2  # and what each region declares of itself
+EVENTS = 60 * 10 + 15 * 10 + 2 * 2  # each region also declares its feature level and the members
 
 
 class StoreCommands(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(PROGRAM, regions=("eu-west", "us-east"))
         self.addCleanup(self.cluster.close)
+        self.cluster.wait_linked()
         self.node = self.cluster["eu-west"]
         rng, client, other = random.Random(7), self.node.client(), self.cluster["us-east"].client()
         for at in range(60):

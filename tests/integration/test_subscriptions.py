@@ -19,6 +19,7 @@ class Case(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Cluster(PROGRAM, regions=cls.regions, network=cls.network and cls.network())
         cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.wait_linked()
         cls.node = cls.cluster[EU]
         cls.names = iter(f"q{n}" for n in range(1000))
 

@@ -9,11 +9,14 @@ import sys
 import unittest
 
 from cluster import REGIONS, Cluster, wait_for
+from key_server import KeyServer
 from prometheus import DEPLOY, MACHINE, Prometheus
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 WRITE = {"ops": [{"op": "increment", "path": "/n", "by": 1}]}
+# The metrics of the identity provider exist only if one is configured. This is the public key of RFC 8037, A.2.
+PROVIDER_KEY = {"kty": "OKP", "crv": "Ed25519", "kid": "a", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}
 # Only processes with GS_STANDBY have these metrics; test_standby_watching.py covers their panels and alerts.
 OF_STANDBYS = ("gs_active", "gs_standbys")
 
@@ -21,7 +24,9 @@ OF_STANDBYS = ("gs_active", "gs_standbys")
 class Watching(unittest.TestCase):
     def test_a_region_that_stops(self):
         """Its alerts fire, and end when it is back; meanwhile each graph of the dashboard has something to show."""
-        with Cluster(PROGRAM, GS_VERIFY_INTERVAL="1000") as cluster, Prometheus(cluster) as prometheus:
+        with KeyServer(PROVIDER_KEY) as provider, \
+                Cluster(PROGRAM, GS_VERIFY_INTERVAL="1000", **provider.settings()) as cluster, \
+                Prometheus(cluster) as prometheus:
             def alerts():
                 return {alert for alert in prometheus.alerts() if alert[0] not in MACHINE}
 

@@ -20,7 +20,8 @@ const patched = await client.PATCH("/state/{type}/{id}", {
     ...player,
     body: { ops: [{ op: "increment", path: "/gold", by: 5 }, { op: "add", path: "/items", value: "sword" }], expectedVersion: 1 },
 });
-check(patched.data?.state["gold"] === 5, "PATCH");
+// The response to a change with `once` has no state if the aggregate does not exist.
+check(patched.data !== undefined && "state" in patched.data && patched.data.state["gold"] === 5, "PATCH");
 
 // A refusal is typed, too: what `code` may be is known to the compiler.
 const refused = await client.PATCH("/state/{type}/{id}", { ...player, body: { ops: [], expectedVersion: 1 } });
