@@ -1,6 +1,6 @@
 /* `require`: a condition that an event stands on. It is judged by the state that the ops before it leave, and makes no
- * change. A field that is not there holds nothing; for `min` and `max` it has the schema's `initial` value, or else 0.
- * A path that cannot be judged (locate.h) fails. */
+ * change. A field that is not there holds nothing; for `min` and `max` it counts as 0, or as the schema's `initial`
+ * value if the aggregate existed before the event. A path that cannot be judged (locate.h) fails. */
 #include "crdt/aggregate/locate.h"
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
@@ -205,7 +205,8 @@ static bool equals(struct subject *subject, struct gs_slice wanted) {
 /* The number that an absent field counts as. */
 static int64_t find_initial(const struct subject *subject) {
     const struct gs_schema_field *wanted = gs_schema_find(subject->schema, &subject->op->path);
-    return wanted && wanted->has_initial ? wanted->initial : 0;
+    const struct gs_dot_map *before = subject->preparing->root;
+    return wanted && wanted->has_initial && before && gs_root_is_alive(before) ? wanted->initial : 0;
 }
 
 /* That number as a value; empty if the buffer has failed. */

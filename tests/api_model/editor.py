@@ -263,7 +263,8 @@ class Editor(Writer):
             self.commit()
 
     def require(self, path: Path, op: dict[str, Any]) -> None:
-        if not guards.holds(self.view, path, op, (self.schema.field(path) or {}).get("initial", 0)):
+        initial = (self.schema.field(path) or {}).get("initial", 0) if self.start.exists else 0
+        if not guards.holds(self.view, path, op, initial):
             raise Refused("guard_failed", path)
         self.features.add("guard")
 

@@ -43,7 +43,8 @@ class Rewards(unittest.TestCase):
                    "session": {"lifetime": {"kind": "volatile", "ttlSeconds": 3600}}}
         for kind, schema in schemas.items():
             wait_for(kind, lambda: cls.cluster[EU].call("PUT", "/schema/" + kind, schema).status < 300)
-        wait_for("the members agree", lambda: all(node.status()["membersAgreed"] for node in cls.cluster))
+        wait_for("all regions have agreed on homes", lambda: all(
+            node.call("GET", "/state/item/x/home").json.get("agreed") for node in cls.cluster))
 
     def setUp(self):
         self.heal()
@@ -184,7 +185,9 @@ class Rewards(unittest.TestCase):
         self.assertEqual(self.cluster[US].state("older/0"), {"name": "ada"})
         for number in range(4):
             self.assertEqual(self.accepted(US, f"older/{number}", *purchase).json["state"]["gems"], 90)
-            self.assertEqual(self.accepted(US, f"rich/new{number}", *purchase).json["state"], {"gems": 90})
+            self.assertEqual(self.cluster[US].call("PATCH", f"/state/rich/new{number}", {"ops": purchase}).json["code"],
+                             "guard_failed")
+            self.assertEqual(self.accepted(US, f"rich/new{number}", purchase[1]).json["state"], {"gems": 90})
             self.accepted(AP, f"rich/new{number}", op("increment", "/gems", by=50, once="gift"),
                                   op("increment", "/gems", by=-40))
         self.everywhere("rich/new3", {"gems": 100})

@@ -194,7 +194,8 @@ OpRequire:
   description: >-
     A precondition for the whole event. If any of the given conditions is false, the event is rejected with
     `guard_failed` and changes nothing. The conditions are evaluated after the preceding operations of the event. For
-    `min` and `max`, a missing field counts as its `initial` value in the schema, or else as 0.
+    `min` and `max`, a missing field of an existing aggregate counts as its `initial` value in the schema. Any other
+    missing field counts as 0.
   additionalProperties: false
   required: [op, path]
   properties:
