@@ -37,7 +37,7 @@ def table(*rows: tuple[str, ...]) -> str:
 
 def settings(program: str, _: Any) -> str:
     sections: list[tuple[str, list[tuple[str, ...]]]] = []
-    for line in said(program, "serve").splitlines()[3:]:
+    for line in said(program, "serve").split("\n\n", 2)[2].splitlines():
         found = SETTING.match(line)
         if found:
             name, flag, meaning, least, most, default = found.groups()
