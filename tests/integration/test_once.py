@@ -7,6 +7,7 @@ from forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
 WAIT = {"Wait": "10000"}
+NO_WAIT = {"Wait": "0"}
 NUMBERS = itertools.count()
 BOUNDED = {"type": "bounded_counter", "min": 0}
 SCHEMAS = {
@@ -410,14 +411,16 @@ class Regions(unittest.TestCase):
                 wait_for(f"{name} has no gold after {earlier}", lambda: self.a.state(name) == {"name": "Ada"})
 
     def test_force_drops_all_shares_and_the_pool_and_can_be_rolled_back(self):
-        for path, goal in itertools.product(("/bag/iron", "/bag"), ("events", "toVersion")):
-            with self.subTest(path=path, goal=goal):
+        # With `Wait: 0` the unset collects no shares, so each other region gives up its share in an event of its own.
+        for path, goal, wait in itertools.product(("/bag/iron", "/bag"), ("events", "toVersion"), (WAIT, NO_WAIT)):
+            with self.subTest(path=path, goal=goal, wait=wait):
                 name = fresh("bounded")
                 self.spread(name, "/bag/iron")
                 version = self.write(self.a, name, NAME, add(10, "x", "/bag/iron"))["version"]
-                dropped = self.write(self.a, name, drop(path))
+                dropped = self.a.call("POST", "/events", event(name, drop(path)), wait)
+                self.assertEqual(dropped.status, 201, dropped)
                 self.everywhere(name, {"name": "Ada"})
-                body = {"events": [dropped["eventId"]]} if goal == "events" else {"toVersion": version}
+                body = {"events": [dropped.json["eventId"]]} if goal == "events" else {"toVersion": version}
                 self.roll_back(self.a, name, **body)
                 self.everywhere(name, {"name": "Ada", "bag": {"iron": 100}})
                 self.roll_back(self.a, name, 409, **body)

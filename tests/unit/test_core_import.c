@@ -4,6 +4,7 @@
 #include "node/core/forks/cut.h"
 #include "node/core/forks/fork.h"
 #include "node/core/home/home.h"
+#include "node/core/rules/rules.h"
 
 enum { OTHERS_MS = 10000 /* a region is left so long to write again what it may have found, too */ };
 
@@ -117,6 +118,33 @@ static void test_writes_to_things_with_homes_are_listed_at_once(void **state) {
     assert_int_equal(core_stats(fixture).import_waiting, 0);
 }
 
+/* Writes JSON ops to TYPE/ID and returns the write's error. */
+static int write_ops(struct core_fixture *fixture, const char *type, const char *id, const char *ops, bool internal) {
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    struct gs_write *write = core_write_set(command, 0, id, ops);
+    ((struct gs_write_change *)write->changes)->aggregate_type = gs_slice_make(type, strlen(type));
+    write->internal = internal;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    int error = command->error != 0 ? command->error : command->result.write.items[0].error;
+    gs_command_free(command);
+    return error;
+}
+
+/* The event was acknowledged, so it is imported even though the schema rejects the same write from a client. */
+static void test_rules_do_not_apply_to_imported_events(void **state) {
+    struct taken_out *taken = *state;
+    struct core_fixture *fixture = &taken->fixture;
+    const char *schema = "[{'op':'set','path':'/schema','value':[{'fields':{'/n':{'type':'counter','max':3}}}]}]";
+    assert_int_equal(write_ops(fixture, GS_SCHEMA_TYPE, "t", schema, true), 0);
+    restart_after_cut(taken, false);
+    run(fixture, 1);
+    assert_written(taken);
+    assert_int_equal(write_ops(fixture, "t", "c", "[{'op':'increment','path':'/n','by':5}]", false), GS_ERULE);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_after_a_decision_it_is_written_at_once, open_fixture, close_fixture),
@@ -126,6 +154,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_so_it_is_when_nothing_is_left_of_its_life, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_writes_to_things_with_homes_are_listed_at_once, open_fixture,
                                         close_fixture),
+        cmocka_unit_test_setup_teardown(test_rules_do_not_apply_to_imported_events, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
