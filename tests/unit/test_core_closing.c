@@ -3,6 +3,7 @@
  * a vote. */
 #include "gossip/rotation.h"
 #include "node/core/peers/forms.h"
+#include "node/model/verdicts.h"
 #include "tests/unit/core_fixture.h"
 
 #include <sodium.h>
@@ -342,6 +343,50 @@ static bool closes(struct core_fixture *fixture, const gs_origin *origin, uint32
     return gs_core_closed(fixture->core, origin, &final);
 }
 
+/* True if this node may write verdicts on the events of `origin`. */
+static bool may_write_verdicts(struct core_fixture *fixture, const gs_origin *origin) {
+    int answered = 0;
+    bool may_write = false;
+    struct gs_verdict_exchange exchange = {0};
+    struct gs_command *command = gs_command_new(GS_COMMAND_ORIGINS);
+    command->owner = &answered;
+    command->request.origins.verdicts = &exchange;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    assert_int_equal(command->error, 0);
+    for (uint32_t i = 0; i < command->result.origins.count; i++) {
+        if (gs_origin_equal(&command->result.origins.names[i].origin, origin)) {
+            may_write = exchange.origins[i].may_write;
+        }
+    }
+    gs_buffer_close(&exchange.progress);
+    gs_command_free(command);
+    return may_write;
+}
+
+/* Until the earlier incarnation is closed, a verdict that it wrote can still arrive and would be written twice. */
+static void test_verdicts_on_an_earlier_incarnation_wait_for_its_closing(void **state) {
+    struct core_fixture *fixture = *state;
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    struct gs_head ended = our_head(fixture);
+    fixture->config.close_after_ms = 3000;
+    begin_anew(fixture);
+    core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
+    struct gs_head current = our_head(fixture);
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        struct gs_buffer record = author_write(fixture, i, "a", "[{'op':'set','path':'/x','value':1}]", &current);
+        core_link(fixture, i, NULL, 0);
+        push(fixture, i, &record);
+    }
+    assert_true(may_write_verdicts(fixture, &current.origin));
+    assert_false(may_write_verdicts(fixture, &ended.origin));
+    assert_true(closes(fixture, &ended.origin, 0, CORE_AUTHORS));
+    core_tick(fixture, 1000);
+    core_settle(fixture);
+    assert_true(may_write_verdicts(fixture, &ended.origin));
+}
+
 /* It still takes batches, and may have one that our disk has lost. */
 static void test_a_start_asks_who_is_retired_and_not_closed(void **state) {
     struct core_fixture *fixture = *state;
@@ -554,6 +599,7 @@ int main(void) {
         CLOSING(test_only_an_heir_takes_over),
         CLOSING(test_an_heir_takes_over),
         CLOSING(test_our_own_earlier_life_is_closed),
+        CLOSING(test_verdicts_on_an_earlier_incarnation_wait_for_its_closing),
         CLOSING(test_an_earlier_life_that_is_said_to_run_is_left_open),
         CLOSING(test_who_comes_after_a_retirement_holds_nothing_up),
         CLOSING(test_who_comes_after_a_retirement_is_believed),
