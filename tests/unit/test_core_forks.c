@@ -2,6 +2,10 @@
 #include "tests/unit/core_fixture.h"
 
 #include "gossip/fork.h"
+#include "node/core/forks/fork_decision.h"
+
+#include <sodium.h>
+#include <stdio.h>
 
 enum { BATCHES = 3 };
 
@@ -270,6 +274,59 @@ static void test_our_own_fork_ends_our_incarnation(void **state) {
     gs_buffer_close(&theirs);
 }
 
+/* Writes the decision to retain `mine`. */
+static void decide(struct forked *forked) {
+    char id[2 * GS_ORIGIN_SIZE + 1];
+    char hashes[2][2 * GS_HASH_SIZE + 1];
+    char ops[300];
+    int answered = 0;
+    sodium_bin2hex(id, sizeof id, forked->ends[0].origin.bytes, GS_ORIGIN_SIZE);
+    for (int i = 0; i < 2; i++) {
+        sodium_bin2hex(hashes[i], sizeof hashes[i], forked->ends[i].hash.bytes, GS_HASH_SIZE);
+    }
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/decision','value':[1,'%s','%s','']}]", hashes[0], hashes[1]);
+    struct gs_command *command = core_write_new(1, &answered);
+    struct gs_write *write = core_write_set(command, 0, id, ops);
+    ((struct gs_write_change *)write->changes)->aggregate_type = gs_slice_make(GS_FORK_TYPE, strlen(GS_FORK_TYPE));
+    write->internal = true;
+    core_ask(&forked->fixture, command);
+    core_settle(&forked->fixture);
+    assert_int_equal(answered, 1);
+    gs_command_free(command);
+    assert_int_equal(core_stats(&forked->fixture).decisions, 1);
+}
+
+/* Author 1 reports `head`. True if it is sent the decision 5 seconds later. */
+static bool repeats_decision(struct core_fixture *fixture, struct gs_head head) {
+    bool found = false;
+    core_tell(fixture, 1, GS_VECTOR_TELL, &head, 1);
+    core_tick(fixture, 5000);
+    for (uint32_t i = 0; i < fixture->update.send_count; i++) {
+        const struct gs_core_send *send = &fixture->update.sends[i];
+        struct gs_message message = {0};
+        assert_int_equal(gs_message_decode(send->message.bytes, send->message.length, &message), 0);
+        found = found || (send->peer == 2 && message.kind == GS_MESSAGE_DECISION);
+        gs_message_close(&message);
+    }
+    core_settle(fixture);
+    return found;
+}
+
+/* The peer has lost the proof and the first copy of the decision, so it does not report a fork. */
+static void test_a_decision_is_repeated_to_a_peer_on_the_other_branch(void **state) {
+    struct forked *forked = *state;
+    take(forked, 1);
+    decide(forked);
+    core_tick(&forked->fixture, 1);
+    core_settle(&forked->fixture);
+    core_push(&forked->fixture, 0, &forked->mine[1]);
+    core_settle(&forked->fixture);
+    assert_true(repeats_decision(&forked->fixture, test_author_head(&forked->other)));
+    assert_true(repeats_decision(&forked->fixture, test_author_head(&forked->other)));
+    assert_false(repeats_decision(&forked->fixture, forked->ends[0]));
+    assert_false(repeats_decision(&forked->fixture, forked->ends[1]));
+}
+
 #define FORKED(name) cmocka_unit_test_setup_teardown(name, open_forked, close_forked)
 
 int main(void) {
@@ -285,6 +342,7 @@ int main(void) {
         FORKED(test_a_proof_outlives_a_restart),
         FORKED(test_an_equal_number_with_another_hash_is_shown),
         FORKED(test_our_own_fork_ends_our_incarnation),
+        FORKED(test_a_decision_is_repeated_to_a_peer_on_the_other_branch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -333,6 +333,16 @@ int gs_decisions_start(struct gs_core *core) {
     return error;
 }
 
+/* True if the peer reports a head beyond the fork point that is not ours. A peer that has received neither the proof
+ * nor the decision does not report the fork, and would stay on a discarded branch. */
+static bool may_be_on_another_branch(const struct gs_core *core, const struct gs_peer_state *peer,
+                                     const struct gs_decision *decision) {
+    const struct gs_head *told = gs_vector_find(&peer->told, &decision->origin);
+    const struct gs_head *ours = gs_vector_find(&core->origins.applied, &decision->origin);
+    return told != NULL && told->seq > decision->seq &&
+           (ours == NULL || memcmp(&told->hash, &ours->hash, sizeof told->hash) != 0);
+}
+
 int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     bool first = peer->decisions_mono_ms == 0;
     if (core->decisions.count == 0 || (!first && core->mono_ms - peer->decisions_mono_ms < TELL_AGAIN_MS)) {
@@ -341,7 +351,8 @@ int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct g
     peer->decisions_mono_ms = core->mono_ms;
     for (uint32_t i = 0; i < core->decisions.count; i++) {
         const struct gs_decision *decision = &core->decisions.list[i];
-        bool wanted = first || gs_forks_known_by(peer, &decision->origin);
+        bool wanted =
+            first || gs_forks_known_by(peer, &decision->origin) || may_be_on_another_branch(core, peer, decision);
         for (uint32_t j = 0; wanted && j < decision->count; j++) {
             const struct gs_buffer *record = &decision->decided[j].record;
             struct gs_buffer message = {0};
