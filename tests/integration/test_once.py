@@ -427,6 +427,19 @@ class Regions(unittest.TestCase):
                 self.assertEqual(self.post(self.b, event(name, add(-101, path="/bag/iron")), status=409)["code"],
                                  "insufficient_rights")
 
+    def test_a_rollback_that_replaces_a_counter_needs_all_shares(self):
+        name = fresh("plain")
+        version = self.write(self.a, name, {"op": "set", "path": "/gold", "value": "none"})["version"]
+        self.write(self.a, name, drop())
+        self.write(self.a, name, create(0))
+        self.cluster.wait_converged()
+        self.spread(name)
+        answer = self.a.call("POST", f"/state/{name}/rollback", {"toVersion": version}, NO_WAIT)
+        self.assertEqual((answer.status, answer.json.get("code")), (409, "insufficient_rights"), answer)
+        self.everywhere(name, {"gold": 90})
+        self.roll_back(self.a, name, toVersion=version)
+        self.everywhere(name, {"gold": "none"})
+
     def test_a_dropped_counter_starts_anew(self):
         for together in (False, True):
             name = fresh("plain")
