@@ -368,7 +368,11 @@ class Cluster:
     def wait_converged(self, seconds=30):
         """Equal vectors in all running regions, which include the feature level and the members that each declares."""
         def agree():
-            statuses = [node.status() for node in self if node.alive()]
+            answers = [node.call("GET", "/cluster") for node in self if node.alive()]
+            if any(answer.status == 503 for answer in answers):  # for example, while a snapshot is installed
+                return False
+            assert all(answer.status == 200 for answer in answers), answers
+            statuses = [answer.json for answer in answers]
             return not self.will_agree(statuses) and all(
                 status["vector"] == statuses[0]["vector"] and not will_declare(status) for status in statuses)
         wait_for(lambda: f"equal vectors: {self.vectors()}", agree, seconds, every=0.1)

@@ -177,6 +177,7 @@ class Reads(Base):
         self.assertEqual([list(socket.receive()) for socket in (of_guild, of_own)], [["snapshot"]] * 2)
         for name in (self.guild, own):
             succeed(self.node.call("POST", f"/state/{name}/erase", {"reason": "requested"}))
+        self.assertTrue(of_guild.receive()["change"]["deleted"])
         self.assert_ended(of_guild.receive())
         self.assertTrue(of_own.receive()["change"]["deleted"])
         self.assertEqual(self.get(BOB, own).status, 410)

@@ -185,8 +185,8 @@ class Rewards(unittest.TestCase):
         self.assertEqual(self.cluster[US].state("older/0"), {"name": "ada"})
         for number in range(4):
             self.assertEqual(self.accepted(US, f"older/{number}", *purchase).json["state"]["gems"], 90)
-            self.assertEqual(self.cluster[US].call("PATCH", f"/state/rich/new{number}", {"ops": purchase}).json["code"],
-                             "guard_failed")
+            response = self.cluster[US].call("PATCH", f"/state/rich/new{number}", {"ops": purchase})
+            self.assertEqual(response.json["code"], "guard_failed")
             self.assertEqual(self.accepted(US, f"rich/new{number}", purchase[1]).json["state"], {"gems": 90})
             self.accepted(AP, f"rich/new{number}", op("increment", "/gems", by=50, once="gift"),
                                   op("increment", "/gems", by=-40))
