@@ -189,7 +189,7 @@ class Rewards(unittest.TestCase):
             self.assertEqual(response.json["code"], "guard_failed")
             self.assertEqual(self.accepted(US, f"rich/new{number}", purchase[1]).json["state"], {"gems": 90})
             self.accepted(AP, f"rich/new{number}", op("increment", "/gems", by=50, once="gift"),
-                                  op("increment", "/gems", by=-40))
+                          op("increment", "/gems", by=-40))
         self.everywhere("rich/new3", {"gems": 100})
 
     def test_only_one_separated_region_spends_an_initial_value(self):
