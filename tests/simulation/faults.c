@@ -1,5 +1,6 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/standbys.h"
 
 static void cut_link(struct sim_world *world) {
@@ -97,6 +98,35 @@ void sim_set_links(struct sim_world *world, const struct sim_node *node, uint64_
     }
 }
 
+/* True if every disk has lost the record, and a node other than `restored` has reused its sequence numbers or may be
+ * about to. That node's check at startup cannot detect a batch that exists only in a backup. */
+static bool is_renumbered(const struct sim_world *world, const struct sim_node *restored,
+                          const struct sim_record *record) {
+    bool is_reused = false;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        const struct sim_node *node = &world->nodes[i];
+        if (sim_disk_has(&node->disk, &record->head)) {
+            return false;
+        }
+        if (node != restored) {
+            const gs_origin origin = node->core != NULL ? gs_core_origin(node->core) : node->life;
+            const bool continues = node->core != NULL || node->has_numbered;
+            is_reused = is_reused || (continues && gs_origin_equal(&origin, &record->head.origin)) ||
+                        sim_region_holds(world, sim_region_of(world, i), &record->head.origin, record->first_seq);
+        }
+    }
+    return is_reused;
+}
+
+static bool backup_would_fork(const struct sim_world *world, const struct sim_node *node) {
+    for (uint32_t i = 0; i < node->backup.count; i++) {
+        if (is_renumbered(world, node, &node->backup.records[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A backup is taken, or the disk is put back to the last one. The worst that can come with it: after the backup some
  * nodes hear nothing, and when it is put back these are the only ones in reach. */
 static void restore(struct sim_world *world, struct sim_node *node) {
@@ -114,6 +144,10 @@ static void restore(struct sim_world *world, struct sim_node *node) {
     node->backup_due = false;
     if (world->plan.grants && sim_disk_is_unrelated(world, &node->backup)) {
         return; /* all disks were lost since, so this would join two clusters, which keepers.h does not cover */
+    }
+    if (world->plan.grants && backup_would_fork(world, node)) {
+        sim_tell(world, node->index, "is not restored, because its backup would cause a fork");
+        return;
     }
     sim_node_crash(world, node);
     node->goes_on = false;
