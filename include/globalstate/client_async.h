@@ -38,7 +38,7 @@ struct gs_async_options {
     bool (*renew_token)(void *context, struct gs_async *client);
     void *context;           /* for renew_token */
     uint32_t timeout_ms;     /* for a request with all its retries; 0 means 30,000 */
-    uint32_t poll_budget_us; /* gs_async_poll starts no more work after this time; 0 means 500 */
+    uint32_t poll_budget_us; /* gs_async_poll starts no more work after this time; 0 means 250 */
     bool http_only;          /* sends no requests over the WebSocket; live queries still use it */
 };
 

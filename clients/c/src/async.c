@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BUDGET_US = 500 };
+enum { BUDGET_US = 250 };
 
 struct gs_async *gs_async_new(const struct gs_async_options *options) {
     struct gs_async *client = calloc(1, sizeof *client);
