@@ -47,6 +47,9 @@ test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '-
 # A compensation unsets a counter, and a later one must preserve an increment that was concurrent with that unset.
 test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# The batch of a retired region's unknown origin arrives between the write of a closing and the seal of its batch.
+test('simulation-open-closing', simulate, args: ['--grants', '--drains', '--first', '6443', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

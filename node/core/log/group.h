@@ -48,7 +48,8 @@ int gs_group_add_remote(struct gs_core *core, struct gs_slice record);
 /* Signs this node's open events as the next batch of its origin, and adds the batch to `group`. */
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group);
 /* Seals our open events now if one of them is on an aggregate that `events` are going to change: the log then has both
- * in the order in which they were applied, so that versions mean the same in memory, in history and after a restart. */
+ * in the order in which they were applied, so that versions mean the same in memory, in history and after a restart.
+ * Also seals them if one of them closes an origin. */
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count);
 bool gs_group_is_empty(const struct gs_core *core);
 /* Seals the open group into a commit if none is in flight and there is something to store. */

@@ -86,8 +86,18 @@ int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
     return error;
 }
 
+/* Peers validate a closing against the deps of its batch, so these must be the heads with which this node proved it. A
+ * batch applied in between can invalidate the proof, for example with an unsettled origin of a retired region. */
+static bool has_open_closing(const struct gs_core *core) {
+    if (core->log.writer.count == 0 || core->closings.closed_count == 0) {
+        return false;
+    }
+    const struct gs_closed *last = &core->closings.closed[core->closings.closed_count - 1];
+    return last->seq >= core->log.writer.first_seq && gs_origin_equal(&last->by, &core->origins.self->origin);
+}
+
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count) {
-    bool ours = false;
+    bool ours = has_open_closing(core);
     for (uint32_t i = 0; core->log.writer.count > 0 && !ours && i < count; i++) {
         for (uint32_t j = 0; !ours && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
