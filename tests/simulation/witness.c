@@ -81,6 +81,12 @@ void sim_witness_move(struct sim_node *node) {
     node->machine++;
 }
 
+/* A peer has reported a later incarnation of the node's key, which its restored disk lacks (see is_overtaken). */
+static bool was_overtaken(const struct gs_core *core, const gs_origin *life) {
+    const struct gs_origin_state *old = gs_registry_find(core, life);
+    return old != NULL && memcmp(core->incarnation.latest_told.bytes, old->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
+}
+
 void sim_witness_look(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         struct sim_node *node = &world->nodes[i];
@@ -88,7 +94,8 @@ void sim_witness_look(struct sim_world *world) {
             continue;
         }
         gs_origin life = gs_core_origin(node->core);
-        if (!gs_origin_equal(&life, &node->life) && !gs_closing_begun(node->core, &node->life)) {
+        if (!gs_origin_equal(&life, &node->life) && !gs_closing_begun(node->core, &node->life) &&
+            !was_overtaken(node->core, &node->life)) {
             sim_fail(world, "restart: node %u has begun another life, and nothing but its process had died", i);
         }
         node->goes_on = false;
