@@ -183,7 +183,8 @@ class Bans(Regions):
         self.assertEqual(self.eu.call("GET", "/bans").json["items"], [])
 
     def test_a_stream_ends(self):
-        self.ap.kill()  # the sync waits ten seconds for it
+        self.ap.kill()  # the sync waits ten seconds for it, unless it begins on the dying link
+        wait_for("the link is closed", lambda: self.eu.peer(AP)["reach"] != "direct")
         sync = self.eu.call("POST", "/sync", {"mode": "verify", "regions": [AP]}).json["syncId"]
         with Connection(self.eu.http_port, timeout=20) as connection:
             connection.send(f"GET /sync/{sync}?watch HTTP/1.1\r\nHost: x\r\n"

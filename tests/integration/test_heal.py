@@ -48,6 +48,12 @@ class Heal(unittest.TestCase):
         audit = node.call("GET", "/audit?subject=globalstate&limit=1000").json["entries"]
         return sorted(int(e["target"].rsplit("/", 1)[1]) for e in audit if e["action"] == "heal")
 
+    def assert_healed(self, node, positions):
+        """The audit log is written in the background."""
+        wait_for(lambda: f"the audit entries: {self.healed(node)}",
+                 lambda: len(self.healed(node)) >= len(positions))
+        self.assertEqual(self.healed(node), positions)
+
     def check_log(self, node):
         """The walk that believes nothing finds nothing."""
         node.stop()
@@ -80,7 +86,7 @@ class Heal(unittest.TestCase):
         self.cluster.wait_linked()
         self.cluster.wait_converged()
         self.assertEqual(node.states("player"), before)
-        self.assertEqual(self.healed(node), sorted(spoilt))
+        self.assert_healed(node, sorted(spoilt))
         expected = {f"gs_log_healed_total {len(spoilt)}", "gs_log_damaged 0"}  # metrics are published periodically
         wait_for(f"the metrics {expected}",
                  lambda: expected <= set(node.call("GET", "/metrics").body.decode().splitlines()))
@@ -170,14 +176,14 @@ class Heal(unittest.TestCase):
         node.start()
         wait_for("a link", lambda: asker.peer(US)["state"] == "alive")
         self.assertEqual(node.state("player/hot")["hand"], "golden sword")
-        self.flip(node, lambda last: (5, 6, 7))
+        self.flip(node, lambda last: (25, 26, 27))  # after the events that agree on the members
         job = asker.call("POST", "/sync", {"mode": "full", "regions": [US]}).json["syncId"]
         done = wait_for("the sync ends", lambda: (lambda j: j if j["status"] in OVER else None)(
             asker.call("GET", "/sync/" + job).json), 60)
         self.assertTrue(done["converged"], done)
         self.assertEqual(done["peers"][0]["aggregatesRepaired"], 1)
         self.assertEqual(node.state("player/hot"), {"hand": "wooden sword", "gold": 350})
-        self.assertEqual(self.healed(node), [5, 6, 7])
+        self.assert_healed(node, [25, 26, 27])
         # A region that has nothing reads the log of the one that is left.
         self.flip(node, lambda last: (9, last - 3))
         late.seeds = [self.cluster.address(late, node)]
@@ -318,7 +324,7 @@ class Heal(unittest.TestCase):
             self.cluster.wait_linked()
             self.cluster.wait_converged()
             self.assertEqual(node.states("player"), before)
-            self.assertEqual(self.healed(node), [1, 12, 13, last])
+            self.assert_healed(node, [1, 12, 13, last])
             self.check_log(node)
 
 

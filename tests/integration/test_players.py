@@ -324,7 +324,9 @@ class Live(Base):
             succeed(self.node.call("POST", f"/state/{name}/erase", {"reason": "on request"}))
             for socket in sockets:
                 *changes, last = receive_until(socket, ['"error"'])
-                self.assertEqual({message["change"].get("deleted") for message in changes}, {True}, name)
+                # The notification of the earlier write can follow the snapshot, but never the deletion.
+                deleted = [message["change"].get("deleted", False) for message in changes]
+                self.assertEqual((deleted[-1:], deleted), ([True], sorted(deleted)), changes)
                 self.assert_redacted(changes)
                 self.assert_ended(last)
             self.assert_forbidden(self.get(EVE + name, name))
