@@ -2,6 +2,7 @@
 import base64, hashlib, hmac, json, socket, subprocess, time
 
 SECRET = "a secret of the tests, 32 bytes or more"
+KEEPALIVE_SECONDS_MAX = 120  # keep-alive messages restart a socket's timeout, so a wait on a stream needs its own limit
 
 
 def b64(data):
@@ -42,6 +43,15 @@ class Connection:
         if not data:
             raise EOFError(self.rest)
         self.rest += data
+
+    def read_stream(self, is_complete):
+        """Reads until `is_complete` accepts all bytes that have arrived, and returns them."""
+        begun = time.monotonic()
+        while not is_complete(self.rest):
+            if time.monotonic() - begun > KEEPALIVE_SECONDS_MAX:
+                raise TimeoutError(f"the stream is incomplete: {self.rest[-2000:]!r}")
+            self._fill()
+        return self.rest
 
     def read(self, method="GET"):
         while b"\r\n\r\n" not in self.rest:

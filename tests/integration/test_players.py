@@ -324,12 +324,28 @@ class Live(Base):
             succeed(self.node.call("POST", f"/state/{name}/erase", {"reason": "on request"}))
             for socket in sockets:
                 *changes, last = receive_until(socket, ['"error"'])
-                # The notification of the earlier write can follow the snapshot, but never the deletion.
-                deleted = [message["change"].get("deleted", False) for message in changes]
-                self.assertEqual((deleted[-1:], deleted), ([True], sorted(deleted)), changes)
+                changes = [message["change"] for message in changes]
+                # A volatile write has no place in the log, so its notification can repeat the snapshot.
+                repeats = name != self.guild and not changes[0]["events"] and "deleted" not in changes[0]
+                self.assertEqual({change.get("deleted") for change in changes[repeats:]}, {True}, changes)
                 self.assert_redacted(changes)
                 self.assert_ended(last)
             self.assert_forbidden(self.get(EVE + name, name))
+
+    def test_the_erasure_of_a_volatile_aggregate_is_a_deletion_for_every_kind_of_content(self):
+        put_schema(self.node, self.type, {"lifetime": {"kind": "volatile", "ttlSeconds": 600}})
+        for content in ("state", "changes", "none", "versions"):
+            name = f"{self.type}/{content}"
+            patch(self.node, name, VOLUME)
+            with self.subTest(content), WebSocket(self.node.stream_port) as socket:
+                socket.subscribe("q", name, self.guild, content=content)
+                socket.receive_snapshots("q")
+                succeed(self.node.call("POST", f"/state/{name}/erase", {"reason": "on request"}))
+                succeed(self.node.call("PATCH", "/state/" + self.guild, {"eventType": "last", "ops": [
+                    op("set", "/motto", value=content)]}))
+                changes = [message["change"] for message in receive_until(socket, ['"last"'])]
+                erasures = [change for change in changes if change.get("erased") or change.get("deleted")]
+                self.assertEqual({change.get("deleted") for change in erasures}, {True}, changes)
 
     def test_a_query_names_readable_aggregates_by_id(self):
         for sub, names in ((EVE, [self.guild]), (BOB, [self.guild, "guild/absent"]), (BOB, ["guild/*"]),
@@ -397,12 +413,10 @@ class Live(Base):
         with Connection(self.node.http_port) as connection:
             connection.send(f"GET /state/{self.guild} HTTP/1.1\r\nHost: a\r\nAccept: text/event-stream\r\n"
                             f"Authorization: Bearer {player(BOB)}\r\n\r\n".encode())
-            while b"4321" not in connection.rest:
-                connection._fill()
+            connection.read_stream(lambda data: b"4321" in data)
             patch(self.node, self.guild, op("remove", "/members", value=BOB), op("set", "/plan", value="secret"))
             with contextlib.suppress(EOFError):
-                while True:
-                    connection._fill()
+                connection.read_stream(lambda data: False)
         self.assertIn(b'event: end\ndata: {"code":"forbidden"}', connection.rest)
         self.assertNotRegex(connection.rest.decode(), 'secret|"rights"|"conflicts"')
 

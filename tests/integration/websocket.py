@@ -1,7 +1,7 @@
 """A small WebSocket client (RFC 6455) that shows each frame, and does what it is told to: nothing by itself."""
-import base64, json, os, socket, struct
+import base64, json, os, socket, struct, time
 
-from http_client import token
+from http_client import KEEPALIVE_SECONDS_MAX, token
 
 TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 
@@ -122,7 +122,10 @@ class WebSocket:
         """The next message; answers pings."""
         if timeout is not None:
             self.socket.settimeout(timeout)
+        begun = time.monotonic()
         while True:
+            if time.monotonic() - begun > max(KEEPALIVE_SECONDS_MAX, self.socket.gettimeout() or 0):
+                raise TimeoutError("the server sends only pings")
             opcode, payload = self.read_frame()
             if opcode in (TEXT, BINARY):
                 assert opcode == self.opcode, payload
@@ -140,6 +143,15 @@ class WebSocket:
             items.append({"type": kind, "prefix": rest[:-1]} if rest.endswith("*") and rest != "*"
                          else {"type": kind, "id": rest})
         self.send(subscribe={"id": id, "aggregates": items, **more})
+
+    def receive_snapshots(self, *ids):
+        """All messages until each of these live queries has sent the last page of its snapshot."""
+        messages, pending = [], set(ids)
+        while pending:
+            messages.append(self.receive())
+            if "snapshot" in messages[-1] and not messages[-1]["snapshot"]["more"]:
+                pending.discard(messages[-1]["snapshot"]["id"])
+        return messages
 
     def close(self):
         self.socket.close()

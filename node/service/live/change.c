@@ -130,7 +130,8 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
         gs_json_slice(out, "aggregateId", ask->id);
         gs_json_uint(out, "version", view->version);
     }
-    if (!view->exists && (is_volatile || view->version == ask->to)) {
+    /* The erasure of a volatile aggregate is in the log, but the aggregate counts its versions separately. */
+    if (!view->exists && (is_volatile || view->is_volatile || view->version == ask->to)) {
         gs_json_bool(out, "deleted", true);
     }
     error = !view->is_volatile && view->version < ask->to ? GS_EBUSY : 0;
