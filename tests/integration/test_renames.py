@@ -220,8 +220,7 @@ class Renames(unittest.TestCase):
         with Connection(self.cluster[EU].http_port) as stream:
             stream.send(f"GET /state/{self.type}/ada?fields=/coins HTTP/1.1\r\nHost: localhost\r\n"
                         f"Authorization: Bearer {token()}\r\nAccept: text/event-stream\r\n\r\n".encode())
-            while b'"state":{}' not in stream.rest:
-                stream._fill()
+            stream.read_stream(lambda data: b'"state":{}' in data)
             self.schema(counter("coins", "gold"))
             while b'"state":{"coins":5}' not in stream.rest:
                 self.assertLess(stream.rest.count(b"\n\n"), 3, "only keep-alive comments follow")

@@ -7,6 +7,7 @@ Each *.mutant file below this folder is one mistake (README.md says how it is wr
 once per worker, and for each mutant changed, built again and tested until the first check fails. Exit 0 only if every
 mutant was caught, and every check passes on the sources as they are."""
 import argparse
+import contextlib
 import filecmp
 import os
 import pathlib
@@ -31,6 +32,7 @@ from runner.outcome import SECOND_TRY, only_waits_expired  # noqa: E402
 # SLOWER_MAX times what it took then.
 CHECK_TIMEOUT_S, SLOWER_MAX = 120, 4
 SOUND_TIMEOUT_S = 900
+INTERRUPT_S = 3
 BUILD_TIMEOUT_S = 900
 MUTANTS_FOR_A_COPY = 10  # fewer are not worth another build
 SETUP = ["--buildtype=debugoptimized", "-Dwerror=false"]  # as in tests/runner/shares.py: ccache has most of it already
@@ -154,9 +156,13 @@ def run(command, timeout_s, folder=None):
             output, _ = process.communicate(timeout=timeout_s)
             return process.returncode, output
         except subprocess.TimeoutExpired:
-            os.killpg(process.pid, signal.SIGKILL)
-            process.communicate()
-            return 124, f"not done after {timeout_s} s"
+            process.send_signal(signal.SIGINT)  # a Python test then prints the line at which it was waiting
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(INTERRUPT_S)
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            places = re.findall(r'File ".*/(tests/.*)", line (\d+)', process.communicate()[0])
+            return 124, f"not done after {timeout_s} s" + "".join(f", {file}:{line}" for file, line in places[-4:])
 
 
 def reason(output):

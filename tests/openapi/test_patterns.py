@@ -162,9 +162,7 @@ def read_events(node, path, until):
     with Connection(node.http_port, timeout=60) as connection:
         connection.send(f"GET {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n"
                         "Accept: text/event-stream\r\n\r\n".encode())
-        while b"\n\n" not in connection.rest.partition(until)[2]:
-            connection._fill()
-        return connection.rest
+        return connection.read_stream(lambda data: b"\n\n" in data.partition(until)[2])
 
 
 class Patterns(unittest.TestCase):
@@ -238,7 +236,7 @@ class Patterns(unittest.TestCase):
         with WebSocket(node.stream_port, TOKEN, timeout=60) as socket:
             socket.subscribe("states", "player/*", "foreigntype/*", "gs.ban/*")
             socket.subscribe("changes", "player/*", content="changes", since="now")
-            messages = [socket.receive(), socket.receive()]
+            messages = socket.receive_snapshots("states", "changes")
             call(node, "POST", "/events", {**event(OTHER, ADA), "eventType": last}, SERVER)
             while sum(last in json.dumps(message) for message in messages) < 2:
                 messages.append(socket.receive())
