@@ -1,9 +1,10 @@
 # Containers and the random generator. The clock and the histogram are headers only.
+zlib = dependency('zlib') # CRC-32
 base_lib = static_library(
   'gs_base',
-  files('evict.c', 'local_memory.c', 'order.c', 'rng.c', 'table.c'),
+  files('evict.c', 'local_memory.c', 'order.c', 'rng.c', 'shard.c', 'table.c'),
   include_directories: [public_include, root_include],
-  dependencies: [crdt, sodium],
+  dependencies: [crdt, sodium, zlib],
 )
 base = declare_dependency(link_with: base_lib, include_directories: [public_include, root_include], dependencies: [crdt, sodium])
 

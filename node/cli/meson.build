@@ -1,5 +1,4 @@
 # The program. One file a command.
-zlib = dependency('zlib')
 # What the program was built from, for /metrics; "unknown" where git does not tell. A source of its own: a new commit
 # compiles this alone.
 commit_source = vcs_tag(

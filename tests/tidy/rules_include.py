@@ -45,13 +45,14 @@ class Layer:
 
 PUBLIC = "include/globalstate/"
 IMPURE_BASE = ("node/base/clock.h", "node/base/durations.h", "node/base/system/")
-PURE_BASE = tuple(f"node/base/{name}.h" for name in ("assertion", "evict", "local_memory", "order", "rng", "table"))
+PURE_BASE = tuple(f"node/base/{name}.h"
+                  for name in ("assertion", "evict", "local_memory", "order", "rng", "shard", "table"))
 LAYERS = {
     "include": Layer("include", PURE_LIBC | {"sodium.h"}, (PUBLIC,)),
     "crdt": Layer("crdt", PURE_LIBC | {"sodium.h", "msgpack.h"}, (PUBLIC, "crdt/")),
     "gossip": Layer("gossip", PURE_LIBC | {"sodium.h", "zstd.h"}, (PUBLIC, "gossip/")),
     "gossip transport": Layer("gossip transport", None, (PUBLIC, "gossip/")),
-    "node/base": Layer("node/base", PURE_LIBC | {"sodium.h"}, (PUBLIC, *PURE_BASE)),
+    "node/base": Layer("node/base", PURE_LIBC | {"sodium.h", "zlib.h"}, (PUBLIC, *PURE_BASE)),
     "node/base with I/O": Layer("node/base with I/O", None, (PUBLIC, "node/base/")),
     "node/model": Layer("node/model", CORE_LIBC | {"sodium.h"}, (PUBLIC, "gossip/", *PURE_BASE, "node/model/")),
     # Of the scripts the core knows the types alone, and calls through pointers.

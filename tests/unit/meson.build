@@ -166,6 +166,7 @@ foreach t : unit_tests
 endforeach
 
 # The library and a model in Python must agree on the same bytes.
+test('shard', executable('test_shard', files('test_shard.c'), dependencies: [cmocka, base], include_directories: root_include), args: files('../data/placement.json'), suite: 'unit')
 log_vectors = files('../data/log_vectors.json')
 test('log_vectors', executable('test_log_vectors', files('test_log_vectors.c'), dependencies: [cmocka, log_fixture], include_directories: root_include), args: log_vectors, suite: 'unit')
 test('log_vectors_model', python3, args: [files('../model/check_log_vectors.py'), log_vectors], suite: 'unit')
