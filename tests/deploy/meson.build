@@ -9,3 +9,6 @@ test('package', files('package.sh'), args: [meson.project_source_root(), globals
 
 # Hand-over, takeover and a database outage behind haproxy.cfg.
 test('hand_over', python3, args: [files('hand_over.py'), globalstate_exe], suite: 'deploy', timeout: 400)
+
+# The router's rules, in front of mock shards.
+test('routing', python3, args: [files('routing.py'), globalstate_exe], suite: 'deploy', timeout: 400)

@@ -38,8 +38,9 @@ def check_machine_paths(tree):
 
 def check_shell(tree):
     for path in tree.shell_files:
-        if not re.search(r"^set -euo pipefail$", tree.text(path), re.MULTILINE):
-            yield path, 1, "shell", "no line `set -euo pipefail`"
+        options = "set -eu" if tree.text(path).startswith("#!/bin/sh\n") else "set -euo pipefail"  # dash lacks pipefail
+        if not re.search(f"^{options}$", tree.text(path), re.MULTILINE):
+            yield path, 1, "shell", f"no line `{options}`"
     if tree.shell_files and shutil.which("shellcheck"):
         command = ["shellcheck", "--format=gcc", "--severity=warning", "--external-sources", *tree.shell_files]
         done = subprocess.run(command, cwd=tree.root, capture_output=True, text=True)
