@@ -105,6 +105,7 @@ service_lib = static_library(
   'access/audit_filter.c',
   'access/patterns.c',
     'access/audit_reason.c',
+    'access/trace_context.c',
     'access/caller.c',
     'access/causal.c',
     'access/client.c',

@@ -132,6 +132,25 @@ static void test_reasons(void **state) {
     close_log(&log);
 }
 
+static void test_traceparents(void **state) {
+    struct log log = {0};
+    char longest[GS_AUDIT_REASON_MAX + 1] = "";
+    memset(longest, '@', GS_AUDIT_REASON_MAX);
+    open_log(&log, *state, 0);
+    struct gs_audit_entry entry = {.kind = GS_AUDIT_WRITE, .time_ms = T0, .traceparent = text("00-ab")};
+    gs_audit_add(log.audit, &entry);
+    assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1}), 1);
+    assert_true(shows(&log, "\"status\":0,\"traceparent\":\"00-ab\",\"count\":1}"));
+    char id[GS_AUDIT_TEXT_MAX] = "";
+    memset(id, 'r', sizeof id - 4);
+    entry.request_id = text(id);
+    entry.reason = text(longest);
+    gs_audit_add(log.audit, &entry);
+    assert_int_equal(ask(&log, (struct gs_audit_query){.kind = -1}), 2);
+    assert_true(shows(&log, "r\",\"traceparent\":\"00-\",\"reason\":\"@") && shows(&log, longest));
+    close_log(&log);
+}
+
 static void test_hostile_text(void **state) {
     struct log log = {0};
     char lengthy[2 * GS_AUDIT_TEXT_MAX];
@@ -433,6 +452,7 @@ int main(void) {
         ON_EACH(test_entries, NULL, NULL),
         ON_EACH(test_sums, NULL, NULL),
         ON_EACH(test_reasons, NULL, NULL),
+        ON_EACH(test_traceparents, NULL, NULL),
         ON_EACH(test_questions, NULL, NULL),
         ON_EACH(test_hostile_text, NULL, NULL),
         ON_EACH(test_flood, NULL, NULL),

@@ -99,6 +99,7 @@ process_tests = [
   ['find_history', files('test_find_history.py'), [], 240],
   ['rollback', files('test_rollback.py'), [], 120],
   ['audit', files('test_audit.py'), [], 120],
+  ['tracing', files('test_tracing.py'), [], 180],
   ['audit_reason', files('test_audit_reason.py'), [], 180],
   ['keep', files('test_keep.py'), [], 120],
   ['late_retries', files('test_late_retries.py'), [], 120],

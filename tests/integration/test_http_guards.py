@@ -152,6 +152,7 @@ class Browsers(unittest.TestCase):
             self.assertIn("PUT", answer.headers["access-control-allow-methods"])
             self.assertIn("Authorization", answer.headers["access-control-allow-headers"])
             self.assertIn("Audit-Reason", answer.headers["access-control-allow-headers"])
+            self.assertIn("traceparent", answer.headers["access-control-allow-headers"])
             answer = server.call("PUT", "/state/a/b", {}, headers={"Origin": "http://localhost:3000"})
             self.assertEqual((answer.status, answer.headers["access-control-allow-origin"]),
                              (201, "http://localhost:3000"))

@@ -15,7 +15,9 @@ const STREAM_ROUTE = new RegExp(`^(${[
 ].join("|")})$`);
 /** The routes of replicated data, which any region can serve. All other routes concern one region. */
 const REPLICATED_ROUTE = /^\/(state|events|history|public|schema|bans|erasures|stream|subjects\/[^/]+\/ban)(\/|$)/;
-const COMMON_HEADERS = { causalWait: "Causal-Wait", requestId: "X-Request-Id", auditReason: "Audit-Reason" };
+const COMMON_HEADERS = {
+    causalWait: "Causal-Wait", requestId: "X-Request-Id", auditReason: "Audit-Reason", traceparent: "traceparent",
+};
 
 /** Options that every call accepts. */
 export interface CallOptions {
@@ -29,6 +31,8 @@ export interface CallOptions {
     requestId?: string | undefined;
     /** Stored in the request's audit entry. */
     auditReason?: string | undefined;
+    /** The W3C trace context, which the node records in the request's log line and audit entry. */
+    traceparent?: string | undefined;
 }
 
 type Scalar = string | number | bigint | boolean;

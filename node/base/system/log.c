@@ -11,7 +11,15 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { MESSAGE_MAX = 1024 };
+enum { MESSAGE_MAX = 1024, REGION_MAX = 64 };
+
+static char own_region[REGION_MAX + 1];
+static int own_shard = -1;
+
+void gs_log_identify(const char *region, int shard) {
+    (void)snprintf(own_region, sizeof own_region, "%s", region != NULL ? region : "");
+    own_shard = shard;
+}
 
 void gs_log_begin(enum gs_log_level level, const char *event, struct gs_buffer *line) {
     static const char *const levels[] = {"info", "warning", "error"};
@@ -19,6 +27,21 @@ void gs_log_begin(enum gs_log_level level, const char *event, struct gs_buffer *
     gs_json_time(line, "time", gs_wall_ms());
     gs_json_text(line, "level", levels[level]);
     gs_json_text(line, "event", event);
+    if (own_region[0] != '\0') {
+        gs_json_text(line, "region", own_region);
+    }
+    if (own_shard >= 0) {
+        gs_json_int(line, "shard", own_shard);
+    }
+}
+
+/* On a terminal, the region and the shard follow the message. */
+static void append_identity(struct gs_buffer *line) {
+    if (own_shard >= 0) {
+        gs_buffer_printf(line, " [%s%sshard %d]", own_region, own_region[0] != '\0' ? ", " : "", own_shard);
+    } else if (own_region[0] != '\0') {
+        gs_buffer_printf(line, " [%s]", own_region);
+    }
 }
 
 void gs_log_write(struct gs_buffer *line) {
@@ -50,6 +73,7 @@ void gs_log(enum gs_log_level level, const char *event, const char *format, ...)
     if (isatty(STDERR_FILENO)) {
         gs_buffer_text(&line, "globalstate: ");
         gs_terminal_escape(gs_slice_make(message, strlen(message)), &line);
+        append_identity(&line);
     } else {
         gs_log_begin(level, event, &line);
         mend(message, strlen(message));

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { HEADERS_MAX = 5, TICKET_MAX = 256 };
+enum { HEADERS_MAX = 6, TICKET_MAX = 256 };
 
 static const char path[] = "/stream";
 
@@ -86,17 +86,22 @@ static void copy_header(struct lws *wsi, const char *name, enum lws_token_indexe
     }
 }
 
+/* libwebsockets stores the name of a header that it has no token for as `key`: in lowercase, with a colon. */
+static void copy_custom_header(struct lws *wsi, const char *name, const char *key, struct headers *headers) {
+    char *value = headers->values[headers->count];
+    if (lws_hdr_custom_copy(wsi, value, GS_WEBSOCKET_HEAD_MAX, key, (int)strlen(key)) >= 0) {
+        headers->list[headers->count++] = (struct gs_header){.name = name, .value = value};
+    }
+}
+
 static void copy_headers(struct lws *wsi, struct headers *headers) {
-    static const char reason[] = "audit-reason:"; /* libwebsockets stores the names of unknown headers in this form */
     headers->count = 0;
     copy_header(wsi, "Host", WSI_TOKEN_HOST, headers);
     copy_header(wsi, "Origin", WSI_TOKEN_ORIGIN, headers);
     copy_header(wsi, "Authorization", WSI_TOKEN_HTTP_AUTHORIZATION, headers);
     copy_header(wsi, "X-Forwarded-For", WSI_TOKEN_X_FORWARDED_FOR, headers);
-    char *value = headers->values[headers->count];
-    if (lws_hdr_custom_copy(wsi, value, GS_WEBSOCKET_HEAD_MAX, reason, sizeof reason - 1) >= 0) {
-        headers->list[headers->count++] = (struct gs_header){.name = "Audit-Reason", .value = value};
-    }
+    copy_custom_header(wsi, "Audit-Reason", "audit-reason:", headers);
+    copy_custom_header(wsi, "traceparent", "traceparent:", headers);
 }
 
 int gs_handshake_admit(struct gs_websocket *connection, struct gs_sessions *sessions, uint16_t port) {

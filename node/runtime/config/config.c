@@ -1,5 +1,6 @@
 #include "node/runtime/config/config.h"
 
+#include "node/base/system/log.h"
 #include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
 #include "node/runtime/config/url.h"
@@ -652,6 +653,12 @@ int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *dat
     return error != 0 ? error : in_data_dir(config, "", "/notes", &config->notes_directory);
 }
 
+/* Runs before the settings are validated, so that the log line about an invalid setting also names the region. */
+static void identify_log(const char *values[SETTING_COUNT]) {
+    const char *region = values[REGION];
+    gs_log_identify(region != NULL && gs_region_name_valid(region, strlen(region)) ? region : NULL, -1);
+}
+
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
     const char *values[SETTING_COUNT];
     for (int i = 0; i < SETTING_COUNT; i++) {
@@ -663,6 +670,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     if (error == 0 && config.is_development) {
         error = use_development_defaults(values, &config, problem);
     }
+    identify_log(values);
     if (error == 0) {
         error = check_environment(problem);
     }

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/service/access/address.h"
+#include "node/service/access/trace_context.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 #include "node/service/route.h"
@@ -52,6 +53,10 @@ static void write_line(const struct gs_request *request, int status, const char 
                        uint64_t omitted, struct gs_buffer *out) {
     gs_log_begin(status >= 500 ? GS_LOG_ERROR : status >= 400 ? GS_LOG_WARNING : GS_LOG_INFO, "request", out);
     gs_json_text(out, "requestId", request->id);
+    const struct gs_slice traceparent = gs_request_traceparent(request);
+    if (traceparent.length > 0) {
+        gs_json_slice(out, "traceparent", traceparent);
+    }
     if (request->head.method != NULL) {
         char client[INET6_ADDRSTRLEN];
         gs_client_address_text(&request->client, client);

@@ -1,7 +1,7 @@
 /* The log of requests: one JSON object a line on standard error, each with the request id that the answer carries.
  *
- *     {"time":…,"event":"request","requestId":…,"method":…,"path":…,"status":503,"code":"overloaded","subject":…,
- *      "client":…,"ms":1.250}
+ *     {"time":…,"event":"request","region":…,"requestId":…,"traceparent":…,"method":…,"path":…,"client":…,
+ *      "status":503,"code":"overloaded","subject":…,"ms":1.250}
  *
  * Never the token, the query or the body. At most GS_ACCESS_LOG_RATE lines a second, of them a few of requests that
  * were refused for want of time (503): there are most of those when there is least of it. What is left out is counted

@@ -4,6 +4,7 @@
 #include "node/service/access/address.h"
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/role.h"
+#include "node/service/access/trace_context.h"
 #include "node/service/request/text.h"
 
 #include <globalstate/json.h>
@@ -77,6 +78,7 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
         .action = gs_slice_make(action.bytes, action.length),
         .status = status,
         .request_id = gs_text_slice(request->id),
+        .traceparent = gs_request_traceparent(request),
         .reason = request->reason,
     };
     gs_client_address_text(&request->client, address);

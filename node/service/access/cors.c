@@ -83,7 +83,8 @@ bool gs_cors_preflight(const struct gs_request *request, const char *methods, st
     gs_response_header(response, "Access-Control-Allow-Methods", methods);
     gs_response_header(response, "Access-Control-Allow-Headers",
                        "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
-                       "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason, Last-Event-ID");
+                       "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason, Last-Event-ID, "
+                       "traceparent, tracestate");
     gs_response_header(response, "Access-Control-Max-Age", "600");
     return true;
 }

@@ -73,5 +73,6 @@ AuditEntry:
     status: {type: integer}
     code: {type: string, description: "The problem code, if the request was rejected."}
     requestId: {type: string}
+    traceparent: {type: string, description: "The `traceparent` header of the request, if it had a valid one. Summary entries have none."}
     reason: {type: string, description: "The decoded `Audit-Reason` header of the request, if it had one."}
     count: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of requests that this entry represents."}

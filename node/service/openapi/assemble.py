@@ -124,7 +124,8 @@ class Assembler:
                 operation["responses"][status] = response
         causal = [ref("parameters", "CausalToken"), ref("parameters", "CausalWait")] if scope else []
         audited = [ref("parameters", "AuditReason")] if scope else []
-        operation["parameters"] = operation.get("parameters", []) + causal + [ref("parameters", "RequestId")] + audited
+        logged = [ref("parameters", "RequestId"), ref("parameters", "Traceparent")]
+        operation["parameters"] = operation.get("parameters", []) + causal + logged + audited
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:
             operation["x-scope"] = scope

@@ -130,6 +130,16 @@ parameters:
       A request ID chosen by the client, which the response repeats. If the header is missing or invalid, the node
       generates an ID.
     schema: {type: string, pattern: "^[A-Za-z0-9._-]{1,64}$"}
+  Traceparent:
+    name: traceparent
+    in: header
+    description: >-
+      The caller's [W3C Trace Context](https://www.w3.org/TR/trace-context/#traceparent-header). The node records it in
+      the request's log line, if `GS_HTTP_LOG` selects the request, and in the request's audit entry, unless that is a
+      summary entry. A header that is invalid or repeated is ignored. Of a version after `00`, the first four fields are
+      recorded. The header is not part of the request that an `Idempotency-Key` identifies.
+    schema: {type: string}
+    example: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
   AuditReason:
     name: Audit-Reason
     in: header

@@ -111,16 +111,21 @@ static struct gs_slice clean(struct gs_slice text, uint8_t space[GS_AUDIT_TEXT_M
     return text.length <= GS_AUDIT_TEXT_MAX && is_plain(text) ? text : clean_up_to(text, space, GS_AUDIT_TEXT_MAX);
 }
 
-/* The column request_id holds the id and, after a space, the reason. A column of its own would need a migration, after
- * which the previous release could not open the store. show_id_and_reason splits the two again. */
-static struct gs_slice join_id_and_reason(const struct gs_audit_entry *entry,
-                                          uint8_t space[GS_AUDIT_ID_AND_REASON_MAX]) {
-    if (entry->reason.length == 0) {
+/* The column request_id holds "ID[@TRACEPARENT][ REASON]". More columns would need a migration, after which the
+ * previous release could not open the store. show_request splits the parts again. */
+static struct gs_slice join_request(const struct gs_audit_entry *entry, uint8_t space[GS_AUDIT_ID_AND_REASON_MAX]) {
+    if (entry->traceparent.length == 0 && entry->reason.length == 0) {
         return clean(entry->request_id, space);
     }
     size_t length = clean_up_to(entry->request_id, space, GS_AUDIT_TEXT_MAX).length;
-    space[length++] = ' ';
-    length += clean_up_to(entry->reason, space + length, GS_AUDIT_REASON_MAX).length;
+    if (entry->traceparent.length > 0 && length < GS_AUDIT_TEXT_MAX) {
+        space[length++] = '@';
+        length += clean_up_to(entry->traceparent, space + length, GS_AUDIT_TEXT_MAX - length).length;
+    }
+    if (entry->reason.length > 0) {
+        space[length++] = ' ';
+        length += clean_up_to(entry->reason, space + length, GS_AUDIT_REASON_MAX).length;
+    }
     return gs_slice_make(space, length);
 }
 
@@ -374,8 +379,8 @@ void gs_audit_add(struct gs_audit *audit, const struct gs_audit_entry *entry) {
     kept.action = clean(entry->action, texts[2]);
     kept.code = clean(entry->code, texts[3]);
     kept.target = summed ? (struct gs_slice){0} : clean(entry->target, texts[4]);
-    kept.request_id = summed ? (struct gs_slice){0} : join_id_and_reason(entry, id_and_reason);
-    kept.reason = (struct gs_slice){0};
+    kept.request_id = summed ? (struct gs_slice){0} : join_request(entry, id_and_reason);
+    kept.traceparent = kept.reason = (struct gs_slice){0};
     size_t key_length = summed ? write_key(&kept, key) : 0;
     const struct gs_slice sum = gs_slice_make(key, key_length);
     pthread_mutex_lock(&audit->lock);
@@ -398,13 +403,23 @@ static void show_text(const char *name, struct gs_slice text, struct gs_buffer *
     }
 }
 
-static void show_id_and_reason(struct gs_slice both, struct gs_buffer *out) {
-    const uint8_t *space = both.length > 0 ? memchr(both.bytes, ' ', both.length) : NULL;
-    size_t id_length = space != NULL ? (size_t)(space - both.bytes) : both.length;
-    show_text("requestId", gs_slice_make(both.bytes, id_length), out);
-    if (space != NULL) {
-        show_text("reason", gs_slice_make(space + 1, both.length - id_length - 1), out);
+/* Ends `text` before the first separator, and returns the text after that separator. */
+static struct gs_slice split_off(struct gs_slice *text, char separator) {
+    const uint8_t *at = text->length > 0 ? memchr(text->bytes, separator, text->length) : NULL;
+    if (at == NULL) {
+        return (struct gs_slice){0};
     }
+    const struct gs_slice rest = gs_slice_make(at + 1, text->length - (size_t)(at + 1 - text->bytes));
+    text->length = (size_t)(at - text->bytes);
+    return rest;
+}
+
+static void show_request(struct gs_slice column, struct gs_buffer *out) {
+    const struct gs_slice reason = split_off(&column, ' ');
+    const struct gs_slice traceparent = split_off(&column, '@');
+    show_text("requestId", column, out);
+    show_text("traceparent", traceparent, out);
+    show_text("reason", reason, out);
 }
 
 void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out) {
@@ -419,7 +434,7 @@ void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out) {
     show_text("target", row->target, out);
     gs_json_int(out, "status", row->status);
     show_text("code", row->code, out);
-    show_id_and_reason(row->request_id, out);
+    show_request(row->request_id, out);
     gs_json_uint(out, "count", row->count);
     gs_json_end_object(out);
 }

@@ -38,9 +38,10 @@ struct gs_audit_entry {
     struct gs_slice action; /* "PUT /state/{}/{}" */
     struct gs_slice target; /* the path; not kept of what is summed */
     int status;
-    struct gs_slice code;       /* of the problem; empty: none */
-    struct gs_slice request_id; /* not kept of what is summed; contains no space */
-    struct gs_slice reason;     /* why the client made the request; empty: none was given */
+    struct gs_slice code;        /* of the problem; empty: none */
+    struct gs_slice request_id;  /* not kept of what is summed; contains no space and no "@" */
+    struct gs_slice traceparent; /* the same; shares GS_AUDIT_TEXT_MAX with the id; empty: none */
+    struct gs_slice reason;      /* why the client made the request; empty: none was given */
 };
 
 /* The audit log of the store that `url` names: its engine knows where that is, in the store's own database or in a file

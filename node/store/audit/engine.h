@@ -8,7 +8,7 @@
 #include "node/store/audit/audit.h"
 
 /* An entry, or the sum of several, that waits to be written. Its texts follow it: they are UTF-8 without NULs.
- * Engines do not handle reasons: `kept.request_id` includes the reason, and `kept.reason` is empty. */
+ * `kept.request_id` includes the traceparent and the reason, whose own members are empty. */
 struct gs_audit_row {
     struct gs_table_entry entry; /* sums: key over what they are summed by */
     struct gs_audit_row *next;

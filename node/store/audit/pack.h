@@ -17,7 +17,7 @@
 
 enum { GS_AUDIT_PACK_TEXTS = 6 };
 
-/* One entry of a pack. `entry.request_id` includes the reason, as in gs_audit_row. */
+/* One entry of a pack. `entry.request_id` includes the traceparent and the reason, as in gs_audit_row. */
 struct gs_audit_packed {
     uint64_t number;
     uint64_t count;

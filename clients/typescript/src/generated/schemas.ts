@@ -17,7 +17,7 @@ export type AppliedEvent = { once: ChangeName; alreadyApplied: boolean; eventTyp
     aggregateId: Name; version: Count; vectorClock: VectorClock; ops: unknown[] };
 export type AuditEntry = { number: Count; time: Time; lastTime: Time; kind: "write" | "admin" | "read" | "refusal";
     subject: string; address: string; action: string; target?: string; status: number; code?: string;
-    requestId?: string; reason?: string; count: Count };
+    requestId?: string; traceparent?: string; reason?: string; count: Count };
 export type AuditPage = { entries: AuditEntry[]; next: string | null };
 export type Ban = { subject: string; reason: string; until: string | null; bannedBy: string; bannedAt: Time;
     aggregateId: Name };
