@@ -17,7 +17,7 @@ from typing import Any, Iterator
 Json = dict[str, Any]
 NOTICE = "// Generated from the OpenAPI document by generate.py. Do not edit.\n"
 # CallOptions in src/calls.ts declares these headers for all operations. The client sets Causal-Token itself.
-COMMON_HEADERS = ("Causal-Token", "Causal-Wait", "X-Request-Id", "Audit-Reason", "traceparent")
+COMMON_HEADERS = ("Causal-Token", "Causal-Wait", "X-Request-Id", "Audit-Reason", "traceparent", "Shard", "shard")
 COMMA_SEPARATED = ("fields", "members")
 
 

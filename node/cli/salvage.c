@@ -5,6 +5,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/model/shard_cluster.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -50,9 +51,11 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
 }
 
 static int salvage_store(const struct task *task, struct gs_store *store) {
-    const gs_cluster cluster = gs_cluster_from_name(task->cluster);
+    struct gs_shard shard = {0};
     struct gs_salvage salvage = {0};
-    int error = gs_salvage_look(store, &cluster, &task->trust, &salvage);
+    int error = store->methods->read_shard != NULL ? store->methods->read_shard(store, &shard) : 0;
+    const gs_cluster cluster = gs_shard_cluster(task->cluster, shard);
+    error = error != 0 && error != GS_ENOTFOUND ? error : gs_salvage_look(store, &cluster, &task->trust, &salvage);
     if (error != 0) {
         return gs_cli_fail("salvage", "cannot scan the log: %s", gs_error_message(error));
     }

@@ -17,6 +17,7 @@
 #include "node/front/http/server.h"
 #include "node/front/websocket/server.h"
 #include "node/history/finding.h"
+#include "node/model/shard_cluster.h"
 #include "node/runtime/config/config.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/loop/node.h"
@@ -131,7 +132,7 @@ static int read_local_timeline(struct service *service, struct gs_problem *probl
 static int name_links(void *context, const struct gs_note_place *notes, gs_cluster *ret_links,
                       struct gs_problem *problem) {
     struct service *service = context;
-    const gs_cluster cluster = gs_cluster_from_name(service->config.cluster);
+    const gs_cluster cluster = gs_shard_cluster(service->config.cluster, service->config.shard);
     int error = read_timeline(service, notes, problem);
     if (error == 0) {
         *ret_links = gs_timeline_cluster(&cluster, service->timeline);
@@ -377,7 +378,7 @@ static void on_healed(void *context, uint64_t position, const char *text) {
 
 static int start_node(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
-    const gs_cluster cluster = gs_cluster_from_name(config->cluster);
+    const gs_cluster cluster = gs_shard_cluster(config->cluster, config->shard);
     struct gs_node_config node = {
         .loop = &service->loop,
         .core =
@@ -408,6 +409,8 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .location = config->location,
                 .reads = GS_FORM_NEWEST,
             },
+        .cluster_name = config->cluster,
+        .shard = config->shard,
         .links = gs_timeline_cluster(&cluster, service->timeline),
         .database_url = config->database_url,
         .lease = service->lease,
@@ -471,6 +474,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
                      .database_url = config->database_url},
         .priority = &service->request_priority,
         .region = config->region,
+        .shard = config->shard,
         .version = GS_VERSION,
         .commit = gs_commit,
         .gateway = gs_node_gateway(service->node),
@@ -564,8 +568,8 @@ static int run(struct service *service, struct gs_problem *problem) {
     limit_connections(service);
     int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
     if (error == 0 && service->config.standby) {
-        error =
-            gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, &service->lease, problem);
+        error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, service->config.shard,
+                             &service->lease, problem);
     }
     if (error == 0) {
         error = start_node(service, problem);

@@ -9,7 +9,7 @@ model_lib = static_library(
     'keep.c',
     'readers.c',
     'retention.c',
-    'truncation.c',
+    'shard_cluster.c', 'truncation.c',
     'view.c',
     'violations.c',
     'render/conflicts.c',

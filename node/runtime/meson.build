@@ -63,6 +63,7 @@ runtime_lib = static_library(
     'recovery/recovery.c',
     'recovery/shared_files.c',
     'recovery/store_opener.c',
+    'recovery/store_shard.c',
     'repair/healer.c',
     'repair/rebuilder.c',
     'snapshot/stage.c',

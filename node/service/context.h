@@ -43,6 +43,8 @@ struct gs_service {
     const struct gs_script_calls *scripts;
 
     char region[GS_REGION_NAME_MAX + 1];
+    struct gs_shard shard;
+    char shard_text[GS_SHARD_TEXT_SIZE]; /* "I/N", or empty */
     char version[32];
     char commit[48];
     uint64_t started_ms;         /* wall clock */

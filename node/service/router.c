@@ -8,6 +8,7 @@
 #include "node/service/access/patterns.h"
 #include "node/service/access/player.h"
 #include "node/service/access/role.h"
+#include "node/service/access/shard_guard.h"
 #include "node/service/history/erasure.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/fields.h"
@@ -124,6 +125,12 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
     return 0;
 }
 
+static int guard_and_handle(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    int error = gs_shard_guard(request, fault);
+    error = error != 0 ? error : gs_route_check_erased(request, fault);
+    return error != 0 ? error : request->route->handle(request, response, fault);
+}
+
 /* Clients that have nothing to say send an empty body, or none at all. */
 static int accept_body(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     if (gs_request_is_player(request) && gs_player_check_size(request->body.length, &fault->problem) != 0) {
@@ -135,16 +142,14 @@ static int accept_body(struct gs_request *request, struct gs_response *response,
     if (request->route->may_lack_it && request->body.length == 0) {
         request->body = gs_text_slice(gs_request_sends_msgpack(request) ? "\x80" : "{}");
     }
-    int error = gs_route_check_erased(request, fault);
-    return error != 0 ? error : request->route->handle(request, response, fault);
+    return guard_and_handle(request, response, fault);
 }
 
 static int call_handler(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     if (request->route->takes_body) {
         return gs_await_body(request, accept_body);
     }
-    int error = gs_route_check_erased(request, fault);
-    return error != 0 ? error : request->route->handle(request, response, fault);
+    return guard_and_handle(request, response, fault);
 }
 
 /* The fields become the state of shape_response, unless all are wanted. */
@@ -185,8 +190,9 @@ static int admit(struct gs_request *request, struct gs_response *response, struc
         return error;
     }
     gs_step_push(request, shape_response);
-    return request->principal != NULL ? gs_await_causal_header(request, call_handler)
-                                      : gs_step_then(request, call_handler);
+    /* The guard rejects a token of another shard, unless it can name the shard that owns the request's aggregates. */
+    const bool waits = request->principal != NULL && !gs_shard_has_foreign_token(request);
+    return waits ? gs_await_causal_header(request, call_handler) : gs_step_then(request, call_handler);
 }
 
 /* `allowed`: the methods of the path, none of which is the request's. */

@@ -58,6 +58,8 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     snprintf(service->region, sizeof service->region, "%s", config->region);
     snprintf(service->version, sizeof service->version, "%s", config->version != NULL ? config->version : "");
     snprintf(service->commit, sizeof service->commit, "%s", config->commit != NULL ? config->commit : "");
+    service->shard = config->shard;
+    gs_shard_format(config->shard, service->shard_text);
     service->started_ms = gs_wall_ms();
     randombytes_buf(&service->request_id_seed, sizeof service->request_id_seed);
     gs_waits_init(&service->waits);
@@ -149,6 +151,10 @@ void gs_service_reload_provider(struct gs_service *service) {
 
 bool gs_service_authenticates(const struct gs_service *service) {
     return !service->auth_off;
+}
+
+const char *gs_service_shard(const struct gs_service *service) {
+    return service->shard_text;
 }
 
 void gs_service_adopt_thread(const struct gs_service *service) {

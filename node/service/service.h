@@ -33,6 +33,7 @@ struct gs_provider_config {
 /* Pointers to modules are borrowed until gs_service_free returns; everything else is copied. */
 struct gs_service_config {
     const char *region;
+    struct gs_shard shard;        /* zeroed: there are no shards */
     const char *version, *commit; /* of the program and of its sources; may be NULL */
     struct gs_auth_config auth;
     struct gs_provider_config provider;
@@ -68,6 +69,8 @@ int gs_service_set_keys(struct gs_service *service, const struct gs_auth_config 
 void gs_service_reload_provider(struct gs_service *service);
 /* False if tokens are not required. A front must then listen on loopback addresses only. */
 bool gs_service_authenticates(const struct gs_service *service);
+/* The value of the response header `Shard`, "I/N". Empty if the node has no shard and sends no such header. */
+const char *gs_service_shard(const struct gs_service *service);
 /* Gives the calling thread the scheduling priority of threads that serve requests. */
 void gs_service_adopt_thread(const struct gs_service *service);
 /* Publishes the port of the WebSocket front in /health and the dashboard. Any thread. */

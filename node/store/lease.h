@@ -10,6 +10,8 @@
 #ifndef GS_NODE_STORE_LEASE_H
 #define GS_NODE_STORE_LEASE_H
 
+#include "node/base/shard.h"
+
 #include <globalstate/error.h>
 
 #include <stdbool.h>
@@ -32,6 +34,8 @@ struct gs_lease_row {
     uint64_t backup_ms; /* the time of the region's last backup (last_backup.h); 0: none */
     bool has_outsider;  /* a command, or a process without GS_STANDBY, has the store open */
     bool is_too_new;    /* this program does not support the schema */
+    bool has_shard;     /* a node has used the store, which belongs to `shard` since then */
+    struct gs_shard shard;
 };
 
 struct gs_lease_store;

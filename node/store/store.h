@@ -9,6 +9,7 @@
 
 #include "gossip/batch.h"
 #include "gossip/vector.h"
+#include "node/base/shard.h"
 #include "node/model/keep.h"
 #include "node/model/store_witness.h"
 #include "node/model/truncation.h"
@@ -165,6 +166,12 @@ struct gs_store_methods {
      * before the next append or probe, and again after each reconnection that finds all acknowledged commits. It does
      * not block, and any thread may call it. */
     void (*set_witness)(struct gs_store *store, const gs_origin *origin);
+
+    /* NULL (both) if the engine writes nothing to a disk. The shard that the store belongs to, which is zeroed for a
+     * deployment without shards. GS_ENOTFOUND if none is recorded. GS_ESTORE, GS_EIO, GS_ECORRUPT. */
+    int (*read_shard)(struct gs_store *store, struct gs_shard *ret_shard);
+    /* Records the shard durably, unless one is recorded already. GS_ESTORE, GS_EIO. */
+    int (*write_shard)(struct gs_store *store, struct gs_shard shard);
 
     void (*close)(struct gs_store *store); /* frees `store` */
 };

@@ -45,6 +45,7 @@ process_tests = [
   ['postgres', files('test_postgres.py'), [], 240],
   ['postgres_kept', files('test_postgres_kept.py'), [], 600],
   ['delivery_recovery', files('test_delivery_recovery.py'), [], 400],
+  ['shards', files('test_shards.py'), [], 400],
   ['standby', files('test_standby.py'), [], 300],
   ['standby_database', files('test_standby_database.py'), [], 240],
   ['removal_regions', files('test_removal.py'), [globalstate_failpoints, 'Regions'], 600],

@@ -12,9 +12,9 @@ PROGRAM = sys.argv.pop(1)
 DEEP = b'{"a":' * 40 + b"1" + b"}" * 40
 # Codes that this server cannot be brought to: they need a store, a load or a head that is malformed in ways of its own
 # (test_http_framing.py), another region that decides (test_closing.py, test_drain.py), or records that are gone
-# (test_truncation.py). All else in the document must be seen.
+# (test_truncation.py). Only the router returns shard_required. All else in the document must be seen.
 UNREACHED = {"gone", "http_version_not_supported", "bad_request", "head_too_large", "expectation_failed",
-             "unsupported_media_type", "request_timeout", "region_retired", "draining"}
+             "unsupported_media_type", "request_timeout", "region_retired", "draining", "shard_required"}
 # The fake gateway fails by address, and these have none.
 NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "getHistory", "findHistory", "getFeed",
              "rollBackState", "listAudit", "listConflicts", "listQuarantine", "getQuarantined", "releaseQuarantined",
@@ -717,6 +717,22 @@ class Everything(unittest.TestCase):
                     self.assertEqual(answer.json["code"], "standby", path)
         self.assertEqual(served, {"/", "/dashboard/style.css", "/health", "/health/live", "/health/ready", "/metrics",
                                   "/openapi.json"})
+
+    def test_8_a_shard_rejects_requests_of_other_shards(self):
+        with Server(PROGRAM, "secret=" + SECRET, "shard=1/3") as server:
+            def code(method, path, body):
+                answer = server.call(method, path, body)
+                self.contract.check(method, path, answer)
+                return answer.json.get("code")
+            for operation in self.contract.operations:
+                if operation.method != "head":
+                    path = self.path(operation).split("?")[0] + "?shard=0"
+                    body = None if operation.body is None else {}
+                    self.assertEqual(code(operation.method.upper(), path, body), "wrong_shard", path)
+            names = [{"aggregateType": "player", "aggregateId": name} for name in ("p-1", "p-2", "p-3", "ada", "bob")]
+            self.assertEqual(code("POST", "/events", {"eventType": "e", "changes": names}), "cross_shard")
+            self.assertEqual(code("POST", "/state/read", {"aggregates": names}), "cross_shard")
+            self.assertIsNone(code("GET", "/health", None))
 
     def test_9_every_answer_was_seen(self):
         missing = []

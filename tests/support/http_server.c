@@ -2,7 +2,7 @@
  *
  *     http_server REGION KEY=VALUE…      listen, threads, request-timeout, idle-timeout, rate-address, rate-subject,
  *                                        trusted-proxies, cors-origins, log (all), secret, public-key (64 hex
- *                                        digits), issuer, audience, auth (off), standby (on),
+ *                                        digits), issuer, audience, auth (off), standby (on), shard (I/N),
  *                                        connections, loops, unsent-bytes
  *     http_server --describe             prints a JSON document of all routes and problem codes, for tests/openapi
  *
@@ -75,7 +75,9 @@ static bool set_option(struct options *options, const char *name, size_t length,
     } else if (IS("auth")) {
         service->auth.off = strcmp(value, "off") == 0;
     } else if (IS("standby")) { /* The lease is never started, so it opens no connection. */
-        return gs_lease_new("postgres://", 5000, &service->lease, NULL) == 0;
+        return gs_lease_new("postgres://", 5000, (struct gs_shard){0}, &service->lease, NULL) == 0;
+    } else if (IS("shard")) {
+        return gs_shard_parse(gs_slice_make(value, strlen(value)), &service->shard);
     } else {
         return false;
     }

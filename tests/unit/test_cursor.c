@@ -33,6 +33,30 @@ static void test_round_trip(void **state) {
     gs_buffer_close(&out);
 }
 
+static void test_a_cursor_names_its_shard(void **state) {
+    (void)state;
+    static struct gs_cursor cursor;
+    const struct gs_causal_head head = {.origin.bytes = {1}, .seq = 7};
+    char token[GS_CAUSAL_TOKEN_MAX + 1];
+    gs_causal_token_write(&head, 1, token);
+    for (uint32_t index = 0; index < GS_SHARDS_MAX; index++) {
+        const struct gs_cursor_log log = {.shard = {.index = index, .count = GS_SHARDS_MAX}};
+        struct gs_buffer out = {0};
+        gs_cursor_write(12, 3, &log, text(token), &out);
+        const struct gs_slice written = gs_slice_make(out.bytes, out.length);
+        assert_true(gs_cursor_parse(written, &cursor));
+        assert_int_equal(gs_causal_token_seq(&cursor.cut, &head.origin), 7);
+        assert_true(gs_cursor_is_foreign(written, (struct gs_shard){0}));
+        for (uint32_t reader = 0; reader < GS_SHARDS_MAX; reader++) {
+            const struct gs_shard own = {.index = reader, .count = GS_SHARDS_MAX};
+            assert_int_equal(gs_cursor_is_foreign(written, own), reader != index);
+        }
+        gs_buffer_close(&out);
+    }
+    assert_false(gs_cursor_is_foreign(text("5.0"), (struct gs_shard){.count = 2}));
+    assert_false(gs_cursor_is_foreign((struct gs_slice){0}, (struct gs_shard){.count = 2}));
+}
+
 /* An annex comes back as it was, and stands for no event. */
 static void test_annex(void **state) {
     (void)state;
@@ -103,9 +127,8 @@ static void test_refused(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_annex),
-        cmocka_unit_test(test_plain),
+        cmocka_unit_test(test_round_trip), cmocka_unit_test(test_a_cursor_names_its_shard),
+        cmocka_unit_test(test_annex),      cmocka_unit_test(test_plain),
         cmocka_unit_test(test_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,9 @@
 enum {
     SEED_SIZE = 13,
     HASH_SIZE = 16,
-    TRIES_MAX = 65536 /* the last ID is used if none is accepted; it is valid, but may need another region */
+    /* After this many tries, any ID of the node's shard is used; it is valid, but may need another region. */
+    KEEPER_TRIES_MAX = 61440,
+    TRIES_MAX = 65536 /* with 64 shards, all of the remaining tries miss the shard with a probability of 2^-93 */
 };
 
 _Static_assert(GS_NEW_ID_DIGITS == 2 * HASH_SIZE, "an ID is a hash in hexadecimal");
@@ -23,20 +25,24 @@ static void use_seed(struct gs_new_id *new_id, const uint8_t seed[SEED_SIZE]) {
     memcpy(new_id->idempotency->request, seed, SEED_SIZE);
 }
 
-/* All conditions on a chosen ID. */
-static bool is_acceptable(const struct gs_core *core, const struct gs_write_change *change) {
-    return gs_keeper_is_own_key(core, change->aggregate_type, change->aggregate_id);
+/* All conditions on a chosen ID. If the prefix determines the tag, the service has checked the shard already. */
+static bool is_acceptable(const struct gs_core *core, const struct gs_write_change *change, struct gs_shard shard,
+                          bool any_keeper) {
+    if (gs_shard_of(change->aggregate_id, shard.count) != shard.index) {
+        return false;
+    }
+    return any_keeper || gs_keeper_is_own_key(core, change->aggregate_type, change->aggregate_id);
 }
 
 /* Tries the sequence of seeds that `entropy` determines. */
 static void generate(const struct gs_core *core, const struct gs_write_change *change, struct gs_new_id *new_id,
-                     const uint8_t entropy[HASH_SIZE], bool takes_first) {
+                     const uint8_t entropy[HASH_SIZE], bool any_keeper) {
     for (uint32_t i = 0; i < TRIES_MAX; i++) {
         const uint8_t number[2] = {(uint8_t)(i >> 8), (uint8_t)i};
         uint8_t seed[HASH_SIZE];
         gs_hash16("gs-new-seed-v1", entropy, HASH_SIZE, number, sizeof number, seed);
         use_seed(new_id, seed);
-        if (takes_first || is_acceptable(core, change)) {
+        if (is_acceptable(core, change, new_id->shard, any_keeper || i >= KEEPER_TRIES_MAX)) {
             return;
         }
     }

@@ -172,7 +172,7 @@ static int admit(struct gs_stream_server *server, struct lws *wsi) {
         return -1;
     }
     *connection = (struct gs_websocket){.wsi = wsi, .quiet_since_ms = gs_mono_ms()};
-    if (gs_handshake_admit(connection, server->sessions, server->port) != 0) {
+    if (gs_handshake_admit(connection, server->sessions, gs_service_shard(server->service), server->port) != 0) {
         gs_websocket_free(connection);
         return -1;
     }
@@ -187,9 +187,11 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
     struct gs_websocket *connection = lws_get_opaque_user_data(wsi);
     switch (reason) {
     case LWS_CALLBACK_HTTP:
-        return gs_handshake_reject_http(wsi);
+        return gs_handshake_reject_http(wsi, gs_service_shard(server->service));
     case LWS_CALLBACK_HTTP_CONFIRM_UPGRADE:
-        return gs_handshake_check_protocol(wsi, in);
+        return gs_handshake_check_protocol(wsi, gs_service_shard(server->service), in);
+    case LWS_CALLBACK_ADD_HEADERS:
+        return gs_handshake_add_headers(wsi, gs_service_shard(server->service), in);
     case LWS_CALLBACK_FILTER_PROTOCOL_CONNECTION:
         return admit(server, wsi);
     case LWS_CALLBACK_RECEIVE:

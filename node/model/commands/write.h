@@ -3,6 +3,7 @@
 #define GS_NODE_MODEL_COMMANDS_WRITE_H
 
 #include "gossip/batch.h"
+#include "node/base/shard.h"
 #include "node/model/commands/home.h"
 #include "node/model/names.h"
 #include "node/model/view.h"
@@ -138,6 +139,7 @@ struct gs_new_id {
     uint8_t random[16];                 /* from the system's random source */
     char *digits;                       /* the last GS_NEW_ID_DIGITS bytes of the change's ID, which the core sets */
     struct gs_idempotency *idempotency; /* the write's; the core changes its `request` */
+    struct gs_shard shard;              /* to which the ID must belong */
     bool is_chosen;
 };
 

@@ -22,6 +22,7 @@ enum setting {
     LOCATION,
     REGION,
     CLUSTER,
+    SHARD,
     TIMELINE,
     SEEDS,
     KEY_FILE,
@@ -102,6 +103,9 @@ static const struct {
                   "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
     [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required)"},
     [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "cluster name; peers with another name are rejected"},
+    [SHARD] = {"GS_SHARD", "shard", NULL,
+               "I/N: this process serves shard I of N, with I from 0 and N up to 64; permanent for a store (default: "
+               "no shards)"},
     [TIMELINE] =
         {"GS_TIMELINE", "timeline", "",
          "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery"},
@@ -566,6 +570,14 @@ static const char *optional(const char *values[SETTING_COUNT], enum setting sett
     return values[setting] != NULL && values[setting][0] != '\0' ? values[setting] : NULL;
 }
 
+static int read_shard(const char *text, struct gs_serve_config *config, struct gs_problem *problem) {
+    return text == NULL || gs_shard_parse(gs_slice_make(text, strlen(text)), &config->shard)
+               ? 0
+               : gs_problem_set(problem, GS_EINVAL, settings[SHARD].name,
+                                "\"%s\" is not I/N with N from 1 to %d and I from 0 to N-1, such as 0/3", text,
+                                GS_SHARDS_MAX);
+}
+
 static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     const char *url = optional(values, JWKS_URL);
     const char *file = optional(values, JWKS_FILE);
@@ -676,6 +688,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_identity(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_shard(optional(values, SHARD), &config, problem);
     }
     if (error == 0) {
         error = read_auth(values, &config, problem);

@@ -7,6 +7,7 @@
 #define GS_NODE_SERVE_CONFIG_H
 
 #include "gossip/identity.h"
+#include "node/base/shard.h"
 #include "node/model/retention.h"
 
 #include <globalstate/memory.h>
@@ -20,7 +21,8 @@ struct gs_serve_config {
     bool has_auth_setting; /* with --dev: a setting of the section "Authentication" was given */
     const char *region;
     const char *cluster;
-    const char *timeline; /* "": as the data folder says */
+    struct gs_shard shard; /* zeroed without GS_SHARD */
+    const char *timeline;  /* "": as the data folder says */
     const char *data_dir;
     const char *notes_directory; /* in data_dir */
     const char *database_url;

@@ -8,7 +8,12 @@
 
 enum { FORMAT = 1, ENTRY_MAX = GS_ORIGIN_SIZE + 10, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
 
+/* A mark is MARK and the shard's number as one digit. A token without a mark begins with "A", which encodes FORMAT. */
+enum { MARK = 'S', MARK_LENGTH = 2 };
+static const char mark_digits[GS_SHARDS_MAX + 1] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
+
 struct gs_causal_gate {
+    struct gs_shard shard;
     pthread_mutex_t lock;
     struct gs_signal opened_signal;
     struct gs_causal_head *announced; /* owned */
@@ -41,6 +46,30 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
     free(gate->announced);
     free(gate->opened);
     free(gate);
+}
+
+void gs_causal_gate_set_shard(struct gs_causal_gate *gate, struct gs_shard shard) {
+    gate->shard = shard;
+}
+
+struct gs_shard gs_causal_gate_shard(const struct gs_causal_gate *gate) {
+    return gate->shard;
+}
+
+void gs_causal_token_write_mark(struct gs_shard shard, struct gs_buffer *out) {
+    if (shard.count != 0) {
+        gs_buffer_byte(out, MARK);
+        gs_buffer_byte(out, (uint8_t)mark_digits[shard.index]);
+    }
+}
+
+static bool has_mark(struct gs_slice text) {
+    return text.length > MARK_LENGTH && text.bytes[0] == MARK &&
+           memchr(mark_digits, text.bytes[1], GS_SHARDS_MAX) != NULL;
+}
+
+bool gs_causal_token_is_foreign(struct gs_slice text, struct gs_shard own) {
+    return has_mark(text) && (own.count == 0 || text.bytes[1] != (uint8_t)mark_digits[own.index]);
 }
 
 /* FORMAT, then for each origin its id and its number, little end first, seven bits a byte; base64url. */
@@ -102,6 +131,7 @@ struct gs_signal *gs_causal_gate_signal(struct gs_causal_gate *gate) {
 }
 
 void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *out) {
+    gs_causal_token_write_mark(gate->shard, out);
     pthread_mutex_lock(&gate->lock);
     gs_buffer_append(out, gate->token, gate->token_length);
     pthread_mutex_unlock(&gate->lock);
@@ -123,6 +153,9 @@ static bool read_seq(const uint8_t *bytes, size_t length, size_t *at, uint64_t *
 int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_token) {
     uint8_t bytes[GS_CAUSAL_TOKEN_MAX / 4 * 3];
     size_t length = 0;
+    if (has_mark(text)) {
+        text = gs_slice_make(text.bytes + MARK_LENGTH, text.length - MARK_LENGTH);
+    }
     if (text.length > GS_CAUSAL_TOKEN_MAX ||
         sodium_base642bin(bytes, sizeof bytes, (const char *)text.bytes, text.length, NULL, &length, NULL, BASE64) !=
             0 ||

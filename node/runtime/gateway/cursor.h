@@ -35,13 +35,17 @@ struct gs_cursor_log {
     uint8_t id[GS_CURSOR_LOG_SIZE];
     const struct gs_origin_name *origins; /* of GS_COMMAND_ORIGINS; borrowed */
     uint32_t origin_count;
+    struct gs_shard shard; /* whose mark the tokens of its cursors have */
 };
 
 /* The log of `region`, whose newest origin is among `origins`. */
-struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count);
+struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count,
+                                      struct gs_gateway *gateway);
 
 /* False: it is not one. */
 bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor);
+/* True if the cursor was issued by another shard than `own`. A cursor without a token names no shard. */
+bool gs_cursor_is_foreign(struct gs_slice text, struct gs_shard own);
 /* `token` empty: it is unknown what the log held. */
 void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_log *log, struct gs_slice token,
                      struct gs_buffer *out);

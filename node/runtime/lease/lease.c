@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/model/shard_cluster.h"
 #include "node/runtime/lease/policy.h"
 #include "node/store/engine.h"
 
@@ -22,6 +23,7 @@ enum {
 
 struct gs_lease {
     struct gs_lease_store *store;
+    struct gs_shard shard;
     struct gs_signal role_signal;
     pthread_t thread;
     bool has_thread;
@@ -105,6 +107,19 @@ static void publish_failure(struct gs_lease *lease, int error) {
     pthread_mutex_unlock(&lease->lock);
 }
 
+/* Ends a process whose GS_SHARD is wrong, before it can become the successor of the active process. */
+static bool reject_other_shard(struct gs_lease *lease, const struct gs_lease_row *row) {
+    struct gs_problem problem;
+    if (!row->has_shard || gs_shard_check_store(row->shard, lease->shard, &problem) == 0) {
+        return false;
+    }
+    pthread_mutex_lock(&lease->lock);
+    memcpy(lease->status.failure, problem.detail, sizeof lease->status.failure);
+    publish(lease);
+    pthread_mutex_unlock(&lease->lock);
+    return true;
+}
+
 static void log_obstacle(struct gs_lease *lease, const struct gs_lease_row *row) {
     static const char too_new[] = "a newer program has migrated the schema; upgrade this process";
     static const char outsider[] = "a command or a process without GS_STANDBY has the database open";
@@ -147,6 +162,9 @@ static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process) {
         return POLL_MS; /* a standby that does not poll is not chosen as a successor */
     }
     int error = lease->store->methods->read(lease->store, &row);
+    if (error == 0 && reject_other_shard(lease, &row)) {
+        return 0;
+    }
     if (error == 0) {
         lease->has_connected = true;
         action = gs_lease_decide(&lease->policy, &row, process, gs_mono_ms());
@@ -203,7 +221,8 @@ static void *run(void *context) {
     return NULL;
 }
 
-int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_lease **ret_lease, struct gs_problem *problem) {
+int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard shard, struct gs_lease **ret_lease,
+                 struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(database_url, NULL);
     if (engine == NULL || engine->open_lease == NULL) {
         return gs_problem_set(problem, GS_EINVAL, "GS_STANDBY", "a standby needs PostgreSQL");
@@ -217,6 +236,7 @@ int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_lease **
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the lease");
     }
     lease->policy = (struct gs_lease_policy){.id = id, .lease_ms = lease_ms};
+    lease->shard = shard;
     gs_signal_init(&lease->role_signal);
     pthread_mutex_init(&lease->lock, NULL);
     gs_mono_cond_init(&lease->wake);

@@ -39,8 +39,10 @@ struct gs_lease_status {
 };
 
 /* Fences the process (node/store/lease.h), so it must precede all other use of the database. It does not connect.
+ * If the store belongs to another shard than `shard`, the process never claims the lease, and status.failure is set.
  * GS_EINVAL if the engine has no lease, GS_ENOMEM. */
-int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_lease **ret_lease, struct gs_problem *problem);
+int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard shard, struct gs_lease **ret_lease,
+                 struct gs_problem *problem);
 /* Starts the thread. From then on, the process counts as a standby. GS_ENOMEM. */
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
 /* Releases the lease if the process holds it and the database responds, ends the thread and frees `lease`. NULL is

@@ -25,6 +25,8 @@ struct gs_note_place;
 struct gs_node_config {
     uv_loop_t *loop;
     struct gs_core_config core; /* seed and now_ms are filled in by the node */
+    const char *cluster_name;   /* with `shard`, it determines core.cluster (node/model/shard_cluster.h) */
+    struct gs_shard shard;      /* zeroed: there are no shards */
     gs_cluster links;           /* what links are of: the cluster, or its timeline (node/backup/timeline.h) */
     const char *database_url;
     /* With GS_STANDBY, else NULL. The node opens the store when the process holds this lease. Borrowed. */

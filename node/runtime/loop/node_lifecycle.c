@@ -141,6 +141,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
         free(node);
         return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
     }
+    gs_causal_gate_set_shard(gs_gateway_causal_gate(node->gateway), config->shard);
     gs_gateway_set_target(node->gateway, config->queue_target_ms);
     gs_history_pool_set_breaker(gs_gateway_history(node->gateway), config->breaker_threshold);
     init_handles(node);

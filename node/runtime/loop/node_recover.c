@@ -5,6 +5,7 @@
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
 #include "node/runtime/recovery/store_opener.h"
+#include "node/runtime/recovery/store_shard.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -73,7 +74,7 @@ static void open_witness(struct gs_node *node) {
     if (folder != NULL && strcmp(folder, "off") != 0) {
         gs_last_run_name_machine(&node->config.core.machine);
         node->last_run = gs_last_run_open(folder, &node->config.core.keys.public_key, &node->config.core.cluster,
-                                          &node->unwitnessed);
+                                          node->config.shard, &node->unwitnessed);
     }
     node->witness_sought = true;
 }
@@ -104,7 +105,8 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         return error;
     }
     struct gs_store_witness witness;
-    error = gs_node_settle_shared(node, store, &witness, problem);
+    error = gs_store_shard_bind(store, node->config.cluster_name, node->config.shard, problem);
+    error = error != 0 ? error : gs_node_settle_shared(node, store, &witness, problem);
     if (error != 0) {
         store->methods->close(store);
         return error;
@@ -224,6 +226,10 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
     bool is_takeover = node->config.lease != NULL && node->standby.opened_ms == 0;
     node->opened = store;
     error = error != 0 ? error : gs_node_recover_with_lease(node, &problem);
+    if (error == GS_ECLUSTER && strcmp(problem.field, "GS_SHARD") == 0) {
+        gs_node_fail(node, problem.detail);
+        return;
+    }
     if (error != 0 && gs_node_gives_up_takeover(node, error, &problem)) {
         return;
     }

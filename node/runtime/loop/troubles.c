@@ -166,7 +166,7 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed, u
                               "add its key to the trust file (globalstate trust add) and send this node SIGHUP"},
         [GS_SEED_FOREIGN] = {"seed_foreign", "the server at the seed %s is not a region of this cluster",
                              "if the seed is a proxy or tunnel, the region behind it may be down; otherwise compare "
-                             "GS_CLUSTER on both sides. After a point-in-time recovery, move this region to the "
+                             "GS_CLUSTER and GS_SHARD on both sides. After a point-in-time recovery, join the "
                              "cluster's timeline with globalstate restore --at"},
     };
     if (seed->trouble >= sizeof texts / sizeof texts[0] || texts[seed->trouble].code == NULL) {

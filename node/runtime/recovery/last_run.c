@@ -68,11 +68,13 @@ static const char *find_fault(int file) {
     return flock(file, LOCK_EX | LOCK_NB) != 0 ? "another running node uses it" : NULL;
 }
 
-static const char *open_file(const char *folder, const gs_public_key *key, int *ret_file) {
+static const char *open_file(const char *folder, const gs_public_key *key, struct gs_shard shard, int *ret_file) {
     char path[PATH_SIZE];
     char name[2 * NAME_BYTES + 1];
     sodium_bin2hex(name, sizeof name, key->bytes, NAME_BYTES);
-    int length = snprintf(path, sizeof path, "%s/globalstate-%s", folder, name);
+    int length = shard.count == 0
+                     ? snprintf(path, sizeof path, "%s/globalstate-%s", folder, name)
+                     : snprintf(path, sizeof path, "%s/globalstate-%s-%u-%u", folder, name, shard.index, shard.count);
     if (length < 0 || (size_t)length >= sizeof path) {
         return "its path is too long";
     }
@@ -109,7 +111,7 @@ static void look_for_note(struct gs_last_run *last_run) {
 }
 
 struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *key, const gs_cluster *cluster,
-                                     const char **ret_reason) {
+                                     struct gs_shard shard, const char **ret_reason) {
     static const uint8_t magic[MAGIC_SIZE] = "gs-wit1";
     struct gs_last_run *last_run = calloc(1, sizeof *last_run);
     if (last_run == NULL) {
@@ -119,7 +121,7 @@ struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *ke
     uint8_t *boot = put(last_run->bytes, magic, sizeof magic);
     uint8_t *at = put(boot + BOOT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
     (void)put(at, cluster->bytes, GS_CLUSTER_SIZE);
-    const char *fault = read_boot(boot) ? open_file(folder, key, &last_run->file) : "the boot id cannot be read";
+    const char *fault = read_boot(boot) ? open_file(folder, key, shard, &last_run->file) : "the boot id cannot be read";
     if (fault != NULL) {
         free(last_run);
         *ret_reason = fault;

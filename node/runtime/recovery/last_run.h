@@ -9,6 +9,7 @@
 #define GS_NODE_SERVE_LAST_RUN_H
 
 #include "gossip/statement.h"
+#include "node/base/shard.h"
 #include "node/core/identity/numbered.h"
 
 struct gs_last_run;
@@ -16,7 +17,7 @@ struct gs_last_run;
 /* Opens the key's file in the folder, which must be on tmpfs. NULL, with the reason, if that cannot be. `ret_reason`
  * has static storage. */
 struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *key, const gs_cluster *cluster,
-                                     const char **ret_reason);
+                                     struct gs_shard shard, const char **ret_reason);
 /* A name for this machine, made of /etc/machine-id; as it was if there is none. */
 void gs_last_run_name_machine(gs_instance *machine);
 /* What is noted; NULL: nothing. Borrowed until the next call. */

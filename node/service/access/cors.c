@@ -67,8 +67,8 @@ void gs_cors_write(const struct gs_request *request, struct gs_buffer *headers) 
         gs_buffer_printf(headers,
                          "Access-Control-Allow-Origin: %s\r\nAccess-Control-Expose-Headers: ETag, Causal-Token, Home, "
                          "X-Request-Id, Retry-After, RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, "
-                         "Idempotency-Replayed, Already-Applied, Location, Newly-Written, Preference-Applied\r\n",
-                         origin);
+                         "Idempotency-Replayed, Already-Applied, Location, Newly-Written, Preference-Applied%s\r\n",
+                         origin, request->service->shard.count != 0 ? ", Shard" : "");
     }
 }
 
@@ -81,10 +81,12 @@ bool gs_cors_preflight(const struct gs_request *request, const char *methods, st
     }
     response->status = 204;
     gs_response_header(response, "Access-Control-Allow-Methods", methods);
-    gs_response_header(response, "Access-Control-Allow-Headers",
-                       "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
-                       "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason, Last-Event-ID, "
-                       "traceparent, tracestate");
+    gs_buffer_printf(&response->headers,
+                     "Access-Control-Allow-Headers: "
+                     "Authorization, Content-Type, If-Match, If-None-Match, Idempotency-Key, Base-Version, "
+                     "Causal-Token, Causal-Wait, Wait, Stored-In, Prefer, X-Request-Id, Audit-Reason, Last-Event-ID, "
+                     "traceparent, tracestate%s\r\n",
+                     request->service->shard.count != 0 ? ", Shard" : "");
     gs_response_header(response, "Access-Control-Max-Age", "600");
     return true;
 }

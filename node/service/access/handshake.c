@@ -3,6 +3,7 @@
 #include "node/service/access/audit.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/role.h"
+#include "node/service/access/shard_guard.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 
@@ -77,6 +78,7 @@ int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struc
     int error = gs_role_check(request, fault);
     error = error != 0 ? error : gs_request_limit_address(request, fault);
     error = error != 0 ? error : check_origin(request, fault);
+    error = error != 0 ? error : gs_shard_guard_handshake(request, fault); /* a ticket is valid in one shard only */
     error = error != 0 ? error : authenticate(request, ticket, fault);
     error = error != 0 ? error : gs_request_limit_subject(request, fault);
     error = error != 0 ? error : gs_request_check_ban(request, fault);

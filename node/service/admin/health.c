@@ -92,6 +92,12 @@ static void write_head(const struct gs_request *request, const struct gs_health 
     gs_json_text(out, "status", status);
     gs_json_text(out, "region", request->service->region);
     gs_json_text(out, "version", request->service->version);
+    if (request->service->shard.count != 0) {
+        gs_json_object(out, "shard");
+        gs_json_uint(out, "index", request->service->shard.index);
+        gs_json_uint(out, "count", request->service->shard.count);
+        gs_json_end_object(out);
+    }
     if (health->has_lease) {
         gs_json_text(out, "role", is_active(health) ? "active" : "standby");
     }

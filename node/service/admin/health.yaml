@@ -50,6 +50,14 @@
         content: {application/json: {schema: {$ref: "#/components/schemas/Level"}}}
 
 # The documents that it takes and gives.
+Shard:
+  type: object
+  description: The shard that this node serves. Present only with `GS_SHARD`.
+  additionalProperties: false
+  required: [index, count]
+  properties:
+    index: {type: integer, minimum: 0, maximum: 63}
+    count: {type: integer, minimum: 1, maximum: 64, description: "The number of shards."}
 Level:
   type: object
   additionalProperties: false
@@ -61,6 +69,7 @@ Level:
       enum: [active, standby]
       description: The role of this process. Present only with `GS_STANDBY=on`.
     region: {$ref: "#/components/schemas/Region"}
+    shard: {$ref: "#/components/schemas/Shard"}
     version: {type: string, description: "The software version of the node."}
     problems:
       type: array
@@ -74,6 +83,7 @@ Health:
     status: {type: string, enum: [ok, degraded, down]}
     role: *role
     region: {$ref: "#/components/schemas/Region"}
+    shard: {$ref: "#/components/schemas/Shard"}
     version: {type: string, description: "The software version of the node."}
     checks:
       type: object

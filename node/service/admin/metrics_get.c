@@ -413,6 +413,11 @@ static void write_names(const struct gs_service *service, const struct gs_node_s
     gs_metric_write_head(out, "gs_build_info", "gauge",
                          "Version of the program, and the commit that it was built from.");
     gs_buffer_printf(out, "gs_build_info{version=\"%s\",commit=\"%s\"} 1\n", service->version, service->commit);
+    if (service->shard.count != 0) {
+        gs_metric_write(out, "gs_shard", "gauge", "Number of the shard that this node serves, starting at 0.",
+                        service->shard.index);
+        gs_metric_write(out, "gs_shards", "gauge", "Number of shards of the deployment.", service->shard.count);
+    }
 }
 
 int gs_handle_get_metrics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -1,6 +1,8 @@
 /* What a client says, and whose turn it is among its subscriptions. */
 #include "node/service/live/catch_up.h"
 
+#include "node/runtime/gateway/gateway.h"
+#include "node/service/access/shard_guard.h"
 #include "node/service/live/players.h"
 #include "node/service/live/resume.h"
 #include "node/service/pipeline/envelope.h"
@@ -17,9 +19,9 @@
 enum { DEPTH_MAX = 8 };
 
 /* `{"error":{"id":…, problem}}`. */
-static void refuse(struct gs_client *client, const char *id, const struct gs_problem *problem) {
+static void refuse(struct gs_client *client, const char *id, const struct gs_fault *fault) {
     struct gs_buffer text = {0};
-    gs_envelope_write_error(id, problem, &text);
+    gs_envelope_write_fault(id, fault, &text);
     gs_client_reply(client, &text);
     gs_buffer_close(&text);
 }
@@ -32,7 +34,26 @@ static struct gs_subscription **find(struct gs_client *client, const char *id) {
     return link;
 }
 
-static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_slice value, struct gs_problem *problem) {
+/* `value` is the message from which the live query was read. */
+static int check_shard(const struct gs_hub *hub, const struct gs_subscription *subscription, struct gs_slice value,
+                       struct gs_fault *fault) {
+    struct gs_shard_tally tally = {.own = gs_causal_gate_shard(gs_gateway_causal_gate(hub->tail.gateway))};
+    for (uint32_t i = 0; tally.own.count != 0 && i < subscription->selector_count; i++) {
+        const struct gs_selector *selector = &subscription->selectors[i];
+        (selector->is_prefix ? gs_shard_tally_add_prefix : gs_shard_tally_add)(&tally, selector->type, selector->id);
+    }
+    int error = gs_shard_tally_check(&tally, "/aggregates", fault);
+    if (error == 0 && gs_cursor_is_foreign(gs_map_text(value, "since"), tally.own)) {
+        error = gs_shard_reject_foreign("/since", &fault->problem);
+    }
+    if (error == 0 && gs_cursor_is_foreign(gs_map_text(value, "page"), tally.own)) {
+        error = gs_shard_reject_foreign("/page", &fault->problem);
+    }
+    return error;
+}
+
+static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_slice value, struct gs_fault *fault) {
+    struct gs_problem *problem = &fault->problem;
     struct gs_subscription *subscription = NULL;
     int error = gs_subscription_read(value, client->principal, &subscription, problem);
     if (error != 0) {
@@ -45,6 +66,8 @@ static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_sli
         error = gs_problem_set(problem, GS_ETOOBIG, "/aggregates",
                                "a connection can have at most %d live queries, with %d aggregates or patterns in total",
                                GS_SUBSCRIPTIONS_MAX, GS_SUBSCRIPTION_AGGREGATES_MAX);
+    } else {
+        error = check_shard(hub, subscription, value, fault);
     }
     if (error != 0) {
         gs_subscription_free(subscription);
@@ -88,11 +111,11 @@ int gs_client_renew(struct gs_client *client, const struct gs_principal *princip
     gs_buffer_append(&client->replies, notice.bytes, notice.length);
     gs_buffer_byte(&client->replies, 0);
     for (struct gs_subscription **link = &client->subscriptions; *link != NULL;) {
-        struct gs_problem problem = {0};
-        if (gs_subscription_authorize(*link, principal, &problem) == 0) {
+        struct gs_fault fault = {0};
+        if (gs_subscription_authorize(*link, principal, &fault.problem) == 0) {
             link = &(*link)->next;
         } else {
-            refuse(client, (*link)->id, &problem);
+            refuse(client, (*link)->id, &fault);
             remove_query(client, link);
         }
     }
@@ -104,30 +127,31 @@ int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice me
     static const char *const names[] = {"subscribe", "unsubscribe"};
     struct gs_slice members[2] = {{0}};
     struct gs_buffer value = {0};
-    struct gs_problem problem = {0};
+    struct gs_fault fault = {0};
     char id[GS_SUBSCRIPTION_ID_MAX + 1] = "";
-    int error = packed ? gs_msgpack_parse(message, DEPTH_MAX, &value, &problem)
-                       : gs_text_parse_json(message, DEPTH_MAX, &value, &problem);
+    int error = packed ? gs_msgpack_parse(message, DEPTH_MAX, &value, &fault.problem)
+                       : gs_text_parse_json(message, DEPTH_MAX, &value, &fault.problem);
     if (error == 0) {
-        error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &problem);
+        error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &fault.problem);
     }
     if (error == 0 && (members[0].bytes == NULL) == (members[1].bytes == NULL)) {
         error = gs_problem_set(
-            &problem, GS_EINVAL, NULL,
+            &fault.problem, GS_EINVAL, NULL,
             "a message requires exactly one of \"request\", \"token\", \"subscribe\" and \"unsubscribe\"");
     } else if (error == 0 && members[0].bytes != NULL) {
         struct gs_slice name = gs_map_text(members[0], "id");
         if (gs_id_valid(name) && name.length < sizeof id) {
             memcpy(id, name.bytes, name.length);
         }
-        problem = limited != NULL ? *limited : problem;
-        error = limited != NULL ? limited->code : subscribe(hub, client, members[0], &problem);
+        fault.problem = limited != NULL ? *limited : fault.problem;
+        error = limited != NULL ? limited->code : subscribe(hub, client, members[0], &fault);
     } else if (error == 0) {
-        error = unsubscribe(client, gs_map_text(gs_slice_make(value.bytes, value.length), "unsubscribe"), &problem);
+        error =
+            unsubscribe(client, gs_map_text(gs_slice_make(value.bytes, value.length), "unsubscribe"), &fault.problem);
     }
     if (error != 0) {
-        problem.code = error;
-        refuse(client, id, &problem);
+        fault.problem.code = error;
+        refuse(client, id, &fault);
     }
     gs_buffer_close(&value);
     hub->wake(client->owner);
@@ -171,10 +195,10 @@ static int next_of_player(struct gs_hub *hub, struct gs_subscription *subscripti
 }
 
 static void end_forbidden(struct gs_client *client, const struct gs_subscription *subscription) {
-    struct gs_problem problem;
-    (void)gs_problem_set(&problem, GS_EACCESS, "/aggregates",
+    struct gs_fault fault = {0};
+    (void)gs_problem_set(&fault.problem, GS_EACCESS, "/aggregates",
                          "the access rules do not allow this player to read every aggregate of the live query");
-    refuse(client, subscription->id, &problem);
+    refuse(client, subscription->id, &fault);
     remove_query(client, find(client, subscription->id));
 }
 

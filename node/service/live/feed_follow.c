@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/causal.h"
+#include "node/service/access/shard_guard.h"
 #include "node/service/request/event_stream.h"
 
 #include <string.h>
@@ -51,6 +52,9 @@ int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const
     }
     if (!gs_cursor_parse(since, follow->since)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, parameter, "is not a cursor issued by a node");
+    }
+    if (gs_cursor_is_foreign(since, request->service->shard)) {
+        return gs_shard_reject_foreign(parameter, &fault->problem);
     }
     uint32_t wait_ms = 0;
     int error = gs_request_wait_ms(request, "Causal-Wait", &wait_ms, fault);
@@ -151,7 +155,8 @@ int gs_feed_follow_begin_read(struct gs_feed_follow *follow, struct gs_fault *fa
     if (error != 0) {
         return error;
     }
-    follow->log = gs_cursor_log_of(request->service->region, follow->look.past.origins, follow->look.past.origin_count);
+    follow->log = gs_cursor_log_of(request->service->region, follow->look.past.origins, follow->look.past.origin_count,
+                                   request->service->gateway);
     return look(follow, fault);
 }
 

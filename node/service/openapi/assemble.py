@@ -16,7 +16,8 @@ import routes
 METHODS = ("get", "put", "post", "delete", "patch")
 # What can happen to a request before its operation is looked at, to one with a body, and to one with a token.
 ALWAYS = [("bad_request", 400), ("invalid_argument", 400), ("too_large", 413), ("expectation_failed", 417),
-          ("head_too_large", 431), ("http_version_not_supported", 505)]
+          ("head_too_large", 431), ("http_version_not_supported", 505), ("wrong_shard", 421),
+          ("shard_required", 400)]
 WITH_BODY = [("malformed_json", 400), ("duplicate_key", 400), ("invalid_utf8", 400), ("too_deep", 400),
              ("number_out_of_range", 400), ("request_timeout", 408), ("unsupported_media_type", 415)]
 WITH_TOKEN = [("unauthorized", 401), ("forbidden", 403), ("banned", 403), ("not_caught_up", 409), ("rate_limited", 429),
@@ -71,7 +72,7 @@ class Assembler:
         wanted = {
             "description": "Error response with one of these problem codes: "
                            + ", ".join(f"`{code}`" for code in codes) + ".",
-            "headers": {"X-Request-Id": ref("headers", "RequestId"),
+            "headers": {"X-Request-Id": ref("headers", "RequestId"), "Shard": ref("headers", "Shard"),
                         **({"Causal-Token": ref("headers", "CausalToken")} if causal else {}),
                         **(RATE if rated else {}),
                         **{name: ref("headers", header) for name, header in HEADERS.get(status, {}).items()}},
@@ -115,8 +116,9 @@ class Assembler:
         refusals = self.refusals({**operation, **({"x-scope": scope} if scope else {})}, where)
         operation.pop("x-problems", None)
         for response in operation["responses"].values():
+            response.setdefault("headers", {})["Shard"] = ref("headers", "Shard")
             if not shared:
-                response.setdefault("headers", {})["X-Request-Id"] = ref("headers", "RequestId")
+                response["headers"]["X-Request-Id"] = ref("headers", "RequestId")
             if scope:
                 response["headers"].update({"Causal-Token": ref("headers", "CausalToken"), **RATE})
         for status, response in refusals.items():
@@ -126,6 +128,7 @@ class Assembler:
         audited = [ref("parameters", "AuditReason")] if scope else []
         logged = [ref("parameters", "RequestId"), ref("parameters", "Traceparent")]
         operation["parameters"] = operation.get("parameters", []) + causal + logged + audited
+        operation["parameters"] += [ref("parameters", "ShardHeader"), ref("parameters", "Shard")]
         operation["security"] = [{"bearer": []}] if scope else []
         if scope:
             operation["x-scope"] = scope

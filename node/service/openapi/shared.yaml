@@ -140,6 +140,20 @@ parameters:
       recorded. The header is not part of the request that an `Idempotency-Key` identifies.
     schema: {type: string}
     example: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
+  ShardHeader:
+    name: Shard
+    in: header
+    description: >-
+      The shard that the request is for, as `I` or `I/N`. The router of a deployment with shards forwards the request
+      to this shard. A node of another shard returns 421 `wrong_shard`. A node without `GS_SHARD` ignores the header.
+    schema: {type: string, pattern: "^[0-9]{1,2}(/[0-9]{1,2})?$"}
+  Shard:
+    name: shard
+    in: query
+    description: >-
+      The number of the shard that the request is for, as an alternative to the `Shard` header. A node without
+      `GS_SHARD` accepts only 0.
+    schema: {type: integer, minimum: 0, maximum: 63}
   AuditReason:
     name: Audit-Reason
     in: header
@@ -156,8 +170,8 @@ parameters:
     description: >-
       The `Causal-Token` of an earlier response from any region. The node processes the request only after it has
       applied all events that the token covers. If the node does not catch up within `Causal-Wait`, it returns 409
-      `not_caught_up`.
-    schema: {type: string, pattern: "^[A-Za-z0-9_-]{2,8192}$"}
+      `not_caught_up`. A token of another shard returns 400.
+    schema: {type: string, pattern: "^[A-Za-z0-9_-]{2,8194}$"}
   CausalWait:
     name: Causal-Wait
     in: header
@@ -244,6 +258,10 @@ parameters:
       and has no body.
     schema: {type: string}
 headers:
+  Shard:
+    description: The shard that this node serves and the number of shards, as `I/N`. Present only with `GS_SHARD`.
+    schema: {type: string, pattern: "^[0-9]{1,2}/[0-9]{1,2}$"}
+    example: 1/3
   RequestId:
     description: The ID of this request, as it appears in responses and logs.
     required: true
@@ -288,7 +306,7 @@ headers:
     description: >-
       Identifies all events that the node has applied. Send it with a later request to any region for read-your-writes
       consistency.
-    schema: {type: string, pattern: "^[A-Za-z0-9_-]{2,8192}$"}
+    schema: {type: string, pattern: "^[A-Za-z0-9_-]{2,8194}$"}
   RateLimit-Limit:
     description: >-
       The number of requests per second allowed for the subject or the client address. Absent if no rate limit applies.

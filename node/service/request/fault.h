@@ -6,6 +6,7 @@
 #ifndef GS_NODE_SERVICE_FAULT_H
 #define GS_NODE_SERVICE_FAULT_H
 
+#include "node/base/shard.h"
 #include "node/model/command.h"
 #include "node/model/violations.h"
 #include "node/runtime/gateway/causal_gate.h"
@@ -15,29 +16,32 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define GS_FAULT_TABLE(X)                                                                                   \
-    X(GS_EREQUEST, 1, 400, "bad_request", "the request is not well-formed")                                 \
-    X(GS_ETOKEN, 2, 401, "unauthorized", "a valid bearer token is required")                                \
-    X(GS_EFORBIDDEN, 3, 403, "forbidden", "the token does not permit this request")                         \
-    X(GS_EBANNED, 16, 403, "banned", "the subject is banned")                                               \
-    X(GS_EROUTE, 4, 404, "unknown_route", "the route does not exist")                                       \
-    X(GS_EMETHOD, 5, 405, "method_not_allowed", "the route does not support this method")                   \
-    X(GS_ETIMEOUT, 6, 408, "request_timeout", "the request did not arrive in time")                         \
-    X(GS_ELENGTH, 7, 411, "length_required", "a body is required, with Content-Length or chunked encoding") \
-    X(GS_EBODY, 8, 413, "too_large", "a size or count exceeds its limit")                                   \
-    X(GS_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                     \
-    X(GS_EEXPECT, 10, 417, "expectation_failed", "the only supported expectation is 100-continue")          \
-    X(GS_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")  \
-    X(GS_EHEAD, 11, 431, "head_too_large", "the request headers are too large or too many")                 \
-    X(GS_ERATE, 14, 429, "rate_limited", "too many requests")                                               \
-    X(GS_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region has not caught up with the causal token")      \
-    X(GS_ENOTRELEASABLE, 31, 409, "not_releasable", "the quarantined batch cannot be released")             \
-    X(GS_ENOTLOCATED, 32, 409, "not_located", "the point at which the histories diverge is not known yet")  \
-    X(GS_EDECIDED, 33, 409, "already_decided", "the fork has already been decided")                         \
-    X(GS_EROLLEDBACK, 30, 409, "already_rolled_back", "there is nothing left to roll back")                 \
-    X(GS_EDRAINCANCELED, 36, 409, "drain_canceled", "the drain was ended before it had finished")           \
-    X(GS_EUNKNOWNMETHOD, 15, 501, "unknown_method", "the method is not implemented")                        \
-    X(GS_ESTANDBY, 40, 503, "standby", "this process is a standby and does not serve this request")         \
+#define GS_FAULT_TABLE(X)                                                                                         \
+    X(GS_EREQUEST, 1, 400, "bad_request", "the request is not well-formed")                                       \
+    X(GS_ETOKEN, 2, 401, "unauthorized", "a valid bearer token is required")                                      \
+    X(GS_EFORBIDDEN, 3, 403, "forbidden", "the token does not permit this request")                               \
+    X(GS_EBANNED, 16, 403, "banned", "the subject is banned")                                                     \
+    X(GS_EROUTE, 4, 404, "unknown_route", "the route does not exist")                                             \
+    X(GS_EMETHOD, 5, 405, "method_not_allowed", "the route does not support this method")                         \
+    X(GS_ETIMEOUT, 6, 408, "request_timeout", "the request did not arrive in time")                               \
+    X(GS_ELENGTH, 7, 411, "length_required", "a body is required, with Content-Length or chunked encoding")       \
+    X(GS_EBODY, 8, 413, "too_large", "a size or count exceeds its limit")                                         \
+    X(GS_EMEDIA, 9, 415, "unsupported_media_type", "the body must be application/json")                           \
+    X(GS_EEXPECT, 10, 417, "expectation_failed", "the only supported expectation is 100-continue")                \
+    X(GS_EWRONGSHARD, 41, 421, "wrong_shard", "the request belongs to another shard")                             \
+    X(GS_ECROSSSHARD, 42, 422, "cross_shard", "the request names aggregates of several shards")                   \
+    X(GS_ESHARDREQUIRED, 43, 400, "shard_required", "the request must name its shard") /* only from the router */ \
+    X(GS_EUPGRADE, 34, 426, "upgrade_required", "this version of the WebSocket protocol is not supported")        \
+    X(GS_EHEAD, 11, 431, "head_too_large", "the request headers are too large or too many")                       \
+    X(GS_ERATE, 14, 429, "rate_limited", "too many requests")                                                     \
+    X(GS_ENOTCAUGHTUP, 13, 409, "not_caught_up", "the region has not caught up with the causal token")            \
+    X(GS_ENOTRELEASABLE, 31, 409, "not_releasable", "the quarantined batch cannot be released")                   \
+    X(GS_ENOTLOCATED, 32, 409, "not_located", "the point at which the histories diverge is not known yet")        \
+    X(GS_EDECIDED, 33, 409, "already_decided", "the fork has already been decided")                               \
+    X(GS_EROLLEDBACK, 30, 409, "already_rolled_back", "there is nothing left to roll back")                       \
+    X(GS_EDRAINCANCELED, 36, 409, "drain_canceled", "the drain was ended before it had finished")                 \
+    X(GS_EUNKNOWNMETHOD, 15, 501, "unknown_method", "the method is not implemented")                              \
+    X(GS_ESTANDBY, 40, 503, "standby", "this process is a standby and does not serve this request")               \
     X(GS_EHTTPVERSION, 12, 505, "http_version_not_supported", "only HTTP/1.0 and HTTP/1.1 are supported")
 
 enum gs_fault_code {
@@ -70,6 +74,7 @@ struct gs_fault {
     struct gs_home_shown home;       /* GS_EHOME; the region empty: it is not known */
     bool has_stored;
     uint32_t stored_count; /* GS_ENOTSTORED: regions */
+    struct gs_shard shard; /* `count` is shown unless it is 0; `index` is the owner, with GS_EWRONGSHARD */
     bool has_lag;
     struct gs_causal_lag lag; /* GS_ENOTCAUGHTUP: what is missing */
 };

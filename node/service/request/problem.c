@@ -95,6 +95,12 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->has_stored) {
         gs_json_uint(out, "storedIn", fault->stored_count);
     }
+    if (problem->code == GS_EWRONGSHARD) {
+        gs_json_uint(out, "shard", fault->shard.index);
+    }
+    if (fault->shard.count != 0) {
+        gs_json_uint(out, "shards", fault->shard.count);
+    }
     if (fault->has_lag) {
         write_lag(&fault->lag, out);
     }

@@ -76,6 +76,11 @@ void gs_response_write_headers(const struct gs_request *request, struct gs_buffe
     if (!response->streamed) {
         write_result_headers(request, out);
     }
+    if (request->service->shard.count != 0) {
+        gs_text_append(out, "Shard: ");
+        gs_buffer_text(out, request->service->shard_text);
+        gs_text_append(out, "\r\n");
+    }
     if (response->shared == NULL) {
         gs_cors_write(request, out);
         gs_text_append(out, "X-Request-Id: ");

@@ -49,7 +49,8 @@ static int make_new_id(const struct gs_request *request, const struct making *ma
         memcpy(id, prefix.bytes, prefix.length);
     }
     memset(id + prefix.length, '0', GS_NEW_ID_DIGITS);
-    *new_id = (struct gs_new_id){.digits = id + prefix.length, .idempotency = &making->write->idempotency};
+    *new_id = (struct gs_new_id){
+        .digits = id + prefix.length, .idempotency = &making->write->idempotency, .shard = request->service->shard};
     randombytes_buf(new_id->random, sizeof new_id->random);
     making->change->aggregate_id = gs_slice_make(id, prefix.length + GS_NEW_ID_DIGITS);
     making->command->request.write.new_id = new_id;

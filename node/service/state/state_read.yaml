@@ -19,4 +19,4 @@
       "200":
         description: The states of the requested aggregates, all read at the same point in time.
         content: {application/json: {schema: {$ref: "#/components/schemas/StateCut"}}}
-    x-problems: [too_large]
+    x-problems: [cross_shard, too_large]

@@ -49,7 +49,7 @@ static int copy_names(struct gs_queue *queue) {
     queue->past.origins = names->result.origins.names;
     queue->past.origin_count = names->result.origins.count;
     queue->past.region = queue->region;
-    queue->log = gs_cursor_log_of(queue->region, queue->past.origins, queue->past.origin_count);
+    queue->log = gs_cursor_log_of(queue->region, queue->past.origins, queue->past.origin_count, queue->gateway);
     return 0;
 }
 

@@ -2,13 +2,17 @@
 #include "node/service/subscriptions/queues.h"
 
 #include "node/base/clock.h"
+#include "node/runtime/gateway/cursor.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/shard_guard.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/event_stream.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
+
+#include <globalstate/json.h>
 
 #include <string.h>
 
@@ -54,6 +58,9 @@ static int put_subscription(struct gs_request *request, struct gs_response *resp
     error = error != 0 ? error : gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &document, fault);
     if (error != 0) {
         return error;
+    }
+    if (gs_cursor_is_foreign(gs_map_text(document, "from"), request->service->shard)) {
+        return gs_shard_reject_foreign("/from", &fault->problem);
     }
     error = gs_queues_put(&call, document, &created);
     response->status = created ? 201 : 200;

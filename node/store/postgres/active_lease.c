@@ -8,6 +8,7 @@
 #include "node/store/migration.h"
 #include "node/store/postgres/fence.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/shard.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +30,8 @@ struct postgres_lease {
     char server[SERVER_NAME_MAX]; /* identifies the run of the server that the last connection reached */
     _Atomic uint64_t interrupts;
     uint64_t ignored_interrupts;
+    bool has_shard; /* this connection has read `shard`, which never changes */
+    struct gs_shard shard;
 };
 
 static const char create_table[] =
@@ -106,6 +109,7 @@ static int open_session(struct postgres_lease *lease) {
     char name[GS_PG_NAME_MAX];
     (void)snprintf(name, sizeof name, SESSION_PREFIX "%zu" GS_PG_FENCE_MARK "%llu", gs_postgresql_migration_count,
                    (unsigned long long)lease->id);
+    lease->has_shard = false;
     link->generation = &lease->interrupts;
     link->opened_generation = lease->ignored_interrupts;
     int error = gs_pg_link_connect(link, lease->url, name, gs_pg_fence.address);
@@ -158,6 +162,21 @@ static void close_fence(void) {
     }
 }
 
+/* The holder is exempt: it compares the shard when it opens the store, and its renewals must not wait for a migration.
+ */
+static int read_shard(struct postgres_lease *lease, uint64_t schema_version, struct gs_lease_row *row) {
+    if (!lease->has_shard && row->holder != lease->id && !row->is_too_new) {
+        int error = gs_pg_query_shard(&lease->link, schema_version, &lease->shard);
+        if (error != 0 && error != GS_ENOTFOUND) {
+            return fail(lease, error);
+        }
+        lease->has_shard = error == 0;
+    }
+    row->has_shard = lease->has_shard;
+    row->shard = lease->shard;
+    return 0;
+}
+
 static int read_row(struct gs_lease_store *store, struct gs_lease_row *ret_row) {
     struct postgres_lease *lease = lease_of(store);
     PGresult *result = NULL;
@@ -183,11 +202,12 @@ static int read_row(struct gs_lease_store *store, struct gs_lease_row *ret_row) 
         .is_too_new = gs_pg_number(result, 0, SCHEMA) > gs_postgresql_migration_count,
     };
     (void)snprintf(ret_row->holder_name, sizeof ret_row->holder_name, "%s", PQgetvalue(result, 0, HOLDER_NAME));
+    const uint64_t schema_version = gs_pg_number(result, 0, SCHEMA);
     PQclear(result);
     if (ret_row->holder != lease->id) {
         close_fence();
     }
-    return 0;
+    return read_shard(lease, schema_version, ret_row);
 }
 
 static int claim(struct gs_lease_store *store, const struct gs_lease_row *seen) {

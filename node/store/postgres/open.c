@@ -1,5 +1,6 @@
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/shard.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -149,6 +150,8 @@ static const struct gs_store_methods postgres_methods = {
     .watch = gs_postgres_probe,
     .read_witness = gs_postgres_read_witness,
     .set_witness = gs_postgres_set_witness,
+    .read_shard = gs_postgres_read_shard,
+    .write_shard = gs_postgres_write_shard,
     .close = postgres_close,
 };
 

@@ -264,4 +264,8 @@ int gs_sqlite_state_load(sqlite3_stmt *statement, struct gs_slice type, struct g
  * record is damaged is left out, and the store marked as damaged. GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_sqlite_load_heads(struct gs_sqlite *sqlite);
 
+/* sqlite/shard.c: methods of the store. */
+int gs_sqlite_read_shard(struct gs_store *store, struct gs_shard *ret_shard);
+int gs_sqlite_write_shard(struct gs_store *store, struct gs_shard shard);
+
 #endif

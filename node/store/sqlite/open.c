@@ -62,6 +62,8 @@ static const struct gs_store_methods sqlite_methods = {
     .inspect = gs_sqlite_inspect,
     .heal = gs_sqlite_heal,
     .watch = gs_sqlite_watch,
+    .read_shard = gs_sqlite_read_shard,
+    .write_shard = gs_sqlite_write_shard,
     .close = sqlite_close,
 };
 

@@ -91,8 +91,8 @@ export type Forks = { items: Fork[]; imports: { written: Count; waiting: Count; 
     aggregateType: string; aggregateId: string; once?: string; ops: Array<{ [key: string]: unknown }> }> }> } };
 export type FoundEvents = { events: FeedEvent[]; next: string | null };
 export type Free = { [key: string]: unknown };
-export type Health = { status: "ok" | "degraded" | "down"; role?: "active" | "standby"; region: Region; version: string;
-    checks: { [key: string]: Check }; problems: HealthProblem[] };
+export type Health = { status: "ok" | "degraded" | "down"; role?: "active" | "standby"; region: Region; shard?: Shard;
+    version: string; checks: { [key: string]: Check }; problems: HealthProblem[] };
 export type HealthProblem = { code: string; region: string | null; since: Time; detail: string; remedy: string };
 export type Held = { id: string; reason: "clock" | "claims" | "form" | "rights" | "fork" | "closed" | "closing";
     detail: string; releasable: boolean; region: Region; origin: string; firstSeq?: Count; lastSeq?: Count;
@@ -109,7 +109,7 @@ export type LedgerEntry = { aggregateType: Name; aggregateId: Name; path: string
 export type LedgerValue = { value: unknown; type?: string; valueBytes?: Count; region: Region; seq: Count;
     timestamp?: Time; vectorClock: { [key: string]: Count } | null };
 export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "down" | "standby" | "shutting_down";
-    role?: "active" | "standby"; region: Region; version: string; problems?: HealthProblem[] };
+    role?: "active" | "standby"; region: Region; shard?: Shard; version: string; problems?: HealthProblem[] };
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
 export type NewEvent = { aggregateType: Name; aggregateId: Name; eventType: Name; ops?: Ops; once?: ChangeName;
@@ -148,21 +148,23 @@ export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
     requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: { version?: Count;
     cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } }; rights?: {
-    [key: string]: Count }; home?: { region: string; heard?: Time }; storedIn?: Count; violations?: Violation[] };
+    [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number; shards?: number; storedIn?: Count;
+    violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
-    | "too_deep" | "number_out_of_range" | "malformed_encoding" | "unauthorized" | "forbidden" | "banned" | "not_found"
-    | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict" | "not_caught_up"
-    | "not_releasable" | "not_located" | "already_decided" | "already_rolled_back" | "idempotency_key_reused"
-    | "insufficient_rights" | "region_retired" | "not_linked" | "last_region" | "drain_canceled" | "rights_left"
-    | "home_unreachable" | "region_too_old" | "rename_conflict" | "gone" | "erased" | "length_required"
-    | "precondition_failed" | "unsupported_media_type" | "expectation_failed" | "upgrade_required" | "too_large"
-    | "invalid_path" | "type_mismatch" | "counter_overflow" | "unknown_op" | "guard_failed" | "rule_violated"
-    | "rule_failed" | "volatile_type" | "not_indexed" | "rate_limited" | "head_too_large" | "unknown_method"
-    | "overloaded" | "index_not_ready" | "starting" | "draining" | "clock_wrong" | "store_unavailable"
-    | "store_outcome_unknown" | "out_of_memory" | "shutting_down" | "standby" | "not_yet_stored"
-    | "http_version_not_supported" | "unknown_format_version" | "bad_signature" | "broken_chain" | "sequence_gap"
-    | "untrusted_origin" | "origin_closed" | "closing_unproved" | "overspent" | "over_claim" | "clock_skew"
-    | "wrong_cluster" | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported" | "forked_origin";
+    | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
+    | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"
+    | "not_caught_up" | "not_releasable" | "not_located" | "already_decided" | "already_rolled_back"
+    | "idempotency_key_reused" | "insufficient_rights" | "region_retired" | "not_linked" | "last_region"
+    | "drain_canceled" | "rights_left" | "home_unreachable" | "region_too_old" | "rename_conflict" | "gone" | "erased"
+    | "length_required" | "precondition_failed" | "unsupported_media_type" | "expectation_failed" | "wrong_shard"
+    | "upgrade_required" | "too_large" | "invalid_path" | "type_mismatch" | "counter_overflow" | "unknown_op"
+    | "guard_failed" | "rule_violated" | "rule_failed" | "volatile_type" | "not_indexed" | "cross_shard"
+    | "rate_limited" | "head_too_large" | "unknown_method" | "overloaded" | "index_not_ready" | "starting" | "draining"
+    | "clock_wrong" | "store_unavailable" | "store_outcome_unknown" | "out_of_memory" | "shutting_down" | "standby"
+    | "not_yet_stored" | "http_version_not_supported" | "unknown_format_version" | "bad_signature" | "broken_chain"
+    | "sequence_gap" | "untrusted_origin" | "origin_closed" | "closing_unproved" | "overspent" | "over_claim"
+    | "clock_skew" | "wrong_cluster" | "store_went_back" | "corrupt" | "handshake_failed" | "closed" | "unsupported"
+    | "forked_origin";
 export type PublicState = { aggregateType: Name; aggregateId: Name; state: Free; updatedAt: Time };
 export type Quarantine = { items: Held[] };
 export type RefusedEvent = { error: Problem };
@@ -196,6 +198,7 @@ export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; 
     contradicting: Count; warnings?: Array<{ code: "region_too_old"; region: Region; detail: string }>;
     contradictions: Array<{ aggregateId: Name; violations: Violation[] }> };
 export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
+export type Shard = { index: number; count: number };
 export type Signature = "valid" | "invalid" | "unknown_key";
 export type Sizes = { [key: string]: Count };
 export type Stability = { aggregateType: Name; aggregateId: Name; vectorClock: VectorClock; heldBackBy: Array<{

@@ -100,6 +100,18 @@ Problem:
         heard:
           allOf: [{$ref: "#/components/schemas/Time"}]
           description: When this node last received a message from that region. Absent if it never has.
+    shard:
+      type: integer
+      minimum: 0
+      maximum: 63
+      description: >-
+        The shard that owns the request's aggregates, or else the shard that the request named. Returned with 421
+        `wrong_shard`.
+    shards:
+      type: integer
+      minimum: 1
+      maximum: 64
+      description: The number of shards. Returned with errors that concern shards, and with the errors of the router.
     storedIn:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

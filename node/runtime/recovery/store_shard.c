@@ -1,0 +1,34 @@
+#include "node/runtime/recovery/store_shard.h"
+
+#include "node/model/shard_cluster.h"
+#include "node/runtime/recovery/recovery.h"
+
+#include <sodium.h>
+
+static int fail(const struct gs_store *store, int error, struct gs_problem *problem) {
+    return gs_problem_set(problem, error, "DATABASE_URL", "cannot read or record the store's shard: %s",
+                          store->trouble[0] != '\0' ? store->trouble : gs_error_message(error));
+}
+
+int gs_store_shard_bind(struct gs_store *store, const char *cluster_name, struct gs_shard configured,
+                        struct gs_problem *problem) {
+    struct gs_shard stored = configured;
+    gs_cluster cluster;
+    if (store->methods->read_shard == NULL) {
+        return 0;
+    }
+    int error = store->methods->read_shard(store, &stored);
+    if (error != GS_ENOTFOUND) {
+        return error != 0 ? fail(store, error, problem) : gs_shard_check_store(stored, configured, problem);
+    }
+    error = gs_recover_cluster(store, &cluster);
+    const bool is_empty = error == 0 && sodium_is_zero(cluster.bytes, sizeof cluster.bytes) == 1;
+    if (error == GS_ECORRUPT || (error == 0 && !is_empty && !gs_shard_of_cluster(cluster_name, &cluster, &stored))) {
+        return 0; /* the recovery repairs a damaged log, and rejects the log of another cluster */
+    }
+    if (error == 0 && gs_shard_check_store(stored, configured, problem) != 0) {
+        return GS_ECLUSTER;
+    }
+    error = error != 0 ? error : store->methods->write_shard(store, configured);
+    return error != 0 ? fail(store, error, problem) : 0;
+}
