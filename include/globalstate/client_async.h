@@ -2,7 +2,7 @@
  *
  * A function such as gs_async_send starts a *task* and returns its positive id, or a negative error code if the task
  * did not start. A started task ends with exactly one call of its `done` callback, which may be NULL. All callbacks run
- * inside gs_async_poll. They may call any function here except gs_async_free.
+ * inside gs_async_poll. They may call any function here except gs_async_free and gs_async_try_free.
  *
  * Only one thread at a time may use a client. A private thread does DNS, TLS and all socket I/O. All arguments are
  * copied. Data passed to a callback is valid until the callback returns. Retries, failover and resume follow
@@ -44,9 +44,12 @@ struct gs_async_options {
 
 /* Returns NULL without a region, for a token or URL with control characters, or when resources run out. */
 struct gs_async *gs_async_new(const struct gs_async_options *options);
-/* Drops all tasks without calling their callbacks. Waits for the private thread to exit, but not for the network.
- * NULL is allowed. */
+/* Drops all tasks without calling their callbacks. Blocks until the private thread has closed all connections and
+ * exited, but does not wait for the network. NULL is allowed. */
 void gs_async_free(struct gs_async *client);
+/* Like gs_async_free, but does not block. Returns true if it has freed the client. After false, the client accepts only
+ * gs_async_free and this function: call it again in the next frame. */
+bool gs_async_try_free(struct gs_async *client);
 
 /* Handles responses and timers, and runs callbacks. Call it once per frame; retries need it too. Returns true if the
  * budget ended before all work was done. */

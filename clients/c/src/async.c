@@ -40,11 +40,9 @@ static void free_task(struct gs_task *task) {
     free(task);
 }
 
-void gs_async_free(struct gs_async *client) {
-    if (client == NULL) {
-        return;
-    }
-    gs_io_free(client->io);
+/* Runs on the I/O thread if the client has one, because the duration grows with the number of tasks and states. */
+static void free_members(void *context) {
+    struct gs_async *client = context;
     for (struct gs_task *task = client->first, *next = NULL; task != NULL; task = next) {
         next = task->next;
         free_task(task);
@@ -58,7 +56,34 @@ void gs_async_free(struct gs_async *client) {
     gs_causal_clear(&client->causal);
     gs_policy_close(&client->policy);
     free(client->token.bytes);
+}
+
+static void stop(struct gs_async *client) {
+    if (!client->stopping) {
+        client->stopping = true;
+        gs_io_stop(client->io, free_members, client);
+    }
+}
+
+void gs_async_free(struct gs_async *client) {
+    if (client != NULL && client->io != NULL) {
+        stop(client);
+        gs_io_free(client->io);
+    } else if (client != NULL) {
+        free_members(client);
+    }
     free(client);
+}
+
+bool gs_async_try_free(struct gs_async *client) {
+    if (client != NULL) {
+        stop(client);
+        if (!gs_io_has_stopped(client->io)) {
+            return false;
+        }
+    }
+    gs_async_free(client);
+    return true;
 }
 
 int64_t gs_task_start(struct gs_async *client, struct gs_task *task, const struct gs_task_kind *kind, int error,

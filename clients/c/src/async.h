@@ -1,6 +1,6 @@
 /* The internals of the asynchronous client. Everything declared here runs on the application's thread.
  *
- * A task is freed only by its own step, by a message that is addressed to it, or by gs_async_free. All other code, such
+ * A task is freed only by its own step, by a message that is addressed to it, or with the client. All other code, such
  * as gs_async_cancel, only schedules it. Callbacks can therefore use the client while the task list is traversed. */
 #ifndef GS_CLIENTS_C_ASYNC_H
 #define GS_CLIENTS_C_ASYNC_H
@@ -58,6 +58,7 @@ struct gs_async {
     bool (*renew_token)(void *context, struct gs_async *client);
     void *context;
     bool http_only, polling;
+    bool stopping; /* if true, the I/O thread owns all other members except `io` */
     uint32_t budget_us;
     uint64_t budget_end_us;
     uint64_t due_ms; /* no task or link is due earlier */

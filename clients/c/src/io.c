@@ -13,7 +13,9 @@ struct gs_io {
     /* The lock protects these members. */
     CURLM *multi; /* NULL until the I/O thread has initialized libcurl */
     struct gs_messages outbox, inbox;
-    bool stopping;
+    void (*release)(void *context); /* if not NULL, the I/O thread stops */
+    void *context;
+    bool stopped;
     /* Only the I/O thread uses these members. */
     struct gs_message *transfers, *websockets; /* lists of those in progress */
     struct gs_messages results;
@@ -144,7 +146,7 @@ static void *run(void *context) {
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->websockets_max));
     gs_thread_lock(&io->thread);
     io->multi = multi;
-    while (!io->stopping) {
+    while (io->release == NULL) {
         struct gs_messages commands = {0};
         gs_messages_move(&commands, &io->outbox);
         bool may_read = io->inbox.bytes < INBOX_MAX, more = false;
@@ -164,6 +166,13 @@ static void *run(void *context) {
     while (io->transfers != NULL || io->websockets != NULL) {
         gs_message_free(detach(io, io->transfers != NULL ? &io->transfers : &io->websockets));
     }
+    curl_multi_cleanup(multi);
+    gs_messages_clear(&io->outbox);
+    gs_messages_clear(&io->inbox);
+    io->release(io->context);
+    gs_thread_lock(&io->thread);
+    io->stopped = true;
+    gs_thread_unlock(&io->thread);
     return NULL;
 }
 
@@ -182,33 +191,37 @@ struct gs_io *gs_io_new(size_t websockets_max) {
     return io;
 }
 
-static void unlock_and_wake(struct gs_io *io, bool wakes) {
-    CURLM *multi = io->multi;
-    gs_thread_unlock(&io->thread);
-    if (wakes && multi != NULL) {
-        curl_multi_wakeup(multi);
+void gs_io_stop(struct gs_io *io, void (*release)(void *context), void *context) {
+    gs_thread_lock(&io->thread);
+    io->release = release;
+    io->context = context;
+    if (io->multi != NULL) {
+        curl_multi_wakeup(io->multi); /* the I/O thread may free the handle as soon as the lock is released */
     }
+    gs_thread_unlock(&io->thread);
+}
+
+bool gs_io_has_stopped(struct gs_io *io) {
+    gs_thread_lock(&io->thread);
+    bool stopped = io->stopped;
+    gs_thread_unlock(&io->thread);
+    return stopped;
 }
 
 void gs_io_free(struct gs_io *io) {
-    if (io != NULL) {
-        gs_thread_lock(&io->thread);
-        io->stopping = true;
-        unlock_and_wake(io, true);
-        gs_thread_join(&io->thread);
-        curl_multi_cleanup(io->multi);
-        gs_messages_clear(&io->outbox);
-        gs_messages_clear(&io->inbox);
-        free(io->waits);
-        free(io);
-    }
+    gs_thread_join(&io->thread);
+    free(io->waits);
+    free(io);
 }
 
 void gs_io_send(struct gs_io *io, struct gs_message *message) {
     gs_thread_lock(&io->thread);
-    bool was_empty = io->outbox.first == NULL;
+    CURLM *sleeping = io->outbox.first == NULL ? io->multi : NULL;
     gs_messages_push(&io->outbox, message);
-    unlock_and_wake(io, was_empty);
+    gs_thread_unlock(&io->thread);
+    if (sleeping != NULL) {
+        curl_multi_wakeup(sleeping);
+    }
 }
 
 void gs_io_receive(struct gs_io *io, struct gs_messages *queue) {

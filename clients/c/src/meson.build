@@ -3,6 +3,7 @@ client_include = include_directories('../../../include')
 client_dependencies = [
   dependency('libcurl', version: '>=7.80'),
   meson.get_compiler('c').find_library('wslay', has_headers: 'wslay/wslay.h'),
+  dependency('libcrypto'),
   dependency('threads'),
 ]
 client_lib = static_library(
