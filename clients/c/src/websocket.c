@@ -16,7 +16,7 @@ struct gs_websocket {
     wslay_event_context_ptr frames;
     bool upgraded, failed;
     char accept[ACCEPT_LENGTH + 1]; /* the expected value of Sec-WebSocket-Accept */
-    struct gs_text head; /* the handshake response, and the frames that arrived with it */
+    struct gs_text head;            /* the handshake response, and the frames that arrived with it */
     size_t head_used;
     /* TLS requires a repeated write to use the same buffer, so new frames go to `queued` until `sending` is sent. */
     struct gs_text sending, queued;
