@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 
-from cluster import Cluster, clean_environment, wait_for  # noqa: E402
+from cluster import Cluster, Node, clean_environment, wait_for  # noqa: E402
 from http_client import token  # noqa: E402
 from postgres import Postgres  # noqa: E402
 from websocket import WebSocket  # noqa: E402
@@ -45,6 +45,20 @@ class Identity(unittest.TestCase):
                 self.assertLessEqual({"started", "request", "stop"}, {line["event"] for line in lines})
                 self.assertEqual({(line["region"], "shard" in line) for line in lines}, {(node.region, False)})
 
+    def test_an_active_process_and_its_standby_name_the_shard(self):
+        server = self.enterContext(Postgres())
+        with Cluster(PROGRAM, regions=("eu-west",), GS_SHARD="2/3", GS_HTTP_LOG="all", GS_STANDBY="on",
+                     GS_LEASE="60000", DATABASE_URL=server.create("shard")) as cluster:
+            active, standby = cluster["eu-west"], Node(cluster, "standby")
+            self.addCleanup(standby.kill)
+            standby.extra = {"GS_REGION": "eu-west", "GS_KEY_FILE": active.key_file}
+            standby.start(wait=False)
+            wait_for("the standby has started", lambda: '"started"' in standby.log(), 120)
+            self.assertEqual(standby.call("GET", "/health/live").status, 200)
+            for node in (standby, active):
+                self.assertEqual(node.stop(), 0)
+                self.assertEqual({(line["region"], line["shard"]) for line in parse(node.log())}, {("eu-west", 2)})
+
     def failed_start(self, *flags, stderr=subprocess.PIPE, **settings):
         done = subprocess.run([PROGRAM, "serve", *flags], env={**clean_environment(), **settings}, text=True,
                               stdin=subprocess.DEVNULL, stderr=stderr, timeout=60)
@@ -53,7 +67,8 @@ class Identity(unittest.TestCase):
 
     def test_an_invalid_setting_is_logged_with_the_valid_ones(self):
         for flags, settings, wanted in (
-                ([], {"GS_REGION": "eu-west"}, {"region": "eu-west"}),
+                ([], {"GS_REGION": "eu-west", "GS_SHARD": "0/3"}, {"region": "eu-west", "shard": 0}),
+                ([], {"GS_REGION": "eu-west", "GS_SHARD": "3/3"}, {"region": "eu-west"}),
                 (["--region", "asia"], {"GS_REGION": "eu-west"}, {"region": "asia"}),
                 (["--dev", "--http-log", "loud"], {}, {"region": "dev"}),
                 ([], {"GS_REGION": "no name"}, {})):
@@ -61,7 +76,8 @@ class Identity(unittest.TestCase):
             self.assertEqual({name: line[name] for name in ("region", "shard") if name in line}, wanted)
 
     def test_a_terminal_gets_them_after_the_message(self):
-        for settings, ending in (({"GS_REGION": "eu-west"}, " [eu-west]"),):
+        for settings, ending in (({"GS_REGION": "eu-west"}, " [eu-west]"), ({"GS_SHARD": "0/2"}, " [shard 0]"),
+                                 ({"GS_REGION": "eu-west", "GS_SHARD": "1/2"}, " [eu-west, shard 1]")):
             master, slave = os.openpty()
             self.addCleanup(os.close, master)
             self.addCleanup(os.close, slave)

@@ -665,10 +665,14 @@ int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *dat
     return error != 0 ? error : in_data_dir(config, "", "/notes", &config->notes_directory);
 }
 
-/* Runs before the settings are validated, so that the log line about an invalid setting also names the region. */
+/* Runs before the settings are validated, so that the log line about an invalid setting also names region and shard. */
 static void identify_log(const char *values[SETTING_COUNT]) {
     const char *region = values[REGION];
-    gs_log_identify(region != NULL && gs_region_name_valid(region, strlen(region)) ? region : NULL, -1);
+    struct gs_shard shard = {0};
+    const bool has_shard =
+        values[SHARD] != NULL && gs_shard_parse(gs_slice_make(values[SHARD], strlen(values[SHARD])), &shard);
+    gs_log_identify(region != NULL && gs_region_name_valid(region, strlen(region)) ? region : NULL,
+                    has_shard ? (int)shard.index : -1);
 }
 
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
