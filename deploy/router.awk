@@ -53,10 +53,18 @@ function address(shard, column) {
     return "\"" addresses[shard, column] "\"" (resolve ? " resolvers dns init-addr none" : "")
 }
 
+function load_lua(    path) {
+    read_file("router.lua")
+    path = ENVIRON["ROUTER_FILES"] "/router.lua"
+    if (index(path, "'")) path = replace(path, "'", "'\\''")
+    return "    lua-load '" path "'\n"
+}
+
 function frontend(text,    rules) {
     rules = read_file("router.cfg")
     rules = replace(substr(rules, position(rules, "\n\n") + 1), "@SHARDS@", shards)
     text = select_branches(substr(text, position(text, "\nglobal\n") + 1), any_standby)
+    if (any_standby) text = replace(text, "    hard-stop-after ", load_lua() "    hard-stop-after ")
     text = replace(text, "\"server\":", "\"shard\":\"%[var(txn.shard)]\",\"server\":")
     text = replace(text, "\"detail\":\"the node ", "\"shards\":" shards ",\"detail\":\"the node ")
     text = replace(text, "\"Retry-After, X-Request-Id\"", "\"Retry-After, X-Request-Id, Shard\"")
@@ -80,10 +88,8 @@ function backends(text, shard) {
     if (!has_b[shard]) return text
     text = replace(text, "\"${GS_PROXY_NODE_B}\"", address(shard, 4))
     text = replace(text, "\"${GS_PROXY_STREAM_B}\"", address(shard, 5))
-    # After a reload, both processes count as ready until their first checks. Delay a request that arrives meanwhile,
-    # so that it does not go to the standby.
-    text = replace(text, "    use-server a ", "    tcp-request inspect-delay 1s\n" \
-        "    tcp-request content accept if { nbsrv(ready) lt 2 } || WAIT_END\n    use-server a ")
+    text = replace(text, "    use-server a ",
+        "    http-request lua.await_checks ready_" shard " if { nbsrv(ready) eq 2 }\n    use-server a ")
     return replace(text, "(ready", "(ready_" shard)
 }
 
