@@ -55,7 +55,9 @@ class Players(unittest.TestCase):
                     continue
                 names, query, body = ALLOWED[operation.id.removesuffix("Head")]
                 self.assertIn(status(operation, query, body), (200, 201))
-                for name in {each["name"] for each in operation.parameters if each["in"] == "query"} - names:
+                self.assertIn(status(operation, f"{query}{'&' if query else '?'}shard=0", body), (200, 201))
+                others = {each["name"] for each in operation.parameters if each["in"] == "query"} - names - {"shard"}
+                for name in others:
                     self.assertEqual(status(operation, f"{query}{'&' if query else '?'}{name}=1", body), 403, name)
         self.assertEqual(node.state("player/ada"), {"friends": ["bob"], "name": "Ada"})
 

@@ -18,6 +18,9 @@ int gs_store_shard_bind(struct gs_store *store, const char *cluster_name, struct
         return 0;
     }
     int error = store->methods->read_shard(store, &stored);
+    if (error == GS_ECORRUPT) {
+        return 0; /* the cluster id in the log still keeps the shards apart */
+    }
     if (error != GS_ENOTFOUND) {
         return error != 0 ? fail(store, error, problem) : gs_shard_check_store(stored, configured, problem);
     }

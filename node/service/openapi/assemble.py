@@ -134,6 +134,7 @@ class Assembler:
             operation["x-scope"] = scope
             needs = f"Requires a token with the `{scope}` scope. {PATTERNS[patterns]}".strip()
             if "x-players" in operation:
+                operation["x-players"] = [*operation["x-players"], "shard"]
                 needs += " A player token can also call it, as far as the `access` rules of the schemas allow."
             operation["description"] = (operation.get("description", "").rstrip() + "\n\n" + needs).strip()
 

@@ -65,7 +65,7 @@ def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: 
         members.append(".repeatable = true")
     if parameter.get("required"):
         members.append(".required = true")
-    if parameter["name"] in for_players or parameter["name"] == "shard":
+    if parameter["name"] in for_players:
         members.append(".for_players = true")
     unknown = set(schema) - WORDS
     if unknown:
