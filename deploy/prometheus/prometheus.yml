@@ -22,3 +22,8 @@ scrape_configs:
       #   labels: {instance: eu-west, process: a}
       # - targets: ["127.0.0.1:8094"]
       #   labels: {instance: eu-west, process: b}
+      # With GS_SHARD (deploy/up.sh --shards 2), list each shard of a region instead of the region's router:
+      # - targets: ["127.0.0.1:8117"]
+      #   labels: {instance: eu-west, shard: "0"}
+      # - targets: ["127.0.0.1:8147"]
+      #   labels: {instance: eu-west, shard: "1"}

@@ -5,6 +5,7 @@ usage: alerts.py SOURCE
 
 Prometheus' own promtool checks the rules, the example of a configuration, and what the rules make of the series below.
 """
+import json
 import pathlib
 import re
 import shutil
@@ -60,6 +61,8 @@ CASES = {
                              "eu has had no successful backup for more than 26 hours"),
     "GlobalStateNoProviderKeys": ([gauge("gs_jwks_keys", 2, 0)],
                                   "eu has no key of the identity provider, so players cannot sign in"),
+    "GlobalStateShardLabel": ([gauge("gs_shards", 1, 3)],
+                              "eu is one of 3 shards, but its scrape target has no label `shard`"),
     "GlobalStateAnomaly": ([counter("gs_anomalies_total", 1)],
                            "eu detected unusually large gains or frequent changes"),
     "GlobalStateUnreachable": ([problem("peer_lost", "us")], "eu cannot reach us"),
@@ -125,6 +128,45 @@ FURTHER_CASES = [
     ("GlobalStateBackupOld", [LONG_RUNNING, STANDBY], False),
 ]
 
+# Two shards of one region: the healthy shard must not hide the other one's condition.
+ZERO, ONE = ',shard="0"', ',shard="1"'
+FURTHER_CASES += [
+    ("GlobalStateDown", [gauge("gs_active", 1, 1, ZERO), gauge("up", 0, 0, ONE)], True),
+    ("GlobalStateStandbyDown", [gauge("gs_active", 1, 1, ZERO), gauge("up", 0, 0, ONE)], False),
+    ("GlobalStateNoActive", [gauge("gs_active", 1, 1, ZERO), gauge("gs_active", 0, 0, ONE),
+                             *(gauge("gs_info", 1, 1, shard + ',region="eu"') for shard in (ZERO, ONE))], True),
+    ("GlobalStateErrors", [counter("gs_http_requests_total", 60, ONE + ',status="5xx"'),
+                           counter("gs_http_requests_total", 60000, ZERO + ',status="2xx"')], True),
+    ("GlobalStateStoreAway", [gauge("gs_active", 0, 0, ZERO), gauge("gs_store_up", 0, 0, ONE)], True),
+    ("GlobalStateDiffers", [counter("gs_verify_repaired_total", 1, ZERO),
+                            counter("gs_verify_differing_total", 1, ONE)], True),
+    ("GlobalStateShardLabel", [gauge("gs_shards", 2, 2, ZERO)], False),
+]
+
+
+def in_shard(series, summary):
+    """The same case in shard 0, whose alert must name that shard."""
+    return [(name.replace(NODE, NODE + ZERO), values) for name, values in series], "Shard 0: " + summary
+
+
+def panel_group(folder):
+    """The Grafana panels separate two shards of a region, and count the region only while both are up."""
+    panels = json.loads((folder / "../grafana/globalstate.json").read_text(encoding="utf-8"))["panels"]
+    queries = {panel["title"]: panel["targets"][0]["expr"] for panel in panels if panel.get("targets")}
+    series = [gauge("up", 1, 1, ZERO), gauge("up", 1, 0, ONE), gauge("gs_ready", 1, 1, ZERO),
+              (f"gs_ready{{{NODE}{ONE}}}", f"1x{PHASE - 1} stale"),
+              gauge("gs_backup_age_seconds", 5, 5, ZERO), gauge("gs_backup_age_seconds", 7, 7, ONE)]
+    ages = {'{instance="eu"%s}' % shard: age for shard, age in ((ZERO, 5), (ONE, 7))}
+    cases = [("Regions up", ".*", 1, {"{}": 1}), ("Regions up", ".*", 2, {"{}": 0}),
+             ("Regions ready", ".*", 1, {"{}": 1}), ("Regions ready", ".*", 2, {"{}": 0}),
+             ("Time since last backup", ".*", 1, ages),
+             ("Time since last backup", "1", 1, {'{instance="eu",shard="1"}': 7})]
+    return {"interval": "1m", "input_series": [{"series": name, "values": values} for name, values in series],
+            "promql_expr_test": [{"expr": queries[title].replace("$region", ".*").replace("$shard", shard),
+                                  "eval_time": f"{number * PHASE - 1}m",
+                                  "exp_samples": [{"labels": key, "value": value} for key, value in samples.items()]}
+                                 for title, shard, number, samples in cases]}
+
 
 def labels_of(series):
     return {name: value for name, value in re.findall(r'(\w+)="([^"]*)"', series) if value and name != "le"}
@@ -165,14 +207,20 @@ def main():
     names = {rule["alert"] for rule in rules}
     if names != set(CASES):
         sys.exit(f"alerts.py: without a case, or without a rule: {sorted(names ^ set(CASES))}")
+    unnamed = [rule["alert"] for rule in rules
+               if 'shard=""' not in rule["expr"] and "$labels.shard" not in rule["annotations"]["summary"]]
+    if unnamed:
+        sys.exit(f"alerts.py: these summaries do not name the shard: {unnamed}")
     run("check", "rules", folder / "alerts.yml")
     run("check", "config", folder / "prometheus.yml")
     with tempfile.TemporaryDirectory() as place:
         tests = pathlib.Path(place, "tests.yml")
+        groups = [group(rule, *CASES[rule["alert"]]) for rule in rules]
+        groups += [group(rule, *in_shard(*CASES[rule["alert"]])) for rule in rules
+                   if ", shard" in rule["expr"] and len(CASES[rule["alert"]]) == 2]  # the long cases are slow
+        groups += [further_group(*case) for case in FURTHER_CASES] + [panel_group(folder)]
         tests.write_text(yaml.safe_dump({"rule_files": [str(folder / "alerts.yml")], "evaluation_interval": "1m",
-                                         "tests": [group(rule, *CASES[rule["alert"]]) for rule in rules] +
-                                                  [further_group(*case) for case in FURTHER_CASES]}),
-                         encoding="utf-8")
+                                         "tests": groups}), encoding="utf-8")
         run("test", "rules", tests)
 
 

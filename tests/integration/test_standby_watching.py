@@ -87,7 +87,7 @@ class Watching(unittest.TestCase):
             def value(title):
                 panels = json.loads((DEPLOY / "grafana/globalstate.json").read_text(encoding="utf-8"))["panels"]
                 query = next(panel for panel in panels if panel["title"] == title)["targets"][0]["expr"]
-                return sorted(number for _, number in prometheus.query(query.replace("$region", ".*")))
+                return sorted(number for _, number in prometheus.query(re.sub(r"\$region|\$shard", ".*", query)))
 
             def is_rejecting():
                 self.assertEqual(second.call("GET", "/cluster").status, 503)

@@ -71,7 +71,7 @@ class Watching(unittest.TestCase):
         self.assertGreater(len(queries), 20)
         for title, expression in queries:
             with self.subTest(title):
-                expression = expression.replace("$region", ".*").replace("$__rate_interval", "5m")
+                expression = re.sub(r"\$region|\$shard", ".*", expression).replace("$__rate_interval", "5m")
                 self.assertIsNone(re.search(r"\$", expression), expression)
                 wait_for(f"{title}: {expression}", lambda: prometheus.query(expression), 15)
 
@@ -81,7 +81,7 @@ class Watching(unittest.TestCase):
         asked = set(re.findall(r'\b(?:gs|process)_\w+(?:{[^}]*})?(?=[ )[]|$)', text, re.MULTILINE))
         self.assertGreater(len(asked), 15)
         for series in asked:
-            if not series.startswith(("gs_problem", *OF_STANDBYS)) and "redis" not in series:
+            if not series.startswith(("gs_problem", "gs_shards", *OF_STANDBYS)) and "redis" not in series:
                 with self.subTest(series):
                     wait_for(series, lambda: prometheus.query(series), 15)  # a scrape that times out hides it
 
