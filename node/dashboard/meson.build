@@ -33,6 +33,8 @@ dashboard_page = files(
   'page/regions.js',
   'page/rights.js',
   'page/rules.js',
+  'page/shard.js',
+  'page/shards.js',
   'page/standby.js',
   'page/style.css',
   'page/subscriptions.js',

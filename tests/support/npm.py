@@ -1,6 +1,7 @@
 """Tools of others from npm, for tests: what a package-lock.json names, by content, in a folder of the build."""
 from __future__ import annotations
 
+import fcntl
 import filecmp
 import os
 import shutil
@@ -21,14 +22,22 @@ def run(folder: str, *command: str) -> None:
         sys.exit("\n".join([*said[-40:], f"FAILED: {' '.join(command)} ended with {done.returncode}", *reasons]))
 
 
+def is_copy(original: str, copy: str) -> bool:
+    return os.path.exists(copy) and filecmp.cmp(original, copy, shallow=False)
+
+
 def install(source: str, folder: str, *files: str) -> None:
-    """Copies the files, and installs the packages once: until the lock changes."""
+    """Copies the files, and installs the packages once: until the lock changes. Tests may share a folder."""
     if os.path.exists(CERTIFICATES):
         os.environ.setdefault("NODE_EXTRA_CA_CERTS", CERTIFICATES)
     lock, installed = os.path.join(source, "package-lock.json"), os.path.join(folder, "installed-lock.json")
     os.makedirs(folder, exist_ok=True)
-    for name in (".npmrc", "package.json", "package-lock.json", *files):
-        shutil.copyfile(os.path.join(source, name), os.path.join(folder, name))
-    if not (os.path.exists(installed) and filecmp.cmp(lock, installed, shallow=False)):
-        run(folder, "npm", "ci", "--ignore-scripts", "--no-progress", "--no-fund", "--no-audit")
-        shutil.copyfile(lock, installed)
+    with open(os.path.join(folder, "installing"), "w", encoding="utf-8") as turn:
+        fcntl.flock(turn, fcntl.LOCK_EX)
+        for name in (".npmrc", "package.json", "package-lock.json", *files):
+            original, copy = os.path.join(source, name), os.path.join(folder, name)
+            if not is_copy(original, copy):  # another test may be reading it
+                shutil.copyfile(original, copy)
+        if not is_copy(lock, installed):
+            run(folder, "npm", "ci", "--ignore-scripts", "--no-progress", "--no-fund", "--no-audit")
+            shutil.copyfile(lock, installed)

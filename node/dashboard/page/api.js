@@ -55,6 +55,9 @@ export function claims() {
   }
 }
 
+/** The shard that requests name, which shard.js sets. `count` is 0 without shards. */
+export const shard = { index: 0, count: 0, isRouter: false };
+
 /** True where the node wants no tokens. */
 export const open = { value: false };
 
@@ -94,8 +97,8 @@ async function listen(body, hear) {
 
 /**
  * @param {string} method @param {string} path @param {unknown} [body]
- * @param {{signal?: AbortSignal | undefined, headers?: Record<string, string>, hear?: (data: any) => void}} [options]
- *   `hear` gets each server-sent event, until the answer ends
+ * @param {{signal?: AbortSignal | undefined, headers?: Record<string, string>, hear?: (data: any) => void, shard?: number}} [options]
+ *   `hear` gets each server-sent event, until the answer ends; `shard` replaces the tab's shard
  * @returns {Promise<any>}  the JSON, or text where it is none; null for 204
  */
 export async function call(method, path, body, options = {}) {
@@ -103,6 +106,7 @@ export async function call(method, path, body, options = {}) {
   const headers = { ...options.headers };
   const bearer = token();
   if (bearer) headers["Authorization"] = `Bearer ${bearer}`;
+  if (shard.count > 0) headers["Shard"] = String(options.shard ?? shard.index);
   if (body !== undefined) headers["Content-Type"] = "application/json";
   let answer, text;
   try {
@@ -122,7 +126,8 @@ export async function call(method, path, body, options = {}) {
     throw options.signal?.aborted ? error : noResponse();
   }
   const value = type.includes("json") && text ? parse(text) : text || null;
-  if (!answer.ok && path !== "/health") throw new Refused(answer.status, value ?? {});
+  // An unhealthy node describes itself at /health. A problem document there is the router's.
+  if (!answer.ok && (path !== "/health" || value?.shards !== undefined)) throw new Refused(answer.status, value ?? {});
   return value;
 }
 

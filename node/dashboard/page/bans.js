@@ -1,9 +1,10 @@
 // @ts-check
 /** Bans and unbans token subjects, and displays the bans that concern an aggregate. */
-import { Refused, call, claims, get, mayAdminister, open } from "./api.js";
+import { Refused, claims, get, mayAdminister, open } from "./api.js";
 import { ask } from "./ask.js";
 import { h } from "./dom.js";
 import { moment, time } from "./format.js";
+import { callAll, reachOf } from "./shard.js";
 
 const SUBJECTS = 6, REFRESH_MS = 30_000;
 
@@ -17,16 +18,17 @@ export const mayBan = (subject) => mayAdminister() && !open.value && subject !==
 export const ban = (subjects) => ask({
   title: subjects.length === 1 ? `Ban ${subjects[0]}?` : "Ban a subject?", button: "Ban", danger: true,
   text: [h("p", null, "Every region rejects all requests whose token has this subject. Existing data is not changed. The reason is also stored with the ban, where tokens with the scope state:read or events:read can read it."),
+    reachOf("bans"),
     h("label", null, "Token subject", h("select", { name: "subject" }, subjects.map((subject) => h("option", { value: subject }, subject)))),
     h("p", { class: "warn" }, "A ban of a player does not stop a game server from writing for that player. A ban of a game server blocks all of that server's requests."),
     h("label", null, "Until (leave empty for a permanent ban)", h("input", { type: "datetime-local", name: "until" }))],
-  act: ({ reason, form, options }) => call("POST", pathOf(String(form.get("subject"))), { reason, until: moment(String(form.get("until"))) || null }, options),
+  act: ({ reason, form, options }) => callAll("POST", pathOf(String(form.get("subject"))), { reason, until: moment(String(form.get("until"))) || null }, options),
 });
 
 /** @param {string} subject */
 const unban = (subject) => ask({
-  title: `Unban ${subject}?`, button: "Unban", text: h("p", null, `Every region accepts requests from ${subject} again.`),
-  act: ({ reason, options }) => call("DELETE", pathOf(subject), { reason }, options),
+  title: `Unban ${subject}?`, button: "Unban", text: [h("p", null, `Every region accepts requests from ${subject} again.`), reachOf("bans")],
+  act: ({ reason, options }) => callAll("DELETE", pathOf(subject), { reason }, options),
 });
 
 /**

@@ -1,6 +1,6 @@
 // @ts-check
 /** Exports and erases one aggregate, and displays an erased one. */
-import { Refused, at, call, every, get, mayOn } from "./api.js";
+import { Refused, at, call, every, get, mayOn, shard } from "./api.js";
 import { InvalidInput, ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { count, time } from "./format.js";
@@ -41,6 +41,7 @@ export const erase = ({ type, id }) => ask({
   title: `Erase ${type} ${id}?`, button: "Erase permanently", danger: true,
   text: [h("p", null, "Every region erases the aggregate's state and history, and rejects all later writes to this ID. An erasure cannot be undone."),
     h("p", { class: "warn" }, "The type, the ID and the reason are retained permanently, so do not put personal data into the reason."),
+    shard.count > 1 && h("p", null, "This erases one aggregate in one shard. To erase the data of a subject's events in all shards, run ", h("code", null, "globalstate erase --actor"), " against each region's router."),
     h("label", null, `Enter ${id} to confirm`, h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" }))],
   act: ({ reason, form, options }) => {
     if (form.get("confirm") !== id) throw new InvalidInput(`Enter the ID ${id} to confirm the erasure.`);

@@ -5,7 +5,7 @@
  * The stream is a bell: a round subscribes from now on, looks, and ends with the first change. So nothing falls between
  * two looks, and a region with 50,000 changes a second costs the page what one with a single change does.
  */
-import { call, get, open, pause, token, visible } from "./api.js";
+import { call, get, open, pause, shard, token, visible } from "./api.js";
 import { h } from "./dom.js";
 
 const AGAIN_MS = 2000, IDLE_MS = 30_000, CONNECT_MS = 10_000;
@@ -18,6 +18,7 @@ const REST = 3;
 async function connect(signal) {
   const port = (await get("/health", signal)).checks?.stream?.port;
   if (!port) return null;
+  if (shard.isRouter) return dial(location.origin.replace(/^http/, "ws"), signal);
   // Behind TLS the shipped proxy serves /stream at the page's own port.
   const origins = location.protocol === "https:" ? [`wss://${location.host}`, `wss://${location.hostname}:${port}`] : [`ws://${location.hostname}:${port}`];
   for (const origin of origins) {
@@ -29,8 +30,9 @@ async function connect(signal) {
 
 /** @param {string} origin @param {AbortSignal} signal @returns {Promise<WebSocket | null>} */
 async function dial(origin, signal) {
-  const ticket = open.value && !token() ? "" : `?ticket=${encodeURIComponent((await call("POST", "/stream/ticket", undefined, { signal })).ticket)}`;
-  const socket = new WebSocket(`${origin}/stream${ticket}`);
+  const query = new URLSearchParams(shard.count > 0 ? { shard: String(shard.index) } : {});
+  if (!open.value || token()) query.set("ticket", (await call("POST", "/stream/ticket", undefined, { signal })).ticket);
+  const socket = new WebSocket(`${origin}/stream${String(query) && `?${query}`}`);
   const timer = setTimeout(() => socket.close(), CONNECT_MS);
   await new Promise((resolve) => { socket.onopen = socket.onclose = resolve; });
   clearTimeout(timer);

@@ -1,6 +1,6 @@
 // @ts-check
 /** The frame: who is signed in, which page is shown, and what happens when one fails. */
-import { Refused, claims, get, may, open, setToken, takeToken, token } from "./api.js";
+import { Refused, claims, get, may, open, setToken, shard, takeToken, token } from "./api.js";
 import { h, show } from "./dom.js";
 import { remember, readCluster } from "./regions.js";
 import { world } from "./world.js";
@@ -12,6 +12,8 @@ import { sync } from "./sync.js";
 import { analytics } from "./analytics.js";
 import { audit } from "./audit.js";
 import { events } from "./events.js";
+import { readHealth, selector, shardOf, switchTo } from "./shard.js";
+import { shards } from "./shards.js";
 import { standBy } from "./standby.js";
 import { subscriptions } from "./subscriptions.js";
 
@@ -30,6 +32,7 @@ const PAGES = [
   { path: "analytics", name: "Analytics", scope: "events:read", view: analytics },
   { path: "subscriptions", name: "Subscriptions", scope: "events:read", view: subscriptions },
   { path: "audit", name: "Audit", scope: "audit:read", view: audit },
+  { path: "shards", name: "Shards", scope: null, view: shards },
 ];
 
 const body = document.body;
@@ -47,13 +50,25 @@ function theme() {
   localStorage.setItem("globalstate-theme", next);
 }
 
+const offered = () => PAGES.filter((page) => page.view !== shards || shard.isRouter);
+
+const addressParts = () => location.hash.replace(/^#\/?/, "").split("/").map((part) => { try { return decodeURIComponent(part); } catch { return part; } });
+
+/** An aggregate is displayed in the shard that owns it. Returns true if that takes a reload. */
+function followsAggregate() {
+  const [page, , id] = addressParts(), owner = shard.isRouter && page === "state" && id ? shardOf(id) : shard.index;
+  if (owner !== shard.index) switchTo(owner);
+  return owner !== shard.index;
+}
+
 /** @param {Page | undefined} current */
 function frame(current) {
   const who = claims().sub;
   show(/** @type {HTMLElement} */ (document.getElementById("bar")),
     h("a", { class: "brand", href: "#/" }, "Global State"),
     h("span", { class: "here" }, health?.region ?? "…"),
-    h("nav", { "aria-label": "Pages" }, PAGES.filter((page) => page.scope === null || may(page.scope)).map((page) =>
+    selector(`#/${addressParts().slice(0, ["state", "rules"].includes(current?.path ?? "") ? 2 : 1).map(encodeURIComponent).join("/")}`),
+    h("nav", { "aria-label": "Pages" }, offered().filter((page) => page.scope === null || may(page.scope)).map((page) =>
       h("a", { href: `#/${page.path}`, "aria-current": page === current ? "page" : null }, page.name))),
     h("span", { class: "who", title: who }, open.value ? "authentication off" : who ?? ""),
     h("button", { class: "plain", onclick: theme, title: "Toggle dark mode", "aria-label": "Toggle dark mode" }, "◐"),
@@ -96,7 +111,7 @@ function failed(error, of) {
   if (error instanceof Refused && error.code === "standby") started = false;
   const lacks = error instanceof Refused && error.status === 403;
   const away = error instanceof Refused && [0, 429, 502, 503, 504].includes(error.status);
-  show(root, h("section", { class: "failed", role: "alert" }, h("h1", null, lacks ? "Access denied" : away ? "The node is unavailable" : "The request failed"),
+  show(root, h("section", { class: "failed", role: "alert" }, h("h1", null, lacks ? "Access denied" : away ? `${shard.isRouter ? `Shard ${shard.index}` : "The node"} is unavailable` : "The request failed"),
     h("p", null, error instanceof Error ? error.message : String(error)),
     away && h("p", { class: "quiet" }, "The page retries every 2 seconds."),
     !lacks && h("button", { onclick: again }, "Retry")));
@@ -106,9 +121,10 @@ function failed(error, of) {
 
 async function route() {
   const signal = begin();
-  const parts = location.hash.replace(/^#\/?/, "").split("/").map((part) => { try { return decodeURIComponent(part); } catch { return part; } });
-  const current = PAGES.find((page) => page.path === parts[0]) ?? PAGES[0];
-  document.title = `${current?.name} – ${health?.region ?? "Global State"}`;
+  if (followsAggregate()) return;
+  const parts = addressParts();
+  const current = offered().find((page) => page.path === parts[0]) ?? PAGES[0];
+  document.title = `${current?.name} – ${health?.region ?? "Global State"}${shard.count > 0 ? `, shard ${shard.index}` : ""}`;
   frame(current);
   if (!current) return;
   const view = current.path === "" && !may("sync:read") ? PAGES.find((page) => page.scope === null) ?? current : current;
@@ -128,7 +144,7 @@ async function start() {
   const signal = begin();
   started = false;
   try {
-    health = await get("/health");
+    health = await readHealth();
     if (health.role === "standby") {
       frame(undefined);
       await standBy(root, health, signal);
@@ -142,7 +158,8 @@ async function start() {
     }
     if (may("sync:read")) remember(await readCluster(signal));
   } catch (error) {
-    if (signal.aborted) return;
+    if (signal.aborted || followsAggregate()) return;
+    if (shard.isRouter && addressParts()[0] === "shards") return route(); // this page does not need the selected shard
     frame(undefined);
     failed(error, signal);
     return;
@@ -176,5 +193,6 @@ addEventListener("hashchange", () => {
   takeToken();
   if (token() !== before) start();
   else if (started) route();
+  else if (shard.isRouter) start();
 });
 start();

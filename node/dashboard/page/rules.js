@@ -4,6 +4,7 @@ import { Refused, at, call, every, get, may, mayOn } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { count, list, number, parse, stringify, time, violated } from "./format.js";
+import { callAll, reachOf } from "./shard.js";
 
 const STEP_MS = 500, SHOWN = 100;
 /** To begin with. */
@@ -109,13 +110,15 @@ export async function rules(root, signal, parts) {
   });
   const use = withSchema(async (schema) => {
     const path = `/schema/${encodeURIComponent(type)}`;
-    const plan = await call("PUT", `${path}?dryRun=true`, schema, { signal });
-    const done = await ask({ title: `Apply this schema to the type ${type}?`, button: "Apply", act: ({ options }) => call("PUT", path, schema, options),
-      text: [h("p", null, "Every region will reject writes that violate the schema."), playerAccess(schema), contradictions(plan)] });
+    const plans = await callAll("PUT", `${path}?dryRun=true`, schema, { signal });
+    const done = await ask({ title: `Apply this schema to the type ${type}?`, button: "Apply", act: ({ options }) => callAll("PUT", path, schema, options),
+      text: [h("p", null, "Every region will reject writes that violate the schema."), reachOf("schemas"), playerAccess(schema),
+        plans.map((plan, index) => [plans.length > 1 && h("h3", null, `Shard ${index}`), contradictions(plan)])] });
     if (done) known.set(type, schema);
   });
   const free = () => ask({ title: `Delete the schema of the type ${type}?`, button: "Delete schema", danger: true,
-    act: ({ options }) => call("DELETE", `/schema/${encodeURIComponent(type)}`, undefined, options), text: h("p", null, "Existing data is not changed. No region will validate writes to this type.") })
+    act: ({ options }) => callAll("DELETE", `/schema/${encodeURIComponent(type)}`, undefined, options),
+    text: [h("p", null, "Existing data is not changed. No region will validate writes to this type."), reachOf("schemas")] })
     .then((done) => { if (done && known.delete(type)) draw(); });
   function draw() {
     show(root, h("header", { class: "top" }, h("h1", null, "Rules"), h("p", { class: "quiet" }, "The schema of each aggregate type. Backtest a change before you apply it.")),

@@ -1,0 +1,38 @@
+"""The dashboard behind the router of three shards.   usage: test_dashboard_shards.py GLOBALSTATE FOLDER
+
+Installs the packages of package-lock.json into FOLDER, and saves screenshots in FOLDER/shots."""
+import json, os, subprocess, sys, time
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
+from cluster import token  # noqa: E402
+from shard_cluster import ShardCluster, id_in  # noqa: E402
+import npm  # noqa: E402
+
+PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
+EU = "eu-west"
+
+
+def main():
+    npm.install(HERE, FOLDER, "harness.mjs", "shards.mjs")
+    shots = os.path.join(FOLDER, "shots")
+    os.makedirs(shots, exist_ok=True)
+    with ShardCluster(PROGRAM, shards=3, regions=[EU]) as sharded:
+        router, failing = sharded.routers[EU], sharded.shards[1][EU]
+        settings = {"node": router.url, "single": f"http://127.0.0.1:{sharded.shards[2][EU].http_port}",
+                    "ids": [id_in(shard, 3, "realm") + "::ada" for shard in range(3)], "shots": shots,
+                    "token": token(exp=int(time.time()) + 3600)}
+        with subprocess.Popen(["node", "shards.mjs", json.dumps(settings)], cwd=FOLDER, text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as browser:
+            for line in browser.stdout:
+                if line == "stop\n":
+                    failing.stop()
+                else:
+                    failing.start()
+                    router.wait_serves(1)
+                print("done", file=browser.stdin, flush=True)
+    return browser.returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main())
