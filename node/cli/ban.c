@@ -4,6 +4,7 @@
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 #include "node/cli/subject_path.h"
 
 #include <globalstate/codec.h>
@@ -16,7 +17,7 @@ enum { SUBJECT_MAX = 256 }; /* bytes, as in tokens */
 
 struct request {
     const char *command; /* "ban" or "unban" */
-    const char *subject, *url, *token_file, *reason, *until;
+    const char *subject, *url, *token_file, *reason, *until, *shard;
     bool json;
 };
 
@@ -32,8 +33,13 @@ static int make_body(const struct request *request, struct gs_buffer *body) {
     return body->failed;
 }
 
-static void print_done(const struct request *request, const struct gs_http_answer *answer) {
+static void print_done(const struct request *request, const struct gs_shards *shards,
+                       const struct gs_http_answer *answer) {
     bool bans = strcmp(request->command, "ban") == 0;
+    char list[GS_SHARDS_LIST_SIZE];
+    if (!request->json && shards->count > 0) {
+        gs_print("%s: ", gs_shards_list(gs_shards_selected(shards), list));
+    }
     if (request->json && bans) {
         gs_print("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
     } else if (request->json) {
@@ -51,33 +57,57 @@ static void print_done(const struct request *request, const struct gs_http_answe
     }
 }
 
-static int ask(const struct request *request, const char *token) {
-    struct gs_http_client *client = gs_http_client_new(request->url, token);
-    struct gs_http_answer answer = {0};
+/* Returns the exit status. With `ret_absent`, a subject that is not banned is no error. */
+static int ask(const struct request *request, const struct gs_shards *shards, struct gs_http_answer *answer,
+               bool *ret_absent) {
+    struct gs_http_client *client = gs_http_client_new(request->url, shards->token);
     struct gs_problem problem = {0};
     struct gs_buffer body = {0};
     struct gs_buffer path = {0};
     char refusal[512];
     const char *method = strcmp(request->command, "ban") == 0 ? "POST" : "DELETE";
     int status = 0;
+    gs_http_client_name_shard(client, shards->current);
     gs_subject_path_write(request->subject, "ban", &path);
     gs_buffer_byte(&path, '\0');
     int error = client == NULL || path.failed != 0 || make_body(request, &body) != 0
                     ? gs_problem_set(&problem, GS_ENOMEM, "", "out of memory")
                     : gs_http_client_call(client, method, (const char *)path.bytes,
-                                          gs_slice_make(body.bytes, body.length), NULL, &answer, &problem);
+                                          gs_slice_make(body.bytes, body.length), NULL, answer, &problem);
     if (error != 0) {
         status = gs_cli_fail(request->command, "%s: %s", request->url, problem.detail);
-    } else if (answer.status >= 300) {
-        gs_http_answer_refusal(&answer, refusal, sizeof refusal);
+    } else if (answer->status == 404 && ret_absent != NULL) {
+        *ret_absent = true;
+    } else if (answer->status >= 300) {
+        gs_http_answer_refusal(answer, refusal, sizeof refusal);
         status = gs_cli_fail(request->command, "%s: %s", request->url, refusal);
-    } else {
-        print_done(request, &answer);
     }
     gs_buffer_close(&path);
     gs_buffer_close(&body);
-    gs_buffer_close(&answer.body);
     gs_http_client_free(client);
+    return status;
+}
+
+static int ask_shards(const struct request *request, const char *token) {
+    struct gs_shards shards = {
+        .command = request->command, .url = request->url, .token = token, .option = request->shard};
+    struct gs_http_answer answer = {0};
+    bool is_changed = false;
+    int status = gs_shards_select_all(&shards);
+    /* An earlier attempt may have lifted the ban in some shards. */
+    const bool may_be_absent = status == 0 && gs_shards_are_several(&shards) && strcmp(request->command, "unban") == 0;
+    while (status == 0 && gs_shards_next(&shards)) {
+        bool is_absent = false;
+        gs_shards_record(&shards, ask(request, &shards, &answer, may_be_absent ? &is_absent : NULL));
+        is_changed = is_changed || !is_absent;
+    }
+    status = status != 0 ? status : gs_shards_finish(&shards, GS_SHARDS_REPEAT);
+    if (status == 0 && !is_changed) {
+        status = gs_cli_fail(request->command, "%s is not banned in any shard", request->subject);
+    } else if (status == 0) {
+        print_done(request, &shards, &answer);
+    }
+    gs_buffer_close(&answer.body);
     return status;
 }
 
@@ -103,7 +133,7 @@ static int run(struct request *request, const char *synopsis, struct gs_option *
         options++;
     }
     request->json = options->count > 0;
-    int status = ask(request, (const char *)token.bytes);
+    int status = ask_shards(request, (const char *)token.bytes);
     gs_buffer_close(&token);
     return status;
 }
@@ -115,11 +145,12 @@ int gs_cli_ban(int argc, char **argv) {
         {"until", &request.until, 1, 0, "end of the ban, like 2026-01-31T12:00:00Z (default: indefinite)"},
         {"url", &request.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &request.token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"shard", &request.shard, 1, 0, GS_SHARD_HELP_ALL},
         {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
-    return run(&request, "SUBJECT --reason TEXT [--until TIME] [--url URL] [--token-file FILE] [--json]", options, argc,
-               argv);
+    return run(&request, "SUBJECT --reason TEXT [--until TIME] [--url URL] [--token-file FILE] [--shard I] [--json]",
+               options, argc, argv);
 }
 
 int gs_cli_unban(int argc, char **argv) {
@@ -128,8 +159,10 @@ int gs_cli_unban(int argc, char **argv) {
         {"reason", &request.reason, 1, 0, "reason for lifting the ban, recorded in the event history"},
         {"url", &request.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &request.token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"shard", &request.shard, 1, 0, GS_SHARD_HELP_ALL},
         {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
-    return run(&request, "SUBJECT [--reason TEXT] [--url URL] [--token-file FILE] [--json]", options, argc, argv);
+    return run(&request, "SUBJECT [--reason TEXT] [--url URL] [--token-file FILE] [--shard I] [--json]", options, argc,
+               argv);
 }

@@ -3,6 +3,8 @@
 #ifndef GS_NODE_CLI_COMMAND_LINE_H
 #define GS_NODE_CLI_COMMAND_LINE_H
 
+#include "node/base/shard.h"
+
 #include <globalstate/memory.h>
 
 #include <stdio.h>
@@ -36,6 +38,8 @@ int gs_cli_import(int argc, char **argv);
 /* "globalstate COMMAND: …" on stderr; returns 2 or 1, for `return gs_cli_usage(…)`. */
 int gs_cli_usage(const char *command, const char *format, ...) __attribute__((format(printf, 2, 3)));
 int gs_cli_fail(const char *command, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Makes both functions name this shard from now on, or no shard if it is zeroed. Main thread only. */
+void gs_cli_report_shard(struct gs_shard shard);
 
 /* Prints a document as one line, and closes its buffer. */
 void gs_cli_print_line(FILE *stream, struct gs_buffer *document);

@@ -5,6 +5,7 @@
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 
 #include <globalstate/json.h>
 
@@ -48,8 +49,9 @@ static int ask(struct gs_http_client *client, const char *url, bool *ret_done) {
     return status;
 }
 
-static int confirm(const char *url, const char *token) {
+static int confirm(const char *url, const char *token, struct gs_shard shard) {
     struct gs_http_client *client = gs_http_client_new(url, token);
+    gs_http_client_name_shard(client, shard);
     bool done = false;
     int status = client != NULL ? ask(client, url, &done) : gs_cli_fail(command, "%s", gs_error_message(GS_ENOMEM));
     for (int i = 1; status == 0 && !done && i < ATTEMPTS; i++) {
@@ -70,13 +72,16 @@ static int confirm(const char *url, const char *token) {
 int gs_cli_confirm_disk(int argc, char **argv) {
     const char *url = "http://127.0.0.1:8087";
     const char *token_file = NULL;
+    const char *shard = NULL;
     struct gs_option options[] = {
         {"url", &url, 1, 0, "URL of the node whose /health reports disk_unconfirmed (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"shard", &shard, 1, 0, GS_SHARD_HELP_ONE},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed = gs_options_parse(command, "[--url URL] [--token-file FILE]", argc, argv, options, NULL, 0, &words);
+    int parsed =
+        gs_options_parse(command, "[--url URL] [--token-file FILE] [--shard I]", argc, argv, options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -84,7 +89,9 @@ int gs_cli_confirm_disk(int argc, char **argv) {
     if (gs_region_token(command, token_file, &token) != 0) {
         return 1;
     }
-    int status = confirm(url, (const char *)token.bytes);
+    struct gs_shards shards = {.command = command, .url = url, .token = (const char *)token.bytes, .option = shard};
+    int status = gs_shards_select_one(&shards);
+    status = status != 0 ? status : confirm(url, shards.token, shards.current);
     gs_buffer_close(&token);
     return status;
 }

@@ -4,6 +4,7 @@
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 
 #include "gossip/trust.h"
 
@@ -24,19 +25,21 @@ static struct gs_slice text_of(struct gs_slice object, const char *name) {
     return reader.error == 0 ? text : gs_slice_make("?", 1);
 }
 
-static void print_drained(struct gs_slice drain) {
+static void print_drained(struct gs_slice drain, struct gs_shard shard) {
     const struct gs_slice region = text_of(drain, "region");
     const struct gs_slice to = text_of(drain, "to");
+    gs_shard_print_label(shard);
     gs_print("%.*s is drained and may be stopped: %.*s takes over its homes and rights\n", (int)region.length,
              (const char *)region.bytes, (int)to.length, (const char *)to.bytes);
 }
 
-static void print_left(struct gs_slice answer) {
+static void print_left(struct gs_slice answer, struct gs_shard shard) {
     const struct gs_slice drains = gs_map_get(answer, "drains");
     struct gs_reader reader;
     gs_reader_init(&reader, drains.bytes, drains.length);
     const uint32_t count = gs_read_array(&reader, UINT32_MAX);
     if (count == 0) {
+        gs_shard_print_label(shard);
         gs_print("no region is drained\n");
     }
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {
@@ -45,12 +48,13 @@ static void print_left(struct gs_slice answer) {
         const struct gs_slice returning = gs_map_get(drain, "returning");
         struct gs_reader flag;
         gs_reader_init(&flag, returning.bytes, returning.length);
+        gs_shard_print_label(shard);
         gs_print("%.*s %s\n", (int)region.length, (const char *)region.bytes,
                  gs_read_bool(&flag) ? "returns when all members are linked and it has caught up" : "remains drained");
     }
 }
 
-static int print_answer(const char *url, const struct gs_http_answer *answer, bool ends) {
+static int print_answer(const char *url, struct gs_shard shard, const struct gs_http_answer *answer, bool ends) {
     struct gs_buffer value = {0};
     char refusal[TEXT_MAX] = "";
     if (answer->status != 200) {
@@ -59,14 +63,14 @@ static int print_answer(const char *url, const struct gs_http_answer *answer, bo
     }
     int error = gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, NULL);
     if (error == 0) {
-        (ends ? print_left : print_drained)(gs_slice_make(value.bytes, value.length));
+        (ends ? print_left : print_drained)(gs_slice_make(value.bytes, value.length), shard);
     }
     gs_buffer_close(&value);
     return error == 0 ? 0 : gs_cli_fail(command, "%s: the response is not JSON", url);
 }
 
 /* `region` is a valid name, or NULL. */
-static int ask(const char *url, const char *token, const char *region, bool ends) {
+static int ask(const char *url, const char *token, struct gs_shard shard, const char *region, bool ends) {
     struct gs_http_client *client = gs_http_client_new(url, token);
     struct gs_http_answer answer = {0};
     struct gs_problem problem = {0};
@@ -77,6 +81,7 @@ static int ask(const char *url, const char *token, const char *region, bool ends
     } else if (region != NULL) {
         (void)snprintf(body, sizeof body, "{\"to\":\"%s\"}", region);
     }
+    gs_http_client_name_shard(client, shard);
     int error = client != NULL ? 0 : GS_ENOMEM;
     for (int i = 0; error == 0 && (i == 0 || (answer.status == 504 && i < ATTEMPTS)); i++) {
         gs_buffer_close(&answer.body);
@@ -84,7 +89,7 @@ static int ask(const char *url, const char *token, const char *region, bool ends
         error = gs_http_client_call(client, ends ? "DELETE" : "POST", path, gs_slice_make(body, strlen(body)), NULL,
                                     &answer, &problem);
     }
-    int status = error == 0 ? print_answer(url, &answer, ends)
+    int status = error == 0 ? print_answer(url, shard, &answer, ends)
                             : gs_cli_fail(command, "%s: %s", url,
                                           problem.detail[0] != '\0' ? problem.detail : gs_error_message(error));
     gs_buffer_close(&answer.body);
@@ -97,17 +102,20 @@ int gs_cli_drain(int argc, char **argv) {
     const char *token_file = NULL;
     const char *to = NULL;
     const char *region = NULL;
+    struct gs_shards shards = {.command = command};
     struct gs_option options[] = {
         {"end", NULL, 1, 0, "bring drained regions back instead; --url may name any region"},
         {"to", &to, 1, 0, "region that takes over the homes and rights (default: the nearest one)"},
         {"region", &region, 1, 0, "with --end: the region to bring back (default: all)"},
         {"url", &url, 1, 0, "URL of the node to drain (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
+        {"shard", &shards.option, 1, 0, GS_SHARD_HELP_ALL},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed = gs_options_parse(command, "[--to REGION | --end [--region REGION]] [--url URL] [--token-file FILE]",
-                                  argc, argv, options, NULL, 0, &words);
+    int parsed =
+        gs_options_parse(command, "[--to REGION | --end [--region REGION]] [--url URL] [--token-file FILE] [--shard I]",
+                         argc, argv, options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -126,7 +134,16 @@ int gs_cli_drain(int argc, char **argv) {
     if (gs_region_token(command, token_file, &token) != 0) {
         return 1;
     }
-    int status = ask(url, (const char *)token.bytes, name, ends);
+    shards.url = url;
+    shards.token = (const char *)token.bytes;
+    int status = gs_shards_select_all(&shards);
+    while (status == 0 && gs_shards_next(&shards)) {
+        gs_shards_record(&shards, ask(url, shards.token, shards.current, name, ends));
+    }
+    const char *advice = ends ? GS_SHARDS_REPEAT
+                              : "do not stop the region yet; drain each failed shard with --shard and the URL of its "
+                                "node, because the router does not forward to a node that is draining";
+    status = status != 0 ? status : gs_shards_finish(&shards, advice);
     gs_buffer_close(&token);
     return status;
 }

@@ -7,6 +7,7 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 #include "node/cli/subject_path.h"
 
 #include <globalstate/json_document.h>
@@ -22,19 +23,21 @@ static void on_progress(void *context, uint64_t done) {
     gs_progress_update(context, done);
 }
 
-static void print_report(const char *where, const struct gs_erasure_report *report, bool json) {
+static void print_report(const char *where, struct gs_shard shard, const struct gs_erasure_report *report, bool json) {
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
         if (where != NULL) {
             gs_json_text(&out, "url", where);
         }
+        gs_shard_write_member(shard, &out);
         gs_json_uint(&out, "events", report->events);
         gs_json_uint(&out, "erased", report->erased);
         gs_json_uint(&out, "records", report->records);
         gs_json_end_object(&out);
         gs_cli_print_line(stdout, &out);
     } else {
+        gs_shard_print_label(shard);
         gs_print("%s%s%" PRIu64 " events of this actor; the data of %" PRIu64 " was erased, in %" PRIu64 " records\n",
                  where != NULL ? where : "", where != NULL ? ": " : "", report->events, report->erased,
                  report->records);
@@ -57,7 +60,7 @@ static int erase_store(const char *url, const char *actor, bool json) {
     if (error != 0) {
         status = gs_cli_fail("erase", "after %" PRIu64 " events: %s", report.erased, gs_error_message(error));
     } else {
-        print_report(NULL, &report, json);
+        print_report(NULL, (struct gs_shard){0}, &report, json);
     }
     store->methods->close(store);
     return status;
@@ -114,7 +117,7 @@ static bool go_on(struct gs_slice answer, struct gs_buffer *body) {
     return true;
 }
 
-static int erase_region(const char *url, const char *token, const char *actor, bool json) {
+static int erase_region(const char *url, const char *token, struct gs_shard shard, const char *actor, bool json) {
     struct gs_region_view region = {0};
     struct gs_erasure_report report = {0};
     struct gs_progress progress;
@@ -123,6 +126,7 @@ static int erase_region(const char *url, const char *token, const char *actor, b
     if (gs_region_open(&region, url, token) != 0) {
         return gs_cli_fail("erase", "out of memory");
     }
+    gs_http_client_name_shard(region.client, shard);
     gs_subject_path_write(actor, "erase", &path);
     gs_buffer_byte(&path, '\0');
     gs_buffer_text(&body, "{}");
@@ -143,7 +147,7 @@ static int erase_region(const char *url, const char *token, const char *actor, b
         gs_buffer_close(&value);
     }
     if (status == 0) {
-        print_report(url, &report, json);
+        print_report(url, shard, &report, json);
     }
     gs_buffer_close(&path);
     gs_buffer_close(&body);
@@ -151,13 +155,23 @@ static int erase_region(const char *url, const char *token, const char *actor, b
     return status;
 }
 
+/* A subject's events can be in any shard. */
+static int erase_shards(const char *url, const char *token, const char *shard, const char *actor, bool json) {
+    struct gs_shards shards = {.command = "erase", .url = url, .token = token, .option = shard};
+    int status = gs_shards_select_all(&shards);
+    while (status == 0 && gs_shards_next(&shards)) {
+        gs_shards_record(&shards, erase_region(url, token, shards.current, actor, json));
+    }
+    return status != 0 ? status : gs_shards_finish(&shards, GS_SHARDS_REPEAT);
+}
+
 /* Each region has a copy of its own: one that fails keeps none of the others from it. */
-static int erase_regions(const char *const *urls, uint32_t count, const char *token_file, const char *actor,
-                         bool json) {
+static int erase_regions(const char *const *urls, uint32_t count, const char *token_file, const char *shard,
+                         const char *actor, bool json) {
     struct gs_buffer token = {0};
     int status = gs_region_token("erase", token_file, &token) != 0 ? 1 : 0;
     for (uint32_t i = 0; i < count && (i > 0 || status == 0); i++) {
-        int failed = erase_region(urls[i], (const char *)token.bytes, actor, json);
+        int failed = erase_shards(urls[i], (const char *)token.bytes, shard, actor, json);
         status = status != 0 ? status : failed;
     }
     gs_buffer_close(&token);
@@ -202,6 +216,7 @@ int gs_cli_erase(int argc, char **argv) {
     const char *token_file = NULL;
     const char *reason = NULL;
     const char *name = NULL;
+    const char *shard = NULL;
     struct gs_option options[] = {
         {"actor", &actor, 1, 0, "erase only the data and metadata of the events that this token subject wrote"},
         {"url", urls, GS_REGIONS_MAX, 0,
@@ -210,14 +225,17 @@ int gs_cli_erase(int argc, char **argv) {
         {"store", &store, 1, 0, "with --actor: store of a stopped node, in DATABASE_URL format"},
         {"json", NULL, 1, 0, "print JSON"},
         {"reason", &reason, 1, 0, "with TYPE/ID: the reason, which is retained permanently"},
+        {"shard", &shard, 1, 0,
+         "with --actor and --url: cover only this shard (default: all shards, through the router)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed = gs_options_parse("erase",
-                                  "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--json]\n"
-                                  "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] | "
-                                  "--store URL) [--json]",
-                                  argc, argv, options, &name, 1, &words);
+    int parsed =
+        gs_options_parse("erase",
+                         "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--json]\n"
+                         "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] | "
+                         "--store URL) [--json]",
+                         argc, argv, options, &name, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -225,6 +243,9 @@ int gs_cli_erase(int argc, char **argv) {
     if (name != NULL && (actor != NULL || store != NULL || options[1].count > 1)) {
         return gs_cli_usage("erase",
                             "TYPE/ID takes one --url, and neither --actor nor --store: the erasure replicates");
+    }
+    if (shard != NULL && (name != NULL || store != NULL)) {
+        return gs_cli_usage("erase", "--shard applies only to --actor with --url");
     }
     if (name != NULL) {
         return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", urls[0], token_file,
@@ -234,5 +255,5 @@ int gs_cli_erase(int argc, char **argv) {
         return gs_cli_usage("erase", "give TYPE/ID, or --actor and exactly one of --url and --store");
     }
     return store != NULL ? erase_store(store, actor, json)
-                         : erase_regions(urls, options[1].count, token_file, actor, json);
+                         : erase_regions(urls, options[1].count, token_file, shard, actor, json);
 }

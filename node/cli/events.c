@@ -4,6 +4,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +29,7 @@ struct wanted {
     const char *id;        /* … and its id; NULL: all of them */
     const char *aggregate; /* "type/id"; NULL: the feed */
     const char *cursor;
+    const char *shard; /* the value of --shard */
     bool newest_first;
     bool follow;
     bool json;
@@ -191,6 +193,8 @@ int gs_cli_events(int argc, char **argv) {
         {"newest", NULL, 1, 0, "with TYPE/ID: print the newest events first"},
         {"follow", NULL, 1, 0, "without TYPE/ID: keep running and print new events"},
         {"json", NULL, 1, 0, "print one JSON document per line"},
+        {"shard", &wanted.shard, 1, 0,
+         "without TYPE/ID: the shard whose feed to print; required if --url is the router"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -209,13 +213,21 @@ int gs_cli_events(int argc, char **argv) {
     if (words > 0 && (since != NULL || wanted.follow)) {
         return gs_cli_usage("events", "--since and --follow apply to the event feed and cannot be used with TYPE/ID");
     }
+    if (words > 0 && wanted.shard != NULL) {
+        return gs_cli_usage("events", GS_SHARD_IMPLIED);
+    }
     struct gs_buffer token = {0};
     if (gs_region_token("events", token_file, &token) != 0) {
         return 1;
     }
-    int status = gs_region_open(&wanted.region, url, (const char *)token.bytes) != 0
-                     ? gs_cli_fail("events", "out of memory")
-                     : show(&wanted);
+    struct gs_shards shards = {
+        .command = "events", .url = url, .token = (const char *)token.bytes, .option = wanted.shard};
+    int status = words == 0 ? gs_shards_select_one(&shards) : 0;
+    if (status == 0 && gs_region_open(&wanted.region, url, shards.token) != 0) {
+        status = gs_cli_fail("events", "out of memory");
+    }
+    gs_http_client_name_shard(wanted.region.client, shards.current);
+    status = status != 0 ? status : show(&wanted);
     gs_region_close(&wanted.region);
     gs_buffer_close(&token);
     return status;
@@ -226,10 +238,21 @@ static bool may_try_again(long status) {
     return status < 400 || status >= 500 || status == 409 || status == 429;
 }
 
+/* Determines the shard at the first URL that responds. Cursors belong to a shard, so it stays the same afterward.
+ * Returns an exit status: 1 if the URL is unavailable. */
+static int select_shard(const struct wanted *wanted, const char *url, const char *token, struct gs_shard *ret_shard) {
+    struct gs_shards shards = {.command = wanted->command, .url = url, .token = token, .option = wanted->shard};
+    int status = wanted->id != NULL ? gs_shards_select_owner(&shards, wanted->id) : gs_shards_select_one(&shards);
+    *ret_shard = shards.current;
+    return status;
+}
+
 /* From region to region, with the same cursor: what happens meanwhile is not missed. */
 static int watch(struct wanted *wanted, const char *const *urls, uint32_t url_count, const char *token) {
     char *cursor = strdup(wanted->cursor);
     long pause_ms = PAUSE_MS;
+    struct gs_shard shard = {0};
+    bool has_shard = false;
     int status = 0;
     for (uint32_t at = 0; cursor != NULL && wanted->printed < wanted->limit; at = (at + 1) % url_count) {
         char *next = NULL;
@@ -238,7 +261,13 @@ static int watch(struct wanted *wanted, const char *const *urls, uint32_t url_co
             status = gs_cli_fail(wanted->command, "out of memory");
             break;
         }
-        while (wanted->printed < wanted->limit && (status = show_page(wanted, cursor, &next, &more)) == 0) {
+        if (!has_shard) {
+            status = select_shard(wanted, urls[at], token, &shard);
+            has_shard = status == 0;
+        }
+        gs_http_client_name_shard(wanted->region.client, shard);
+        while (has_shard && wanted->printed < wanted->limit &&
+               (status = show_page(wanted, cursor, &next, &more)) == 0) {
             free(cursor);
             cursor = next;
             pause_ms = PAUSE_MS;
@@ -247,7 +276,7 @@ static int watch(struct wanted *wanted, const char *const *urls, uint32_t url_co
         wanted->page = 1; /* connections may be too short for a whole page */
         gs_region_close(&wanted->region);
         wanted->region = (struct gs_region_view){0};
-        if (status != 0 && !may_try_again(wanted->status)) {
+        if (status == 2 || (status != 0 && !may_try_again(wanted->status))) {
             break;
         }
         const struct timespec pause = {.tv_sec = pause_ms / 1000, .tv_nsec = pause_ms % 1000 * 1000000L};
@@ -281,6 +310,7 @@ int gs_cli_watch(int argc, char **argv) {
         {"limit", &limit, 1, 0, "exit after this many events"},
         {"since", &wanted.cursor, 1, 0, "start at this cursor (default: now)"},
         {"json", NULL, 1, 0, "print one JSON document per line"},
+        {"shard", &wanted.shard, 1, 0, "with TYPE/*: the shard to watch; required if --url is the router"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -294,6 +324,9 @@ int gs_cli_watch(int argc, char **argv) {
     }
     if (!read_watched(&wanted)) {
         return gs_cli_usage("watch", "specify an aggregate such as player/ada, or a type such as 'guild/*'");
+    }
+    if (wanted.id != NULL && wanted.shard != NULL) {
+        return gs_cli_usage("watch", GS_SHARD_IMPLIED);
     }
     wanted.json = options[4].count > 0;
     struct gs_buffer token = {0};

@@ -5,6 +5,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 #include "node/cli/subject_path.h"
 
 #include <globalstate/json_document.h>
@@ -88,13 +89,16 @@ static int show_page(struct gs_region_view *region, const struct gs_buffer *rout
     return status;
 }
 
-static int show(struct gs_region_view *region, const struct gs_buffer *route, const char *from) {
+static int show(struct gs_region_view *region, struct gs_shard shard, const struct gs_buffer *route, const char *from) {
     char *cursor = from != NULL ? strdup(from) : NULL;
     int status = 0;
+    gs_http_client_name_shard(region->client, shard);
     do {
         char *next = NULL;
         status = show_page(region, route, cursor, &next);
-        if (status != 0 && cursor != NULL) {
+        if (status != 0 && cursor != NULL && shard.count > 0) {
+            gs_print_to(stderr, "to resume the export, add: --shard %u --cursor %s\n", shard.index, cursor);
+        } else if (status != 0 && cursor != NULL) {
             gs_print_to(stderr, "to resume the export, add: --cursor %s\n", cursor);
         }
         free(cursor);
@@ -104,29 +108,44 @@ static int show(struct gs_region_view *region, const struct gs_buffer *route, co
     return status;
 }
 
+/* A subject's events can be in any shard, but a cursor belongs to one. */
+static int show_shards(struct gs_region_view *region, struct gs_shards *shards, const struct gs_buffer *route,
+                       const char *cursor) {
+    int status = cursor != NULL ? gs_shards_select_one(shards) : gs_shards_select_all(shards);
+    while (status == 0 && gs_shards_next(shards)) {
+        gs_shards_record(shards, show(region, shards->current, route, cursor));
+    }
+    return status != 0 ? status : gs_shards_finish(shards, "the export is incomplete; --shard exports a single shard");
+}
+
 int gs_cli_export(int argc, char **argv) {
     const char *url = "http://127.0.0.1:8087";
     const char *token_file = NULL;
     const char *subject = NULL;
     const char *cursor = NULL;
+    const char *shard = NULL;
     struct gs_option options[] = {
         {"subject", &subject, 1, 0, "export what this token subject wrote, instead of an aggregate"},
         {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
         {"cursor", &cursor, 1, 0, "resume at the cursor that a failed export printed"},
+        {"shard", &shard, 1, 0, "with --subject: cover only this shard (default: all shards, through the router)"},
         {NULL, NULL, 0, 0, NULL},
     };
     const char *name = NULL;
     char path[GS_AGGREGATE_PATH_SIZE];
     uint32_t words = 0;
-    int parsed =
-        gs_options_parse("export", "(TYPE/ID | --subject SUBJECT) [--url URL] [--token-file FILE] [--cursor CURSOR]",
-                         argc, argv, options, &name, 1, &words);
+    int parsed = gs_options_parse(
+        "export", "(TYPE/ID | --subject SUBJECT [--shard I]) [--url URL] [--token-file FILE] [--cursor CURSOR]", argc,
+        argv, options, &name, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
     if ((subject == NULL) == (name == NULL)) {
         return gs_cli_usage("export", "exactly one of TYPE/ID and --subject is required");
+    }
+    if (name != NULL && shard != NULL) {
+        return gs_cli_usage("export", GS_SHARD_IMPLIED);
     }
     if (name != NULL && !gs_aggregate_path(name, "export", path)) {
         return 2;
@@ -142,9 +161,11 @@ int gs_cli_export(int argc, char **argv) {
     } else {
         gs_subject_path_write(subject, "export", &route);
     }
+    struct gs_shards shards = {.command = "export", .url = url, .token = (const char *)token.bytes, .option = shard};
     int status = route.failed != 0 || gs_region_open(&region, url, (const char *)token.bytes) != 0
                      ? gs_cli_fail("export", "out of memory")
-                     : show(&region, &route, cursor);
+                 : name != NULL ? show(&region, (struct gs_shard){0}, &route, cursor)
+                                : show_shards(&region, &shards, &route, cursor);
     gs_region_close(&region);
     gs_buffer_close(&route);
     gs_buffer_close(&token);

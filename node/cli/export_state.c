@@ -7,6 +7,7 @@
 #include "node/cli/import_fields.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 #include "node/service/request/json_walk.h"
 
 #include <globalstate/json.h>
@@ -25,6 +26,7 @@ enum { PAGE = 1000, ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8, RETRY_MS_MAX = 60000,
 
 struct exporting {
     struct gs_region_view region;
+    struct gs_shards shards;
     const char *type;
     bool is_table;
     struct gs_export_style style;
@@ -96,9 +98,9 @@ static int take_items(struct exporting *exporting, struct gs_slice page) {
 }
 
 /* One page. A node that is away for a moment, once there was a first one, is waited for. */
-static int ask(const struct exporting *exporting, const char *path, struct gs_http_answer *answer,
+static int ask(const struct exporting *exporting, const char *path, bool is_first, struct gs_http_answer *answer,
                struct gs_problem *problem) {
-    uint64_t end = gs_mono_ms() + (exporting->count > 0 ? RETRY_MS_MAX : 0);
+    uint64_t end = gs_mono_ms() + (is_first ? 0 : RETRY_MS_MAX);
     int error = 0;
     while (gs_http_may_try_again(error = gs_http_client_call(exporting->region.client, "GET", path,
                                                              (struct gs_slice){0}, NULL, answer, problem),
@@ -145,7 +147,7 @@ static int fetch(struct exporting *exporting) {
                          (int)next.length, next.length > 0 ? (const char *)next.bytes : "");
         gs_buffer_byte(&path, '\0');
         page.length = 0;
-        if (path.failed != 0 || ask(exporting, (const char *)path.bytes, &answer, &problem) != 0) {
+        if (path.failed != 0 || ask(exporting, (const char *)path.bytes, next.length == 0, &answer, &problem) != 0) {
             status = gs_cli_fail("export-state", "%s", problem.detail);
         } else if (answer.status != 200) {
             char why[GS_PROBLEM_DETAIL_MAX];
@@ -162,6 +164,14 @@ static int fetch(struct exporting *exporting) {
     gs_buffer_close(&path);
     gs_buffer_close(&page);
     return status;
+}
+
+static int fetch_shards(struct exporting *exporting) {
+    while (gs_shards_next(&exporting->shards)) {
+        gs_http_client_name_shard(exporting->region.client, exporting->shards.current);
+        gs_shards_record(&exporting->shards, fetch(exporting));
+    }
+    return gs_shards_finish(&exporting->shards, "the export is incomplete; " GS_SHARDS_REPEAT);
 }
 
 /* Writes the row in `row`, and empties it. A file or a pipe gets the exact bytes. */
@@ -223,7 +233,7 @@ static int run(struct exporting *exporting, const char *path) {
         return gs_cli_fail("export-state", "cannot write %s: %s", path, strerror(errno));
     }
     exporting->kept = exporting->is_table ? tmpfile() : NULL;
-    int status = exporting->is_table && exporting->kept == NULL ? complain(exporting, GS_EIO) : fetch(exporting);
+    int status = exporting->is_table && exporting->kept == NULL ? complain(exporting, GS_EIO) : fetch_shards(exporting);
     status = status == 0 && exporting->is_table ? write_table(exporting) : status;
     bool is_written = fflush(exporting->out) == 0 && ferror(exporting->out) == 0;
     is_written = (path == NULL || fclose(exporting->out) == 0) && is_written;
@@ -264,7 +274,7 @@ static bool read_style(const char *format, const char *sheet, struct exporting *
 }
 
 int gs_cli_export_state(int argc, char **argv) {
-    struct exporting exporting = {.style = {.id = "id"}};
+    struct exporting exporting = {.shards = {.command = "export-state"}, .style = {.id = "id"}};
     const char *url = "http://127.0.0.1:8087";
     const char *token_file = NULL;
     const char *format = "csv";
@@ -278,6 +288,7 @@ int gs_cli_export_state(int argc, char **argv) {
         {"out", &out, 1, 0, "output file (default: standard output)"},
         {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT"},
+        {"shard", &exporting.shards.option, 1, 0, GS_SHARD_HELP_ALL},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -296,9 +307,12 @@ int gs_cli_export_state(int argc, char **argv) {
     if (gs_region_token("export-state", token_file, &token) != 0) {
         return 1;
     }
+    exporting.shards.url = url;
+    exporting.shards.token = (const char *)token.bytes;
     int status = gs_region_open(&exporting.region, url, (const char *)token.bytes) != 0
                      ? gs_cli_fail("export-state", "out of memory")
-                     : run(&exporting, out);
+                     : gs_shards_select_all(&exporting.shards);
+    status = status != 0 ? status : run(&exporting, out);
     gs_region_close(&exporting.region);
     gs_buffer_close(&token);
     return status;

@@ -3,6 +3,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 
 #include <globalstate/json_document.h>
 
@@ -128,26 +129,33 @@ static void write_member(const char *name, const char *text, struct gs_buffer *o
 }
 
 /* One call; the answer is printed, as JSON if that is wanted. */
-static int call(const struct gs_region_view *region, const char *method, const char *path, struct gs_slice body,
-                bool json, void (*print)(struct gs_slice)) {
+static int call(struct gs_shards *shards, const char *method, const char *path, struct gs_slice body, bool json,
+                void (*print)(struct gs_slice)) {
     struct gs_http_answer answer = {0};
     struct gs_buffer value = {0};
     struct gs_problem problem = {0};
-    int status = 0;
-    int error = gs_http_client_call(region->client, method, path, body, NULL, &answer, &problem);
+    int status = gs_shards_select_one(shards);
+    if (status != 0) {
+        return status;
+    }
+    struct gs_http_client *client = gs_http_client_new(shards->url, shards->token);
+    gs_http_client_name_shard(client, shards->current);
+    int error = client != NULL ? gs_http_client_call(client, method, path, body, NULL, &answer, &problem)
+                               : gs_problem_set(&problem, GS_ENOMEM, "", "out of memory");
     if (error != 0) {
-        status = gs_cli_fail("forks", "%s: %s", region->url, problem.detail);
+        status = gs_cli_fail("forks", "%s: %s", shards->url, problem.detail);
     } else if (answer.status != 200) {
-        status = gs_cli_fail("forks", "%s returned %ld: %.*s", region->url, answer.status, (int)answer.body.length,
+        status = gs_cli_fail("forks", "%s returned %ld: %.*s", shards->url, answer.status, (int)answer.body.length,
                              (const char *)answer.body.bytes);
     } else if (json) {
         gs_print("%.*s\n", (int)answer.body.length, (const char *)answer.body.bytes);
     } else if (gs_json_parse((const char *)answer.body.bytes, answer.body.length, ANSWER_DEPTH, &value, &problem) !=
                0) {
-        status = gs_cli_fail("forks", "%s returned invalid JSON", region->url);
+        status = gs_cli_fail("forks", "%s returned invalid JSON", shards->url);
     } else {
         print(gs_slice_make(value.bytes, value.length));
     }
+    gs_http_client_free(client);
     gs_buffer_close(&answer.body);
     gs_buffer_close(&value);
     return status;
@@ -160,7 +168,7 @@ static void print_decided(struct gs_slice decided) {
     print_text(decided, "importer", "\n");
 }
 
-static int decide(const struct gs_region_view *region, const char *origin, const struct choice *choice, bool json) {
+static int decide(struct gs_shards *shards, const char *origin, const struct choice *choice, bool json) {
     char path[PATH_MAX_BYTES];
     struct gs_buffer body = {0};
     if (strlen(origin) != 2 * 16 || strspn(origin, "0123456789abcdef") != strlen(origin)) {
@@ -179,7 +187,7 @@ static int decide(const struct gs_region_view *region, const char *origin, const
     gs_buffer_text(&body, "}");
     int status = body.failed != 0
                      ? gs_cli_fail("forks", "out of memory")
-                     : call(region, "POST", path, gs_slice_make(body.bytes, body.length), json, print_decided);
+                     : call(shards, "POST", path, gs_slice_make(body.bytes, body.length), json, print_decided);
     gs_buffer_close(&body);
     return status;
 }
@@ -187,6 +195,7 @@ static int decide(const struct gs_region_view *region, const char *origin, const
 int gs_cli_forks(int argc, char **argv) {
     const char *url = "http://127.0.0.1:8087";
     const char *token_file = NULL;
+    const char *shard = NULL;
     struct choice choice = {0};
     const char *words[2] = {NULL, NULL};
     struct gs_option options[] = {
@@ -198,6 +207,7 @@ int gs_cli_forks(int argc, char **argv) {
         {"importer", &choice.importer, 1, 0, "decide: importing region (default: a region that has the branch)"},
         {"reason", &choice.reason, 1, 0, "decide: reason for the decision, recorded in the event history"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"shard", &shard, 1, 0, GS_SHARD_HELP_ONE},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t count = 0;
@@ -211,15 +221,13 @@ int gs_cli_forks(int argc, char **argv) {
         return gs_cli_usage("forks", "expected no arguments, or decide ORIGIN");
     }
     struct gs_buffer token = {0};
-    struct gs_region_view region = {0};
     bool json = options[6].count > 0;
     if (gs_region_token("forks", token_file, &token) != 0) {
         return 1;
     }
-    int status = gs_region_open(&region, url, (const char *)token.bytes) != 0 ? gs_cli_fail("forks", "out of memory")
-                 : decides                                                    ? decide(&region, words[1], &choice, json)
-                           : call(&region, "GET", "/forks", (struct gs_slice){0}, json, print_all);
-    gs_region_close(&region);
+    struct gs_shards shards = {.command = "forks", .url = url, .token = (const char *)token.bytes, .option = shard};
+    int status = decides ? decide(&shards, words[1], &choice, json)
+                         : call(&shards, "GET", "/forks", (struct gs_slice){0}, json, print_all);
     gs_buffer_close(&token);
     return status;
 }

@@ -18,6 +18,7 @@ struct gs_http_client {
     struct curl_slist *headers; /* sent with every request */
     struct gs_buffer url;
     size_t base_length;
+    struct gs_shard shard;
 };
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -103,6 +104,12 @@ void gs_http_client_limit(struct gs_http_client *client, uint32_t seconds) {
     curl_easy_setopt(client->curl, CURLOPT_TIMEOUT, (long)seconds);
 }
 
+void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard) {
+    if (client != NULL) {
+        client->shard = shard;
+    }
+}
+
 static int perform(struct gs_http_client *client, struct curl_slist *headers, struct gs_http_answer *answer,
                    struct gs_problem *problem) {
     char reason[CURL_ERROR_SIZE] = "";
@@ -136,11 +143,14 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     if (body.bytes == NULL) {
         curl_easy_setopt(client->curl, CURLOPT_HTTPGET, 1L);
     }
-    struct curl_slist first = {.next = client->headers};
+    char shard[32];
+    snprintf(shard, sizeof shard, "Shard: %u", client->shard.index);
+    struct curl_slist with_shard = {.data = shard, .next = client->headers};
+    struct curl_slist first = {.next = client->shard.count > 0 ? &with_shard : client->headers};
     char header[300];
     snprintf(header, sizeof header, "Idempotency-Key: %s", idempotency_key != NULL ? idempotency_key : "");
     first.data = header;
-    return perform(client, idempotency_key != NULL ? &first : client->headers, answer, problem);
+    return perform(client, idempotency_key != NULL ? &first : first.next, answer, problem);
 }
 
 const char *gs_http_client_header(struct gs_http_client *client, const char *name) {

@@ -2,6 +2,8 @@
 #ifndef GS_NODE_CLI_HTTP_CLIENT_H
 #define GS_NODE_CLI_HTTP_CLIENT_H
 
+#include "node/base/shard.h"
+
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
@@ -14,6 +16,8 @@ struct gs_http_client *gs_http_client_new(const char *url, const char *token);
 void gs_http_client_free(struct gs_http_client *client);
 /* How long a request may take; 30 s if nothing is said. */
 void gs_http_client_limit(struct gs_http_client *client, uint32_t seconds);
+/* Sends the header `Shard` with all later requests, or no such header if `shard` is zeroed. `client` may be NULL. */
+void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard);
 
 struct gs_http_answer {
     long status;           /* HTTP status, 0 if there was no answer */

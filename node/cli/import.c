@@ -44,7 +44,8 @@ struct import {
     struct gs_import_fields fields;
     struct gs_sheet_ids ids;
     struct gs_import_totals totals;
-    struct gs_import_replaced replaced;
+    struct gs_shards shards;
+    struct gs_import_replaced replaced[GS_SHARDS_MAX];
 };
 
 static ptrdiff_t read_file(void *context, uint64_t at, void *out, size_t size) {
@@ -108,8 +109,17 @@ static int open_file(struct import *import) {
 /* A dry run goes on without a node. */
 static int ask_node(struct import *import) {
     struct gs_problem problem = {0};
-    int error = gs_import_known_read(&import->known, import->url, (const char *)import->token.bytes, import->type,
-                                     &import->ids, &problem);
+    struct gs_layout layout = {0};
+    import->shards.url = import->url;
+    import->shards.token = (const char *)import->token.bytes;
+    import->shards.end = 1; /* for a dry run without a node */
+    int error = gs_layout_read(import->url, import->shards.token, GS_IMPORT_ASK_S, &layout, &problem);
+    int status = error == 0 ? gs_shards_select_in(&import->shards, &layout) : 0;
+    if (status != 0) {
+        return status;
+    }
+    error = error != 0 ? error
+                       : gs_import_known_read(&import->known, &import->shards, import->type, &import->ids, &problem);
     import->wishes.names = &import->known.names;
     if (error == GS_EIO && import->dry) {
         gs_print_to(stderr, "no node is reachable (%s); the preview does not use the type's schema\n", problem.detail);
@@ -192,105 +202,133 @@ static void hear_refused(void *context, uint64_t line, const char *why) {
     gs_import_show_refused(line, why, import->json);
 }
 
-/* Closes a batch and sends it; returns an empty one, or NULL. */
-static struct gs_import_batch *pass_on(struct gs_import_sender *sender, struct gs_import_batch *batch) {
-    if (batch->count == 0) {
-        return batch;
-    }
-    if (sender == NULL) {
+/* Closes a batch, sends it unless this is a dry run, and empties it. Returns false if sending has ended. */
+static bool pass_on(struct gs_import_sender *sender, struct gs_import_batch *batch) {
+    if (batch->count == 0 || sender == NULL) {
         batch->count = 0;
         batch->body.length = 0;
-        return batch;
+        return true;
     }
     gs_buffer_text(&batch->body, GS_IMPORT_BATCH_END);
-    gs_import_sender_put(sender, batch);
-    return gs_import_sender_take(sender);
+    return gs_import_sender_put(sender, batch);
 }
 
-/* The second time: every row is written, or refused. `batch` is the first one to fill; the last one is returned. */
-static struct gs_import_batch *write_rows(struct import *import, struct gs_import_sender *sender,
-                                          struct gs_import_batch *batch, int *ret_error) {
+/* Adds a row to the batch of its shard, or counts it as rejected or skipped. Returns 0 or GS_ENOMEM. */
+static int place_row(struct import *import, const struct gs_sheet_row *row, struct gs_import_batch *batches,
+                     struct gs_import_batch **ret_batch) {
+    const struct gs_shards *shards = &import->shards;
+    struct gs_problem problem = row->problem;
+    const uint32_t shard =
+        problem.code != 0 ? shards->first : gs_shard_of(gs_sheet_id(&row->cells[import->sheet.id]), shards->count);
+    if (shard < shards->first || shard >= shards->end) {
+        import->totals.foreign++;
+        return 0;
+    }
+    struct gs_import_batch *batch = &batches[shard - shards->first];
+    int written = problem.code != 0 ? problem.code : write_event(import, row, &batch->body, &problem);
+    if (written == GS_ENOMEM) {
+        return written;
+    }
+    if (written < 0) {
+        import->totals.refused++;
+        gs_import_show_refused(row->line, problem.detail, import->json);
+    } else if (written == 0) {
+        import->totals.bare++;
+    } else {
+        batch->shard = (struct gs_shard){shard, shards->count};
+        batch->ends[batch->count] = batch->body.length;
+        batch->lines[batch->count++] = row->line;
+        *ret_batch = batch;
+    }
+    return 0;
+}
+
+/* The second time: every row is written, or refused. Each selected shard has one batch that is being filled. */
+static int write_rows(struct import *import, struct gs_import_sender *sender) {
+    const uint32_t count = import->shards.end - import->shards.first;
+    struct gs_import_batch *batches = calloc(count, sizeof *batches);
     struct gs_progress progress;
     struct gs_sheet_row row;
     uint64_t seen = 0;
+    bool goes_on = true;
+    if (batches == NULL) {
+        return GS_ENOMEM;
+    }
     int got = gs_sheet_rewind(&import->sheet);
     gs_progress_start(&progress, import->dry ? "checking" : "importing", "rows", import->totals.rows, import->json);
-    while (got >= 0 && batch != NULL && (got = gs_sheet_next(&import->sheet, &row)) == 1) {
-        struct gs_problem problem = row.problem;
-        int written = problem.code != 0 ? problem.code : write_event(import, &row, &batch->body, &problem);
-        if (written == GS_ENOMEM) {
-            got = written;
-            break;
-        }
-        if (written < 0) {
-            import->totals.refused++;
-            gs_import_show_refused(row.line, problem.detail, import->json);
-        } else if (written == 0) {
-            import->totals.bare++;
-        } else {
-            batch->ends[batch->count] = batch->body.length;
-            batch->lines[batch->count++] = row.line;
-        }
-        if (batch->count == GS_IMPORT_BATCH_ROWS || batch->body.length > GS_IMPORT_BATCH_BYTES) {
-            batch = pass_on(sender, batch);
+    while (got >= 0 && goes_on && (got = gs_sheet_next(&import->sheet, &row)) == 1) {
+        struct gs_import_batch *batch = NULL;
+        got = place_row(import, &row, batches, &batch);
+        if (batch != NULL && (batch->count == GS_IMPORT_BATCH_ROWS || batch->body.length > GS_IMPORT_BATCH_BYTES)) {
+            goes_on = pass_on(sender, batch);
         }
         seen++;
         if (import->totals.rows > ROWS_SHOWN) {
             gs_progress_update(&progress, seen);
         }
     }
-    batch = batch != NULL ? pass_on(sender, batch) : NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        goes_on = goes_on && pass_on(sender, &batches[i]);
+        gs_buffer_close(&batches[i].body);
+    }
+    free(batches);
     if (import->totals.rows > ROWS_SHOWN) {
         gs_progress_finish(&progress, seen);
     }
-    *ret_error = got < 0 ? got : 0;
-    return batch;
+    return got < 0 ? got : 0;
 }
 
 static int transfer(struct import *import) {
     char salt[33] = "";
     uint8_t random[16];
-    int error = 0;
     if (import->again) {
         randombytes_buf(random, sizeof random);
         sodium_bin2hex(salt, sizeof salt, random, sizeof random);
     }
     if (import->dry) {
-        struct gs_import_batch *batch = calloc(1, sizeof *batch);
-        error = GS_ENOMEM;
-        if (batch != NULL) {
-            (void)write_rows(import, NULL, batch, &error);
-            gs_buffer_close(&batch->body);
-        }
-        free(batch);
-        return error;
+        return write_rows(import, NULL);
     }
-    struct gs_import_sender *sender =
-        gs_import_sender_open(import->url, (const char *)import->token.bytes, import->known.is_volatile ? NULL : salt,
-                              &import->replaced, hear_refused, import);
+    struct gs_import_sender *sender = gs_import_sender_open(&import->shards, import->known.is_volatile ? NULL : salt,
+                                                            import->replaced, hear_refused, import);
     if (sender == NULL) {
         return GS_ENOMEM;
     }
-    struct gs_import_batch *last = write_rows(import, sender, gs_import_sender_take(sender), &error);
-    gs_import_sender_close(sender, last, &import->totals.sent);
+    int error = write_rows(import, sender);
+    gs_import_sender_close(sender, &import->totals.sent);
     return error;
 }
 
 /* Returns the exit status. */
 static int check_replaced(struct import *import) {
-    struct gs_problem problem = {0};
-    struct gs_import_replaced *replaced = &import->replaced;
-    if (gs_import_replaced_find(replaced, import->url, (const char *)import->token.bytes, import->type, &problem) !=
-        0) {
-        gs_print_to(stderr, "warning: cannot determine whether another import has changed the skipped rows: %s\n",
-                    problem.detail);
+    struct gs_shards *shards = &import->shards;
+    uint64_t count = 0;
+    const char *example = "";
+    while (gs_shards_next(shards)) {
+        struct gs_problem problem = {0};
+        struct gs_import_replaced *replaced = &import->replaced[shards->current.index];
+        if (gs_import_replaced_find(replaced, shards->url, shards->token, shards->current, import->type, &problem) !=
+            0) {
+            gs_print_to(stderr, "warning: cannot determine whether another import has changed the skipped rows: %s\n",
+                        problem.detail);
+        }
+        count += replaced->count;
+        example = replaced->count > 0 ? replaced->first : example;
     }
-    return replaced->count == 0
+    return count == 0
                ? 0
                : gs_cli_fail("import",
                              "another import has changed %llu of these rows since this file was imported, such as %s; "
                              "they were not written; use --again to overwrite them",
-                             (unsigned long long)replaced->count, replaced->first);
+                             (unsigned long long)count, example);
+}
+
+static int report_failure(struct import *import) {
+    const struct gs_import_results *sent = &import->totals.sent;
+    gs_cli_report_shard(sent->failure_shard);
+    (void)gs_cli_fail("import", "%s; run the same command again to resume", sent->failure.detail);
+    gs_cli_report_shard((struct gs_shard){0});
+    import->shards.failed = sent->failed_shards;
+    return gs_shards_finish(&import->shards, GS_SHARDS_REPEAT);
 }
 
 static int run(struct import *import) {
@@ -315,8 +353,8 @@ static int run(struct import *import) {
     int error = transfer(import);
     import->totals.seconds = (double)(gs_mono_ms() - begun) / 1000.0;
     gs_import_show_totals(import->type, &import->totals, import->json);
-    if (import->totals.sent.failure.code != 0) {
-        return gs_cli_fail("import", "%s; run the same command again to resume", import->totals.sent.failure.detail);
+    if (import->totals.sent.failed_shards != 0) {
+        return report_failure(import);
     }
     if (error != 0) {
         return gs_cli_fail("import", "%s: %s", import->path, gs_error_message(error));
@@ -329,7 +367,9 @@ static void close_import(struct import *import) {
     gs_sheet_close(&import->sheet);
     gs_import_fields_close(&import->fields);
     gs_sheet_ids_close(&import->ids);
-    gs_import_replaced_close(&import->replaced);
+    for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+        gs_import_replaced_close(&import->replaced[i]);
+    }
     gs_import_known_close(&import->known);
     gs_buffer_close(&import->token);
     if (import->file > STDIN_FILENO) {
@@ -390,7 +430,8 @@ static bool is_name(const char *text) {
 enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, NUMBERS = 5, TRUST_IDS = 12, AGAIN = 13, JSON = 16 };
 
 int gs_cli_import(int argc, char **argv) {
-    struct import import = {.url = "http://127.0.0.1:8087", .options = {.id = "id"}, .file = -1};
+    struct import import = {
+        .url = "http://127.0.0.1:8087", .options = {.id = "id"}, .file = -1, .shards = {.command = "import"}};
     struct words given = {0};
     const char *token_file = NULL;
     const char *columns[WISHES_MAX];
@@ -417,6 +458,8 @@ int gs_cli_import(int argc, char **argv) {
         {"url", &import.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"shard", &import.shards.option, 1, 0,
+         "with shards: import only the rows of this shard (default: all rows, through the router)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;

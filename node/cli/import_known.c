@@ -1,10 +1,12 @@
 #include "node/cli/import_known.h"
 
+#include "node/cli/schema_shards.h"
+
 #include <globalstate/json.h>
 
 #include <stdio.h>
 
-enum { ANSWER_S = 10, DEPTH = GS_VALUE_DEPTH_MAX + 8, LOOKED_AT = 20, NAMES_MAX = 256 };
+enum { DEPTH = GS_VALUE_DEPTH_MAX + 8, LOOKED_AT = 20, NAMES_MAX = 256 };
 
 int gs_import_ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
                   long *ret_status, struct gs_problem *problem) {
@@ -47,17 +49,39 @@ static int find_listed(struct gs_http_client *client, const char *url, const cha
     return error != 0 ? error : document->failed;
 }
 
-static int read_schema(struct gs_import_known *known, struct gs_http_client *client, const char *url, const char *type,
-                       struct gs_problem *problem) {
+/* Leaves `document` empty if the type has no schema. */
+static int fetch_schema(struct gs_http_client *client, const char *url, const char *type, struct gs_buffer *document,
+                        struct gs_problem *problem) {
     char path[160];
     long status = 0;
     snprintf(path, sizeof path, "/schema/%s", type);
-    int error = gs_import_ask(client, url, path, &known->document, &status, problem);
+    int error = gs_import_ask(client, url, path, document, &status, problem);
     if (status == 403) {
         *problem = (struct gs_problem){0};
-        error = find_listed(client, url, type, &known->document, &status, problem);
+        error = find_listed(client, url, type, document, &status, problem);
     }
-    if (error == 0 && status == 200) {
+    return error;
+}
+
+/* All rows are converted by one schema, so every shard must have the first one's. */
+static int compare_schema(const struct gs_import_known *known, struct gs_http_client *client,
+                          const struct gs_shards *shards, const char *type, struct gs_problem *problem) {
+    struct gs_buffer document = {0};
+    int error = fetch_schema(client, shards->url, type, &document, problem);
+    if (error == 0 && !gs_schema_shards_equal(gs_slice_make(known->document.bytes, known->document.length),
+                                              gs_slice_make(document.bytes, document.length))) {
+        error = gs_problem_set(problem, GS_EINVAL, "",
+                               "the schema of %s differs from that in shard %u; run globalstate schema apply first",
+                               type, shards->first);
+    }
+    gs_buffer_close(&document);
+    return error;
+}
+
+static int read_schema(struct gs_import_known *known, struct gs_http_client *client, const char *url, const char *type,
+                       struct gs_problem *problem) {
+    int error = fetch_schema(client, url, type, &known->document, problem);
+    if (error == 0 && known->document.length > 0) {
         struct gs_slice document = gs_slice_make(known->document.bytes, known->document.length);
         error = gs_schema_read(document, &known->arena, &known->schema, problem);
         error = error != 0 ? error : gs_schema_inherit(&known->schema, gs_map_get(document, "storedAs"), &known->arena);
@@ -104,14 +128,13 @@ static int add_names(struct gs_import_known *known, struct gs_schema_field *fiel
 }
 
 /* What some aggregates look like. Who may not read them does without. */
-static int look_at_some(struct gs_import_known *known, struct gs_http_client *client, const char *url, const char *type,
-                        struct gs_sheet_ids *ids, struct gs_problem *problem) {
+static int look_at_some(struct gs_import_known *known, struct gs_schema_field *fields, struct gs_http_client *client,
+                        const char *url, const char *type, struct gs_sheet_ids *ids, struct gs_problem *problem) {
     char path[160];
     long status = 0;
     struct gs_buffer page = {0};
-    struct gs_schema_field *fields = gs_arena_alloc(&known->arena, NAMES_MAX * sizeof *fields);
     snprintf(path, sizeof path, "/state/%s?limit=%d", type, LOOKED_AT);
-    int error = fields != NULL ? gs_import_ask(client, url, path, &page, &status, problem) : GS_ENOMEM;
+    int error = gs_import_ask(client, url, path, &page, &status, problem);
     struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
     struct gs_reader reader;
     gs_reader_init(&reader, items.bytes, items.length);
@@ -127,15 +150,27 @@ static int look_at_some(struct gs_import_known *known, struct gs_http_client *cl
     return error == GS_EINVAL ? 0 : error;
 }
 
-int gs_import_known_read(struct gs_import_known *known, const char *url, const char *token, const char *type,
+int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *shards, const char *type,
                          struct gs_sheet_ids *ids, struct gs_problem *problem) {
-    struct gs_http_client *client = gs_http_client_new(url, token);
+    struct gs_schema_field *fields = gs_arena_alloc(&known->arena, NAMES_MAX * sizeof *fields);
+    struct gs_http_client *client = fields != NULL ? gs_http_client_new(shards->url, shards->token) : NULL;
     if (client == NULL) {
         return GS_ENOMEM;
     }
-    gs_http_client_limit(client, ANSWER_S);
-    int error = read_schema(known, client, url, type, problem);
-    error = error != 0 ? error : look_at_some(known, client, url, type, ids, problem);
+    gs_http_client_limit(client, GS_IMPORT_ASK_S);
+    int error = 0;
+    for (uint32_t i = shards->first; i < shards->end && error == 0; i++) {
+        struct gs_problem cause = {0};
+        gs_http_client_name_shard(client, (struct gs_shard){i, shards->count});
+        error = i == shards->first ? read_schema(known, client, shards->url, type, &cause)
+                                   : compare_schema(known, client, shards, type, &cause);
+        error = error != 0 ? error : look_at_some(known, fields, client, shards->url, type, ids, &cause);
+        if (error != 0 && cause.code != 0 && shards->count > 0) {
+            gs_problem_set(problem, error, "", "shard %u: %s", i, cause.detail);
+        } else if (error != 0) {
+            *problem = cause;
+        }
+    }
     gs_http_client_free(client);
     return error;
 }

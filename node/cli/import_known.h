@@ -4,9 +4,12 @@
 #define GS_NODE_CLI_IMPORT_KNOWN_H
 
 #include "node/cli/http_client.h"
+#include "node/cli/shards.h"
 #include "node/sheet/ids.h"
 
 #include <globalstate/schema.h>
+
+enum { GS_IMPORT_ASK_S = 10 }; /* the timeout of a request before the import */
 
 struct gs_import_known {
     struct gs_arena arena;
@@ -17,8 +20,9 @@ struct gs_import_known {
     struct gs_schema names; /* fields of which nothing is said but that they are there */
 };
 
-/* Zero-initialise `known`, and close it in any case. GS_EIO: no node answers; GS_EINVAL: it refuses; GS_ENOMEM. */
-int gs_import_known_read(struct gs_import_known *known, const char *url, const char *token, const char *type,
+/* Zero-initialise `known`, and close it in any case. GS_EIO: no node answers; GS_EINVAL: it refuses, or the
+ * selected shards have different schemas for the type; GS_ENOMEM. */
+int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *shards, const char *type,
                          struct gs_sheet_ids *ids, struct gs_problem *problem);
 void gs_import_known_close(struct gs_import_known *known);
 

@@ -84,9 +84,10 @@ static bool see_event(struct gs_import_replaced *replaced, struct gs_slice event
     return is_own;
 }
 
-int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token, const char *type,
-                            struct gs_problem *problem) {
+int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
+                            struct gs_shard shard, const char *type, struct gs_problem *problem) {
     struct gs_http_client *client = gs_http_client_new(url, token);
+    gs_http_client_name_shard(client, shard);
     struct gs_buffer page = {0};
     struct gs_slice next = gs_slice_make("", 0);
     size_t unseen = replaced->own.count;

@@ -5,11 +5,12 @@
 #ifndef GS_NODE_CLI_IMPORT_REPLACED_H
 #define GS_NODE_CLI_IMPORT_REPLACED_H
 
+#include "node/base/shard.h"
 #include "node/base/table.h"
 
 #include <globalstate/error.h>
 
-/* Zero is an empty one. */
+/* Zero is an empty one. Each shard needs its own, because event ids are unique only within a shard. */
 struct gs_import_replaced {
     struct gs_arena arena;
     struct gs_table own;   /* ids of the events that an earlier run wrote */
@@ -23,8 +24,8 @@ struct gs_import_replaced {
 void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slice json);
 /* Reads the type's import events, newest first, back to the oldest remembered one, and sets `count` and `first`.
  * Returns an error, with the reason in `problem`, if the history cannot be read. */
-int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token, const char *type,
-                            struct gs_problem *problem);
+int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
+                            struct gs_shard shard, const char *type, struct gs_problem *problem);
 void gs_import_replaced_close(struct gs_import_replaced *replaced);
 
 #endif

@@ -30,6 +30,7 @@ struct pile {
 
 struct gs_import_sender {
     const char *url, *token, *salt;
+    uint64_t shards; /* bit I is set if shard I receives rows */
     gs_import_refused_fn refused;
     void *context;
     pthread_t threads[CONNECTIONS];
@@ -44,13 +45,28 @@ struct gs_import_sender {
     struct gs_import_replaced *replaced;
 };
 
-static void fail(struct gs_import_sender *sender, const struct gs_problem *problem) {
+/* Under the lock. */
+static bool have_all_failed(const struct gs_import_sender *sender) {
+    return sender->results.failed_shards == sender->shards;
+}
+
+/* Ends the import into `shard`. A zeroed one stands for all shards. */
+static void fail(struct gs_import_sender *sender, struct gs_shard shard, const struct gs_problem *problem) {
     pthread_mutex_lock(&sender->lock);
-    if (sender->results.failure.code == 0) {
+    if (sender->results.failed_shards == 0) {
         sender->results.failure = *problem;
+        sender->results.failure_shard = shard;
     }
+    sender->results.failed_shards |= shard.count > 0 ? UINT64_C(1) << shard.index : sender->shards;
     pthread_cond_broadcast(&sender->changed);
     pthread_mutex_unlock(&sender->lock);
+}
+
+static bool has_failed(struct gs_import_sender *sender, struct gs_shard shard) {
+    pthread_mutex_lock(&sender->lock);
+    const bool failed = (sender->results.failed_shards >> shard.index & 1) != 0;
+    pthread_mutex_unlock(&sender->lock);
+    return failed;
 }
 
 /* The key of a batch: what it says, where it stands in the file, and how often its rows have been refused. */
@@ -75,6 +91,7 @@ static int post(const struct gs_import_sender *sender, struct gs_http_client *cl
     uint64_t end = gs_mono_ms() + RETRY_MS_MAX;
     struct gs_slice body = gs_slice_make(batch->body.bytes, batch->body.length);
     int error = 0;
+    gs_http_client_name_shard(client, batch->shard);
     while (gs_http_may_try_again(error = gs_http_client_call(client, "POST", "/events", body, key, answer, problem),
                                  answer->status) &&
            gs_mono_ms() < end) {
@@ -93,6 +110,7 @@ static void copy(const struct gs_import_batch *batch, uint32_t event, struct gs_
     size_t begin = event > 0 ? batch->ends[event - 1] + 1 : strlen(GS_IMPORT_BATCH_BEGIN);
     gs_buffer_text(&to->body, to->count == 0 ? GS_IMPORT_BATCH_BEGIN : ",");
     gs_buffer_append(&to->body, batch->body.bytes + begin, batch->ends[event] - begin);
+    to->shard = batch->shard;
     to->ends[to->count] = to->body.length;
     to->lines[to->count++] = batch->lines[event];
 }
@@ -216,7 +234,8 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
     bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
     if (known) {
         pthread_mutex_lock(&sender->lock);
-        gs_import_replaced_note(sender->replaced, gs_slice_make(answer->body.bytes, answer->body.length));
+        gs_import_replaced_note(&sender->replaced[batch->shard.index],
+                                gs_slice_make(answer->body.bytes, answer->body.length));
         pthread_mutex_unlock(&sender->lock);
     }
     if (known && answer->status == 207 && refusals < REFUSALS_MAX && are_final(batch, answer)) {
@@ -229,10 +248,10 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
 static struct gs_import_batch *next_full(struct gs_import_sender *sender) {
     struct gs_import_batch *batch = NULL;
     pthread_mutex_lock(&sender->lock);
-    while (sender->full_count == 0 && !sender->ended && sender->results.failure.code == 0) {
+    while (sender->full_count == 0 && !sender->ended && !have_all_failed(sender)) {
         pthread_cond_wait(&sender->changed, &sender->lock);
     }
-    if (sender->full_count > 0 && sender->results.failure.code == 0) {
+    if (sender->full_count > 0 && !have_all_failed(sender)) {
         batch = sender->full[sender->first];
         sender->first = (sender->first + 1) % BATCHES;
         sender->full_count--;
@@ -255,13 +274,13 @@ static void *run(void *context) {
     struct gs_problem problem = {0};
     if (client == NULL) {
         gs_problem_set(&problem, GS_ENOMEM, "", "out of memory");
-        fail(sender, &problem);
+        fail(sender, (struct gs_shard){0}, &problem);
         return NULL;
     }
     struct gs_import_batch *batch = NULL;
     while ((batch = next_full(sender)) != NULL) {
-        if (send_batch(sender, client, batch, 0, &answer, &problem) != 0) {
-            fail(sender, &problem);
+        if (!has_failed(sender, batch->shard) && send_batch(sender, client, batch, 0, &answer, &problem) != 0) {
+            fail(sender, batch->shard, &problem);
         }
         give_back(sender, batch);
     }
@@ -286,15 +305,16 @@ static void free_sender(struct gs_import_sender *sender) {
     free(sender);
 }
 
-struct gs_import_sender *gs_import_sender_open(const char *url, const char *token, const char *salt,
+struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, const char *salt,
                                                struct gs_import_replaced *replaced, gs_import_refused_fn refused,
                                                void *context) {
     struct gs_import_sender *sender = calloc(1, sizeof *sender);
     if (sender == NULL) {
         return NULL;
     }
-    sender->url = url;
-    sender->token = token;
+    sender->url = shards->url;
+    sender->token = shards->token;
+    sender->shards = gs_shards_selected(shards);
     sender->salt = salt;
     sender->replaced = replaced;
     sender->refused = refused;
@@ -320,34 +340,28 @@ struct gs_import_sender *gs_import_sender_open(const char *url, const char *toke
     return sender;
 }
 
-struct gs_import_batch *gs_import_sender_take(struct gs_import_sender *sender) {
-    struct gs_import_batch *batch = NULL;
+bool gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch) {
     pthread_mutex_lock(&sender->lock);
-    while (sender->empty.count == 0 && sender->results.failure.code == 0) {
+    while (sender->empty.count == 0 && !have_all_failed(sender)) {
         pthread_cond_wait(&sender->changed, &sender->lock);
     }
-    if (sender->results.failure.code == 0) {
-        batch = sender->empty.batches[--sender->empty.count];
-        batch->body.length = 0;
-        batch->count = 0;
+    const bool goes_on = !have_all_failed(sender);
+    if (goes_on) {
+        struct gs_import_batch *queued = sender->empty.batches[--sender->empty.count];
+        const struct gs_buffer spare = queued->body;
+        *queued = *batch;
+        batch->body = spare;
+        sender->full[(sender->first + sender->full_count++) % BATCHES] = queued;
+        pthread_cond_broadcast(&sender->changed);
     }
     pthread_mutex_unlock(&sender->lock);
-    return batch;
+    batch->body.length = 0;
+    batch->count = 0;
+    return goes_on;
 }
 
-void gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch) {
+void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_results *ret_results) {
     pthread_mutex_lock(&sender->lock);
-    sender->full[(sender->first + sender->full_count++) % BATCHES] = batch;
-    pthread_cond_broadcast(&sender->changed);
-    pthread_mutex_unlock(&sender->lock);
-}
-
-void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_batch *left,
-                            struct gs_import_results *ret_results) {
-    pthread_mutex_lock(&sender->lock);
-    if (left != NULL) {
-        sender->empty.batches[sender->empty.count++] = left;
-    }
     sender->ended = true;
     pthread_cond_broadcast(&sender->changed);
     pthread_mutex_unlock(&sender->lock);

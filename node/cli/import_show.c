@@ -187,6 +187,9 @@ void gs_import_show_totals(const char *type, const struct gs_import_totals *tota
         gs_json_uint(&out, "writtenBefore", totals->sent.known);
         gs_json_uint(&out, "refused", refused);
         gs_json_uint(&out, "withoutValues", totals->bare);
+        if (totals->foreign > 0) {
+            gs_json_uint(&out, "otherShards", totals->foreign);
+        }
         gs_json_bool(&out, "dryRun", totals->is_dry);
         gs_json_decimal(&out, "seconds", totals->seconds, 3);
         gs_json_end_object(&out);
@@ -195,13 +198,17 @@ void gs_import_show_totals(const char *type, const struct gs_import_totals *tota
     }
     if (totals->is_dry) {
         gs_print("%llu rows can be written, %llu rejected; nothing was written",
-                 (unsigned long long)(totals->rows - refused - totals->bare), (unsigned long long)refused);
+                 (unsigned long long)(totals->rows - refused - totals->bare - totals->foreign),
+                 (unsigned long long)refused);
     } else {
         gs_print("%llu rows written to %s, %llu rejected", (unsigned long long)totals->sent.written, type,
                  (unsigned long long)refused);
     }
     if (totals->bare > 0) {
         gs_print("; %llu contain only an id", (unsigned long long)totals->bare);
+    }
+    if (totals->foreign > 0) {
+        gs_print("; %llu belong to other shards and were skipped", (unsigned long long)totals->foreign);
     }
     if (totals->sent.known > 0) {
         gs_print("; %llu were written by an earlier run and were skipped (--again writes them again)",

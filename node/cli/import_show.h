@@ -11,6 +11,7 @@ struct gs_import_totals {
     uint64_t bare;    /* with nothing but an id */
     uint64_t empty;   /* without anything */
     uint64_t refused; /* before they were sent */
+    uint64_t foreign; /* of shards that --shard excludes */
     struct gs_import_results sent;
     bool is_dry;
     double seconds;

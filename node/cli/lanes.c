@@ -135,6 +135,7 @@ static void *run_lane(void *context) {
     uint32_t waiting = 0;
     uint32_t number = 0;
     char key[33];
+    gs_http_client_name_shard(client, config->shard);
     for (uint32_t i = 0; client != NULL && i <= config->trace->count; i++) {
         bool last = i == config->trace->count;
         const struct gs_trace_event *event = last ? NULL : &config->trace->events[i];

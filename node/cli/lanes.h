@@ -4,6 +4,7 @@
 #ifndef GS_NODE_CLI_LANES_H
 #define GS_NODE_CLI_LANES_H
 
+#include "node/base/shard.h"
 #include "node/cli/trace.h"
 
 #include <stdbool.h>
@@ -20,6 +21,7 @@ struct gs_lanes_config {
         *run_id; /* NULL: fresh Idempotency-Keys. Else they follow from it and the events' numbers, so that a run that
                   * was cut short may be repeated, with the same batch, within the day for which nodes remember keys */
     bool json;
+    struct gs_shard shard; /* of all events of the trace */
 };
 
 struct gs_lanes_result {

@@ -42,8 +42,17 @@ static const struct {
     {"verify", gs_cli_verify, "check a stopped node's database for damage"},
 };
 
+static struct gs_shard reported_shard;
+
+void gs_cli_report_shard(struct gs_shard shard) {
+    reported_shard = shard;
+}
+
 static void report(const char *command, const char *format, va_list arguments) {
     gs_print_to(stderr, "globalstate %s: ", command);
+    if (reported_shard.count > 0) {
+        gs_print_to(stderr, "shard %u: ", reported_shard.index);
+    }
     gs_print_list(stderr, format, arguments);
     fputc('\n', stderr);
 }

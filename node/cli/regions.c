@@ -30,6 +30,9 @@ static bool is_from_standby(const struct gs_http_answer *answer) {
 
 static int ask(struct gs_region_view *region, const char *path, struct gs_buffer *ret_value) {
     struct gs_http_answer answer = {0};
+    if (region->is_skipped) {
+        return region->error;
+    }
     ret_value->length = 0;
     region->problem = (struct gs_problem){0};
     region->error =

@@ -12,6 +12,7 @@ struct gs_region_view {
     const char *url; /* borrowed */
     struct gs_http_client *client;
     int error;       /* 0 if `cluster` is fresh */
+    bool is_skipped; /* `error` and `problem` are final, and no request is sent */
     bool is_standby; /* the error is that the process is a standby */
     struct gs_problem problem;
     struct gs_buffer cluster; /* the answer of GET /cluster, a canonical map */

@@ -10,6 +10,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/regions.h"
 #include "node/cli/replay_store.h"
+#include "node/cli/shards.h"
 
 #include <globalstate/json_document.h>
 
@@ -26,6 +27,7 @@ struct replay {
     struct gs_buffer token;
     struct gs_region_view *regions;
     struct gs_trace trace;
+    struct gs_shard shard; /* that is being replayed */
     uint64_t settle_ms;
     bool json;
 };
@@ -102,6 +104,7 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
     if (replay->json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
+        gs_shard_write_member(replay->shard, &out);
         gs_json_uint(&out, "sent", result->sent);
         gs_json_uint(&out, "refused", result->refused);
         gs_json_uint(&out, "retries", result->retries);
@@ -118,6 +121,7 @@ static void print_result(const struct replay *replay, const struct gs_lanes_resu
         gs_cli_print_line(stdout, &out);
         return;
     }
+    gs_shard_print_label(replay->shard);
     gs_print(
         "sent %llu events in %.1f s = %.0f events/s over %u regions; request p50 %.2f ms, p99 %.2f ms, max %.1f ms",
         (unsigned long long)result->sent, seconds, rate, replay->url_count, result->p50_ms, result->p99_ms,
@@ -165,6 +169,7 @@ static int open_regions(struct replay *replay) {
         if (gs_region_open(region, replay->urls[i], (const char *)replay->token.bytes) != 0) {
             return gs_cli_fail("replay", "out of memory");
         }
+        gs_http_client_name_shard(region->client, replay->shard);
         if (gs_region_refresh(region) != 0) {
             return gs_cli_fail("replay", "%s", region->problem.detail);
         }
@@ -172,13 +177,13 @@ static int open_regions(struct replay *replay) {
     return 0;
 }
 
-static void close_replay(struct replay *replay) {
+static void close_shard(struct replay *replay) {
     for (uint32_t i = 0; replay->regions != NULL && i < replay->url_count; i++) {
         gs_region_close(&replay->regions[i]);
     }
     free(replay->regions);
+    replay->regions = NULL;
     gs_trace_close(&replay->trace);
-    gs_buffer_close(&replay->token);
 }
 
 /* What the flags say. */
@@ -188,7 +193,7 @@ struct wanted {
     const char *token_file;
     const char *batch, *connections, *limit, *settle;
     uint64_t batch_events, connection_count, event_limit, settle_s;
-    const char *run_id;
+    const char *run_id, *shard;
     bool retry;
 };
 
@@ -229,6 +234,8 @@ static int read_command_line(int argc, char **argv, struct wanted *wanted, struc
         {"trust", &wanted->store.trust_file, 1, 0, "with --from-store: trust file"},
         {"retry", NULL, 1, 0, "retry after a lost connection or a 503, with the same Idempotency-Key"},
         {"json", NULL, 1, 0, "print JSON"},
+        {"shard", &wanted->shard, 1, 0,
+         "with shards: send only the events of this shard (default: each shard in turn, through the routers)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
@@ -251,12 +258,9 @@ static int read_command_line(int argc, char **argv, struct wanted *wanted, struc
     return read_numbers(wanted) ? 0 : -1;
 }
 
-static int replay_trace(struct replay *replay, const struct wanted *wanted) {
+static int replay_shard(struct replay *replay, const struct wanted *wanted) {
     struct gs_problem problem = {0};
-    if (gs_region_token("replay", wanted->token_file, &replay->token) != 0) {
-        return 1;
-    }
-    if (gs_trace_read(wanted->path, (uint32_t)wanted->event_limit, &replay->trace, &problem) != 0) {
+    if (gs_trace_read(wanted->path, (uint32_t)wanted->event_limit, replay->shard, &replay->trace, &problem) != 0) {
         return gs_cli_fail("replay", "%s", problem.detail);
     }
     int status = open_regions(replay);
@@ -273,8 +277,26 @@ static int replay_trace(struct replay *replay, const struct wanted *wanted) {
         .run_id = wanted->run_id,
         .retry = wanted->retry,
         .json = replay->json,
+        .shard = replay->shard,
     };
     return run(replay, &lanes);
+}
+
+static int replay_trace(struct replay *replay, const struct wanted *wanted) {
+    if (gs_region_token("replay", wanted->token_file, &replay->token) != 0) {
+        return 1;
+    }
+    struct gs_shards shards = {.command = "replay",
+                               .url = replay->urls[0],
+                               .token = (const char *)replay->token.bytes,
+                               .option = wanted->shard};
+    int status = gs_shards_select_all(&shards);
+    while (status == 0 && gs_shards_next(&shards)) {
+        replay->shard = shards.current;
+        gs_shards_record(&shards, replay_shard(replay, wanted));
+        close_shard(replay);
+    }
+    return status != 0 ? status : gs_shards_finish(&shards, "--shard replays a single shard");
 }
 
 int gs_cli_replay(int argc, char **argv) {
@@ -289,6 +311,6 @@ int gs_cli_replay(int argc, char **argv) {
     }
     replay.settle_ms = wanted.settle_s * 1000;
     int status = replay_trace(&replay, &wanted);
-    close_replay(&replay);
+    gs_buffer_close(&replay.token);
     return status;
 }

@@ -1,11 +1,13 @@
 /* `globalstate schema apply DIR` and `globalstate schema export DIR`: schemas as files under version control.
  *
- * `apply` validates every changed schema with a dry run before it stores the first one. It never deletes a schema. */
+ * `apply` validates every changed schema with a dry run, in every shard, before it stores the first one. It never
+ * deletes a schema. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
 #include "node/cli/schema_folder.h"
+#include "node/cli/schema_shards.h"
 #include "node/cli/schema_text.h"
 
 #include <globalstate/codec.h>
@@ -20,6 +22,8 @@ enum { RESPONSE_DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, PATH_SIZE = 256 };
 struct session {
     const char *directory, *url;
     bool is_dry_run, is_forced;
+    struct gs_shards shards;
+    struct gs_buffer lists[GS_SHARDS_MAX]; /* each shard's response to GET /schema */
     struct gs_http_client *client;
     struct gs_http_answer answer;
     struct gs_buffer response; /* the last one, as a canonical value */
@@ -59,6 +63,7 @@ static int call(struct session *session, const char *subject, const char *method
     struct gs_problem problem = {0};
     struct gs_http_answer *answer = &session->answer;
     session->response.length = 0;
+    gs_http_client_name_shard(session->client, session->shards.current);
     if (gs_http_client_call(session->client, method, path, body, NULL, answer, &problem) != 0) {
         return gs_cli_fail("schema", "%s", problem.detail);
     }
@@ -141,6 +146,7 @@ static int plan(struct session *session, const struct gs_schema_file *file, bool
     *ret_differs = status == 0 && (is_new || differences.length > 0);
     status = *ret_differs ? put(session, file, true) : status;
     if (status == 0 && *ret_differs) {
+        gs_shard_print_label(session->shards.current);
         gs_print("%s: %s\n", file->type, is_new ? "new" : "changed");
         gs_print_lines(stdout, gs_slice_make(differences.bytes, differences.length));
         print_contradictions(response_of(session));
@@ -149,21 +155,63 @@ static int plan(struct session *session, const struct gs_schema_file *file, bool
     return status;
 }
 
-static int apply_files(struct session *session, const struct gs_schema_folder *folder, bool *differs) {
-    uint32_t count = 0;
+/* Fills `lists`. The caller checks for failed shards. */
+static void read_lists(struct session *session) {
+    while (gs_shards_next(&session->shards)) {
+        struct gs_buffer *list = &session->lists[session->shards.current.index];
+        gs_shards_record(&session->shards, call(session, session->url, "GET", "/schema", (struct gs_slice){0}));
+        *list = session->response;
+        session->response = (struct gs_buffer){0};
+    }
+}
+
+static int plan_shard(struct session *session, const struct gs_schema_folder *folder, bool *differs) {
     int status = 0;
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
         status = plan(session, &folder->files[i], &differs[i]);
-        count += differs[i] ? 1 : 0;
     }
-    for (uint32_t i = 0; i < folder->count && status == 0 && !session->is_dry_run; i++) {
-        if (differs[i] && (status = put(session, &folder->files[i], false)) == 0) {
+    return status;
+}
+
+static int store_shard(struct session *session, const struct gs_schema_folder *folder, const bool *differs) {
+    uint32_t count = 0;
+    int status = 0;
+    for (uint32_t i = 0; i < folder->count && status == 0; i++) {
+        count += differs[i] ? 1 : 0;
+        if (differs[i] && !session->is_dry_run && (status = put(session, &folder->files[i], false)) == 0) {
+            gs_shard_print_label(session->shards.current);
             gs_print("%s: applied\n", folder->files[i].type);
         }
     }
     if (status == 0) {
+        gs_shard_print_label(session->shards.current);
         gs_print("%u %s, %u unchanged\n", (unsigned)count, session->is_dry_run ? "to apply (dry run)" : "applied",
                  (unsigned)(folder->count - count));
+    }
+    return status;
+}
+
+/* `differs` has a row for each shard, with an element for each file. */
+static int apply_files(struct session *session, const struct gs_schema_folder *folder, bool *differs) {
+    struct gs_shards *shards = &session->shards;
+    int status = gs_shards_select_all(shards);
+    while (status == 0 && gs_shards_next(shards)) {
+        gs_shards_record(shards, plan_shard(session, folder, &differs[(size_t)shards->current.index * folder->count]));
+    }
+    if (shards->failed != 0) {
+        char list[GS_SHARDS_LIST_SIZE];
+        status = !gs_shards_are_several(shards)
+                     ? 1
+                     : gs_cli_fail("schema", "no shard was changed, because the validation failed on %s",
+                                   gs_shards_list(shards->failed, list));
+    }
+    while (status == 0 && gs_shards_next(shards)) {
+        gs_shards_record(shards, store_shard(session, folder, &differs[(size_t)shards->current.index * folder->count]));
+    }
+    status = status != 0 ? status : gs_shards_finish(shards, GS_SHARDS_REPEAT);
+    if (status == 0 && gs_shards_are_several(shards)) { /* types without a file may still differ, which is a warning */
+        read_lists(session);
+        (void)(shards->failed == 0 ? gs_schema_shards_report(shards, session->lists) : 0);
     }
     return status;
 }
@@ -177,7 +225,7 @@ static int apply(struct session *session) {
         status = gs_cli_fail("schema", "%s", problem.detail);
     } else if (folder.count == 0) {
         gs_print("%s has no TYPE.json files, such as player.json\n", session->directory);
-    } else if ((differs = calloc(folder.count, sizeof *differs)) == NULL) {
+    } else if ((differs = calloc((size_t)GS_SHARDS_MAX * folder.count, sizeof *differs)) == NULL) {
         status = gs_cli_fail("schema", "out of memory");
     } else {
         status = apply_files(session, &folder, differs);
@@ -187,15 +235,31 @@ static int apply(struct session *session) {
     return status;
 }
 
+/* Reads the schemas, which must be the same in all selected shards. Returns the exit status. */
+static int read_common(struct session *session) {
+    int status = gs_shards_select_all(&session->shards);
+    if (status == 0) {
+        read_lists(session);
+        status = gs_shards_finish(&session->shards, "no file was written");
+    }
+    if (status == 0 && gs_schema_shards_report(&session->shards, session->lists) > 0) {
+        status = gs_cli_fail("schema", "no file was written, because the shards have different schemas; export one "
+                                       "shard with --shard, and apply that directory to all shards");
+    }
+    return status;
+}
+
 static int export_all(struct session *session) {
     struct gs_problem problem = {0};
     struct gs_slice item;
     uint32_t counts[2] = {0}; /* unchanged, written */
-    int status = call(session, session->url, "GET", "/schema", (struct gs_slice){0});
+    int status = read_common(session);
+    const struct gs_buffer *list = &session->lists[session->shards.first];
     if (status == 0 && mkdir(session->directory, 0777) != 0 && errno != EEXIST) {
         status = gs_cli_fail("schema", "cannot create %s: %s", session->directory, strerror(errno));
     }
-    for (struct items items = items_of(response_of(session), "items"); status == 0 && next_item(&items, &item);) {
+    for (struct items items = items_of(gs_slice_make(list->bytes, list->length), "items");
+         status == 0 && next_item(&items, &item);) {
         bool is_written = false;
         if (gs_schema_folder_write(session->directory, gs_map_text(item, "aggregateType"), gs_map_get(item, "schema"),
                                    &is_written, &problem) != 0) {
@@ -210,7 +274,7 @@ static int export_all(struct session *session) {
 }
 
 int gs_cli_schema(int argc, char **argv) {
-    struct session session = {.url = "http://127.0.0.1:8087"};
+    struct session session = {.url = "http://127.0.0.1:8087", .shards = {.command = "schema"}};
     const char *token_file = NULL;
     const char *words[2] = {"", ""};
     uint32_t count = 0;
@@ -219,10 +283,12 @@ int gs_cli_schema(int argc, char **argv) {
         {"force", NULL, 1, 0, "apply: accept a schema that would fail with rename_conflict"},
         {"url", &session.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
+        {"shard", &session.shards.option, 1, 0, GS_SHARD_HELP_ALL},
         {NULL, NULL, 0, 0, NULL},
     };
-    int parsed = gs_options_parse("schema", "apply|export DIR [--dry-run] [--force] [--url URL] [--token-file FILE]",
-                                  argc, argv, options, words, 2, &count);
+    int parsed =
+        gs_options_parse("schema", "apply|export DIR [--dry-run] [--force] [--url URL] [--token-file FILE] [--shard I]",
+                         argc, argv, options, words, 2, &count);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -240,11 +306,16 @@ int gs_cli_schema(int argc, char **argv) {
     if (gs_region_token("schema", token_file, &token) != 0) {
         return 1;
     }
+    session.shards.url = session.url;
+    session.shards.token = (const char *)token.bytes;
     session.client = gs_http_client_new(session.url, (const char *)token.bytes);
     int status = session.client == NULL ? gs_cli_fail("schema", "out of memory")
                  : applies              ? apply(&session)
                                         : export_all(&session);
     gs_http_client_free(session.client);
+    for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+        gs_buffer_close(&session.lists[i]);
+    }
     gs_buffer_close(&session.answer.body);
     gs_buffer_close(&session.response);
     gs_buffer_close(&token);

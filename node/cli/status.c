@@ -3,6 +3,7 @@
 #include "node/cli/convergence.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 
 #include <globalstate/json_document.h>
 
@@ -209,29 +210,26 @@ static void write_region(const struct gs_region_view *region, struct gs_buffer *
     gs_json_end_object(out);
 }
 
-static void print_all_json(const struct gs_region_view *regions, uint32_t count,
-                           const struct gs_convergence *convergence) {
-    struct gs_buffer out = {0};
-    gs_json_object(&out, NULL);
-    gs_convergence_write(convergence, &out);
-    gs_json_array(&out, "regions");
+/* Writes the members of the result into an open object. */
+static void write_all(const struct gs_region_view *regions, uint32_t count, const struct gs_convergence *convergence,
+                      struct gs_buffer *out) {
+    gs_convergence_write(convergence, out);
+    gs_json_array(out, "regions");
     for (uint32_t i = 0; i < convergence->count; i++) {
-        write_region(&regions[i], &out);
+        write_region(&regions[i], out);
     }
-    gs_json_end_array(&out);
+    gs_json_end_array(out);
     if (count > convergence->count) {
-        gs_json_array(&out, "standbys");
+        gs_json_array(out, "standbys");
         for (uint32_t i = convergence->count; i < count; i++) {
-            gs_json_object(&out, NULL);
-            gs_json_text(&out, "url", regions[i].url);
-            gs_json_value(&out, "region", health_member(&regions[i], "region"));
-            write_lease(&regions[i], &out);
-            gs_json_end_object(&out);
+            gs_json_object(out, NULL);
+            gs_json_text(out, "url", regions[i].url);
+            gs_json_value(out, "region", health_member(&regions[i], "region"));
+            write_lease(&regions[i], out);
+            gs_json_end_object(out);
         }
-        gs_json_end_array(&out);
+        gs_json_end_array(out);
     }
-    gs_json_end_object(&out);
-    gs_cli_print_line(stdout, &out);
 }
 
 static bool has_active(const struct gs_region_view *regions, uint32_t count, const struct gs_region_view *standby) {
@@ -262,7 +260,8 @@ static uint32_t set_standbys_aside(struct gs_region_view *regions, uint32_t coun
     return others;
 }
 
-static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms, bool json) {
+/* Prints the result for one cluster, or writes it into the object that is open in `json`. Returns the exit status. */
+static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms, struct gs_buffer *json) {
     struct gs_convergence convergence;
     int error = gs_convergence_begin(&convergence, regions, count, count == 1);
     uint32_t others = set_standbys_aside(regions, count);
@@ -281,8 +280,8 @@ static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms
         gs_convergence_close(&convergence);
         return gs_cli_fail("status", "out of memory");
     }
-    if (json) {
-        print_all_json(regions, count, &convergence);
+    if (json != NULL) {
+        write_all(regions, count, &convergence, json);
     } else {
         for (uint32_t i = 0; i < count; i++) {
             print_region(&regions[i]);
@@ -294,21 +293,185 @@ static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms
     return status;
 }
 
+/* One --url. */
+struct source {
+    const char *url;
+    int error; /* of gs_layout_read. The URL then counts for every shard. */
+    struct gs_problem problem;
+    struct gs_layout layout;
+};
+
+struct survey {
+    struct source *sources;
+    uint32_t count;
+    struct gs_shards shards;
+    uint64_t wait_ms;
+    struct gs_buffer *json; /* NULL for text */
+    uint64_t checked, down; /* bit I stands for shard I */
+};
+
+static bool serves(const struct source *source, uint32_t shard) {
+    return source->layout.count == 0 || source->layout.is_router || source->layout.index == shard;
+}
+
+/* Selects the shards, whose number must be the same at every URL that responds. Returns an exit status. */
+static int read_layouts(struct survey *survey) {
+    const struct source *first = NULL;
+    for (uint32_t i = 0; i < survey->count; i++) {
+        struct source *source = &survey->sources[i];
+        source->error = gs_layout_read(source->url, survey->shards.token, ANSWER_S, &source->layout, &source->problem);
+        first = first == NULL && source->error == 0 ? source : first;
+        if (source->error == 0 && source->layout.count != first->layout.count) {
+            return gs_cli_fail("status", "%s has %u shards and %s has %u, so they are not regions of one deployment",
+                               first->url, first->layout.count, source->url, source->layout.count);
+        }
+    }
+    const struct gs_layout all = {.count = first != NULL ? first->layout.count : 0, .is_router = true};
+    survey->shards.url = first != NULL ? first->url : survey->sources[0].url;
+    survey->shards.option = first != NULL ? survey->shards.option : NULL;
+    return gs_shards_select_in(&survey->shards, &all);
+}
+
+/* Opens a view for each URL that serves the current shard, and returns their number, or GS_ENOMEM. */
+static int open_regions(const struct survey *survey, struct gs_region_view *regions) {
+    const struct gs_shard shard = survey->shards.current;
+    bool is_served = shard.count == 0;
+    int count = 0;
+    for (uint32_t i = 0; i < survey->count; i++) {
+        is_served = is_served || (survey->sources[i].error == 0 && serves(&survey->sources[i], shard.index));
+    }
+    for (uint32_t i = 0; is_served && i < survey->count; i++) {
+        const struct source *source = &survey->sources[i];
+        if (!serves(source, shard.index)) {
+            continue;
+        }
+        struct gs_region_view *region = &regions[count++];
+        if (gs_region_open(region, source->url, survey->shards.token) != 0) {
+            return GS_ENOMEM;
+        }
+        gs_http_client_limit(region->client, ANSWER_S);
+        gs_http_client_name_shard(region->client, shard);
+        if (source->error == GS_EIO) { /* one timeout is enough */
+            region->is_skipped = true;
+            region->error = source->error;
+            region->problem = source->problem;
+        }
+    }
+    return count;
+}
+
+static int show_shard(struct survey *survey, struct gs_region_view *regions, uint32_t count) {
+    const struct gs_shard shard = survey->shards.current;
+    const bool is_nested = shard.count > 0 && survey->json != NULL;
+    if (is_nested) {
+        gs_json_object(survey->json, NULL);
+        gs_shard_write_member(shard, survey->json);
+    } else if (shard.count > 0) {
+        gs_print("shard %u of %u\n", shard.index, shard.count);
+    }
+    int status = show(regions, count, survey->wait_ms, survey->json);
+    if (is_nested) {
+        gs_json_end_object(survey->json);
+    } else if (shard.count > 0) {
+        gs_print("\n");
+    }
+    survey->checked |= UINT64_C(1) << shard.index;
+    for (uint32_t i = 0; i < count; i++) {
+        survey->down |= (uint64_t)(status != 0 && regions[i].error != 0 && !regions[i].is_standby) << shard.index;
+    }
+    return status;
+}
+
+static int check_shard(struct survey *survey) {
+    struct gs_region_view *regions = calloc(survey->count, sizeof *regions);
+    const int count = regions != NULL ? open_regions(survey, regions) : GS_ENOMEM;
+    int status = count < 0   ? gs_cli_fail("status", "out of memory")
+                 : count > 0 ? show_shard(survey, regions, (uint32_t)count)
+                             : 0;
+    if (count == 0 && survey->shards.option != NULL) {
+        status = gs_cli_fail("status", "no --url leads to this shard");
+    }
+    for (uint32_t i = 0; regions != NULL && i < survey->count; i++) {
+        gs_region_close(&regions[i]);
+    }
+    free(regions);
+    return status;
+}
+
+static void print_shards(const char *verdict, uint64_t set, const char *explanation) {
+    char list[GS_SHARDS_LIST_SIZE];
+    if (set != 0) {
+        gs_print("%s: %s%s\n", verdict, gs_shards_list(set, list), explanation);
+    }
+}
+
+static void write_shards(const char *name, uint64_t set, struct gs_buffer *out) {
+    gs_json_array(out, name);
+    for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
+        if ((set >> i & 1) != 0) {
+            gs_json_uint(out, NULL, i);
+        }
+    }
+    gs_json_end_array(out);
+}
+
+static void sum_up(const struct survey *survey) {
+    const uint64_t failed = survey->shards.failed;
+    const uint64_t unchecked = (UINT64_MAX >> (GS_SHARDS_MAX - survey->shards.count)) & ~survey->checked;
+    if (survey->json != NULL) {
+        gs_json_end_array(survey->json);
+        gs_json_bool(survey->json, "converged", failed == 0);
+        write_shards("down", survey->down, survey->json);
+        write_shards("unchecked", unchecked, survey->json);
+        return;
+    }
+    print_shards("NOT CHECKED", unchecked, "; the router's URL without --shard covers all shards");
+    print_shards("DOWN", survey->down, " (unreachable at one or more URLs)");
+    print_shards(failed == 0 ? "CONVERGED" : "NOT CONVERGED", failed == 0 ? survey->checked : failed, "");
+}
+
+static int check_all(struct survey *survey) {
+    int status = read_layouts(survey);
+    if (status != 0) {
+        return status;
+    }
+    if (survey->json != NULL) {
+        gs_json_object(survey->json, NULL);
+    }
+    if (survey->json != NULL && survey->shards.count > 0) {
+        gs_json_array(survey->json, "shards");
+    }
+    while (gs_shards_next(&survey->shards)) {
+        gs_shards_record(&survey->shards, check_shard(survey));
+    }
+    if (survey->shards.count > 0) {
+        sum_up(survey);
+    }
+    if (survey->json != NULL) {
+        gs_json_end_object(survey->json);
+        gs_cli_print_line(stdout, survey->json);
+    }
+    return survey->shards.failed != 0 ? 1 : 0;
+}
+
 int gs_cli_status(int argc, char **argv) {
     const char *urls[GS_REGIONS_MAX];
     const char *token_file = NULL;
     const char *wait = "5";
     uint64_t wait_s;
+    struct survey survey = {.shards = {.command = "status"}};
     struct gs_option options[] = {
         {"url", urls, GS_REGIONS_MAX, 0, "node URL; repeatable (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT"},
         {"json", NULL, 1, 0, "print JSON"},
-        {"wait", &wait, 1, 0, "seconds to wait for convergence (default 5)"},
+        {"wait", &wait, 1, 0, "seconds to wait for convergence, in each shard (default 5)"},
+        {"shard", &survey.shards.option, 1, 0,
+         "with shards: check only this shard (default: every shard that a URL leads to)"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
-    int parsed = gs_options_parse("status", "[--url URL]… [--token-file FILE] [--wait SECONDS] [--json]", argc, argv,
-                                  options, NULL, 0, &words);
+    int parsed = gs_options_parse("status", "[--url URL]… [--token-file FILE] [--wait SECONDS] [--shard I] [--json]",
+                                  argc, argv, options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -321,22 +484,17 @@ int gs_cli_status(int argc, char **argv) {
     if (gs_region_token("status", token_file, &token) != 0) {
         return 1;
     }
-    struct gs_region_view *regions = calloc(count, sizeof *regions);
-    int status = regions != NULL ? 0 : gs_cli_fail("status", "out of memory");
-    for (uint32_t i = 0; status == 0 && i < count; i++) {
-        if (gs_region_open(&regions[i], wanted[i], (const char *)token.bytes) != 0) {
-            status = gs_cli_fail("status", "out of memory");
-        } else {
-            gs_http_client_limit(regions[i].client, ANSWER_S);
-        }
+    struct gs_buffer json = {0};
+    survey.sources = calloc(count, sizeof *survey.sources);
+    survey.count = count;
+    survey.shards.token = (const char *)token.bytes;
+    survey.wait_ms = wait_s * 1000;
+    survey.json = options[2].count > 0 ? &json : NULL;
+    for (uint32_t i = 0; survey.sources != NULL && i < count; i++) {
+        survey.sources[i].url = wanted[i];
     }
-    if (status == 0) {
-        status = show(regions, count, wait_s * 1000, options[2].count > 0);
-    }
-    for (uint32_t i = 0; regions != NULL && i < count; i++) {
-        gs_region_close(&regions[i]);
-    }
-    free(regions);
+    int status = survey.sources != NULL ? check_all(&survey) : gs_cli_fail("status", "out of memory");
+    free(survey.sources);
     gs_buffer_close(&token);
     return status;
 }

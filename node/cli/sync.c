@@ -4,6 +4,7 @@
 #include "node/cli/http_client.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
+#include "node/cli/shards.h"
 #include "node/cli/sync_check.h"
 #include "node/cli/sync_show.h"
 
@@ -16,7 +17,7 @@
 enum { NAMES_MAX = 64, LOOK_MS = 250, ANSWER_DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, LOST_MAX = 20 };
 
 static const char synopsis[] = "[--url URL] [--token-file FILE] [--mode delta|verify|full] [--regions NAME[,NAME]]… "
-                               "[--types NAME[,NAME]]… [--dry-run] [--watch] [--json]\n"
+                               "[--types NAME[,NAME]]… [--dry-run] [--watch] [--shard I] [--json]\n"
                                "       globalstate sync --check FILE --trust-file FILE";
 
 /* An array of what stands in lists with commas; nothing where there are none. */
@@ -113,9 +114,9 @@ static int run(struct gs_http_client *client, struct gs_slice body, bool watch, 
 
 int gs_cli_sync(int argc, char **argv) {
     const char *url = "http://127.0.0.1:8087";
-    const char *token_file = NULL, *mode = "verify", *check = NULL, *trust_file = NULL;
+    const char *token_file = NULL, *mode = "verify", *check = NULL, *trust_file = NULL, *shard = NULL;
     const char *regions[NAMES_MAX], *types[NAMES_MAX];
-    enum { URL, TOKEN, MODE, REGIONS, TYPES, DRY, WATCH, JSON, CHECK, TRUST };
+    enum { URL, TOKEN, MODE, REGIONS, TYPES, DRY, WATCH, JSON, CHECK, TRUST, SHARD };
     struct gs_option options[] = {
         [URL] = {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         [TOKEN] = {"token-file", &token_file, 1, 0, "file containing a JWT"},
@@ -128,6 +129,7 @@ int gs_cli_sync(int argc, char **argv) {
         [JSON] = {"json", NULL, 1, 0, "print JSON"},
         [CHECK] = {"check", &check, 1, 0, "verify a signed digest from GET /cluster/digest"},
         [TRUST] = {"trust-file", &trust_file, 1, 0, "with --check: trust file"},
+        [SHARD] = {"shard", &shard, 1, 0, GS_SHARD_HELP_ONE},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
@@ -155,9 +157,13 @@ int gs_cli_sync(int argc, char **argv) {
     }
     gs_json_end_object(&body);
     struct gs_http_client *client = gs_http_client_new(url, (const char *)token.bytes);
-    int status = client == NULL || body.failed != 0 ? gs_cli_fail("sync", "out of memory")
-                                                    : run(client, gs_slice_make(body.bytes, body.length),
-                                                          options[WATCH].count > 0, options[JSON].count > 0);
+    struct gs_shards shards = {.command = "sync", .url = url, .token = (const char *)token.bytes, .option = shard};
+    int status =
+        client == NULL || body.failed != 0 ? gs_cli_fail("sync", "out of memory") : gs_shards_select_one(&shards);
+    if (status == 0) {
+        gs_http_client_name_shard(client, shards.current);
+        status = run(client, gs_slice_make(body.bytes, body.length), options[WATCH].count > 0, options[JSON].count > 0);
+    }
     gs_http_client_free(client);
     gs_buffer_close(&body);
     gs_buffer_close(&token);

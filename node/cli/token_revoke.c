@@ -145,7 +145,8 @@ int gs_cli_token_revoke(int argc, char **argv) {
     const char *tokens[IDS_MAX];
     uint32_t token_count = 0;
     struct gs_option options[] = {
-        {"deny-file", &path, 1, 0, "the nodes' JWT_DENY_FILE; created if missing (required)"},
+        {"deny-file", &path, 1, 0,
+         "the JWT_DENY_FILE that every node of every shard reads; created if missing (required)"},
         {"jti", ids, IDS_MAX, 0, "id of a token to revoke; repeatable"},
         {NULL, NULL, 0, 0, NULL},
     };

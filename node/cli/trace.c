@@ -24,6 +24,8 @@ struct reading {
     struct gs_buffer text;
     struct gs_problem *problem;
     unsigned line;
+    struct gs_shard shard;
+    uint32_t events; /* in the lines so far, of any shard */
 };
 
 static int wrong(struct reading *reading, int error, const char *what) {
@@ -123,6 +125,10 @@ static int add_event(struct reading *reading, struct gs_slice object) {
     if (reader.error != 0) {
         return wrong(reading, GS_EINVAL, "`region` must be an integer from 0 to 1024");
     }
+    reading->events++;
+    if (gs_shard_of(id, reading->shard.count) != reading->shard.index) {
+        return 0;
+    }
     int error = number_of(reading, type, id, &event.key);
     reading->text.length = 0;
     write_body(object, &reading->text);
@@ -141,7 +147,7 @@ static int read_lines(gzFile file, uint32_t limit, struct reading *reading) {
     char *line = malloc(LINE_BYTES_MAX);
     int error = line != NULL ? 0 : wrong(reading, GS_ENOMEM, "out of memory");
     z_off_t offset = 0;
-    while (error == 0 && (limit == 0 || reading->trace->count < limit) && gzgets(file, line, LINE_BYTES_MAX) != NULL) {
+    while (error == 0 && (limit == 0 || reading->events < limit) && gzgets(file, line, LINE_BYTES_MAX) != NULL) {
         size_t length = (size_t)(gztell(file) - offset); /* not strlen: UTF-16 has zero bytes */
         offset += (z_off_t)length;
         reading->line++;
@@ -169,19 +175,20 @@ static int read_lines(gzFile file, uint32_t limit, struct reading *reading) {
     return error;
 }
 
-int gs_trace_read(const char *path, uint32_t limit, struct gs_trace *ret_trace, struct gs_problem *problem) {
+int gs_trace_read(const char *path, uint32_t limit, struct gs_shard shard, struct gs_trace *ret_trace,
+                  struct gs_problem *problem) {
     gzFile file = gzopen(path, "rb");
     if (file == NULL) {
         return gs_problem_set(problem, GS_EIO, path, "cannot read %s", path);
     }
     struct gs_trace trace = {0};
-    struct reading reading = {.trace = &trace, .problem = problem};
+    struct reading reading = {.trace = &trace, .problem = problem, .shard = shard};
     int error = read_lines(file, limit, &reading);
     gzclose(file);
     gs_table_close(&reading.keys);
     gs_buffer_close(&reading.value);
     gs_buffer_close(&reading.text);
-    if (error == 0 && trace.count == 0) {
+    if (error == 0 && reading.events == 0) {
         error = gs_problem_set(problem, GS_EINVAL, path, "%s contains no events", path);
     }
     if (error != 0) {

@@ -3,6 +3,8 @@
 #ifndef GS_NODE_CLI_TRACE_H
 #define GS_NODE_CLI_TRACE_H
 
+#include "node/base/shard.h"
+
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
@@ -26,8 +28,10 @@ struct gs_trace {
     uint32_t key_count, key_capacity;
 };
 
-/* Reads at most `limit` events (0: all). Errors name the line. */
-int gs_trace_read(const char *path, uint32_t limit, struct gs_trace *ret_trace, struct gs_problem *problem);
+/* Reads at most `limit` events (0: all), and retains those whose aggregate belongs to `shard`, which may be zeroed.
+ * Errors name the line. */
+int gs_trace_read(const char *path, uint32_t limit, struct gs_shard shard, struct gs_trace *ret_trace,
+                  struct gs_problem *problem);
 void gs_trace_close(struct gs_trace *trace);
 
 #endif

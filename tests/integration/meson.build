@@ -54,6 +54,7 @@ process_tests = [
   ['books', files('test_books.py'), [], 180],
   ['disk', files('test_disk.py'), [fail_fsync], 120],
   ['hanging_store', files('test_hanging_store.py'), [fail_fsync], 180],
+  ['shard_commands', files('test_shard_commands.py'), [], 600],
   ['status_versions', files('test_status_versions.py'), [], 120],
   ['partition', files('test_partition.py'), [], 300],
   ['members', files('test_members.py'), [], 240],

@@ -1,0 +1,85 @@
+/* Determines which shards a command covers, and visits them. A deployment without shards counts as one shard whose
+ * `count` is 0, so a command has the same code for both:
+ *
+ *     struct gs_shards shards = {.command = "ban", .url = url, .token = token, .option = value_of_the_flag};
+ *     int status = gs_shards_select_all(&shards);
+ *     while (status == 0 && gs_shards_next(&shards)) {
+ *         gs_shards_record(&shards, ban_in(shards.current));     (which calls gs_http_client_name_shard)
+ *     }
+ *     return status != 0 ? status : gs_shards_finish(&shards, GS_SHARDS_REPEAT);
+ *
+ * A command that names one aggregate in its path needs none of this, because the router places the request. */
+#ifndef GS_NODE_CLI_SHARDS_H
+#define GS_NODE_CLI_SHARDS_H
+
+#include "node/base/shard.h"
+
+#include <globalstate/error.h>
+#include <globalstate/memory.h>
+
+#define GS_SHARD_HELP_ALL "with shards: cover only this shard (default: all shards, through the router)"
+#define GS_SHARD_HELP_ONE "with shards: the shard to use; required if --url is the router"
+#define GS_SHARD_IMPLIED "the id determines the shard; omit --shard"
+#define GS_SHARDS_REPEAT "it is safe to run the same command again"
+
+/* What a URL leads to. */
+struct gs_layout {
+    uint32_t count; /* of the deployment's shards; 0 if it has none */
+    bool is_router; /* every shard is reachable; otherwise only shard `index` is */
+    uint32_t index;
+};
+
+/* Queries /health/live. Returns 0, GS_ENOMEM, GS_EIO if there is no response, or GS_ENOTFOUND if a proxy responds that
+ * no node is available. */
+int gs_layout_read(const char *url, const char *token, uint32_t timeout_s, struct gs_layout *ret_layout,
+                   struct gs_problem *problem);
+
+/* The caller sets the first four members, which are borrowed, and zeroes the others. */
+struct gs_shards {
+    const char *command, *url, *token;
+    const char *option; /* the value of --shard, or NULL */
+
+    uint32_t count;          /* of the deployment's shards; 0 if it has none */
+    uint32_t first, end;     /* the selected shards, without `end` */
+    struct gs_shard current; /* set by gs_shards_next; at first, the first selected shard */
+    uint32_t visited;
+    uint64_t failed; /* bit I stands for shard I */
+};
+
+/* These four functions return an exit status, and print the reason if it is not 0. */
+
+/* Selects the shard that --shard names, or else all shards. Without --shard, a URL of a single shard is an error. */
+int gs_shards_select_all(struct gs_shards *shards);
+/* The same, for a layout that the caller has read. */
+int gs_shards_select_in(struct gs_shards *shards, const struct gs_layout *layout);
+/* Selects the shard that --shard names, or else the only shard that the URL leads to. */
+int gs_shards_select_one(struct gs_shards *shards);
+/* Selects the shard that owns an aggregate id. */
+int gs_shards_select_owner(struct gs_shards *shards, const char *id);
+
+static inline bool gs_shards_are_several(const struct gs_shards *shards) {
+    return shards->end - shards->first > 1;
+}
+
+/* Advances `current` to the next selected shard, which error messages then name. After the last shard it returns false,
+ * and the next call starts again. */
+bool gs_shards_next(struct gs_shards *shards);
+/* Records the exit status of the work on `current`. */
+void gs_shards_record(struct gs_shards *shards, int status);
+/* Returns the exit status. If one of several shards has failed, it prints which ones succeeded and which ones failed,
+ * followed by `advice`. */
+int gs_shards_finish(const struct gs_shards *shards, const char *advice);
+
+enum { GS_SHARDS_LIST_SIZE = sizeof "shards" + GS_SHARDS_MAX * sizeof "63," };
+
+/* Writes "no shard", "shard 1" or "shards 0, 2" for a set in which bit I stands for shard I. Returns `ret_text`. */
+const char *gs_shards_list(uint64_t set, char ret_text[GS_SHARDS_LIST_SIZE]);
+/* The selected shards as such a set. */
+uint64_t gs_shards_selected(const struct gs_shards *shards);
+
+/* These two functions mark a shard's output: with "shard 1: " on stdout, or with the member `shard` in an open JSON
+ * object. Without shards they do nothing. */
+void gs_shard_print_label(struct gs_shard shard);
+void gs_shard_write_member(struct gs_shard shard, struct gs_buffer *out);
+
+#endif
