@@ -4,6 +4,7 @@ runtime_lib = static_library(
   'gs_runtime',
   files(
     'config/config.c',
+    'config/injected.c',
     'config/url.c',
     'gateway/admission.c',
     'gateway/bans.c',

@@ -52,6 +52,28 @@ class Serve(unittest.TestCase):
                 self.assertEqual(len(list(self.directory.iterdir())), 1)
             self.assertEqual(list(self.directory.iterdir()), [])
 
+    def test_injected_variables(self):
+        """Kubernetes and Docker links add these variables for each service, whatever its name."""
+        usage = subprocess.run([PROGRAM, "serve", "--help"], capture_output=True, text=True, check=True).stdout
+        settings = re.findall(r"^  ([A-Z][A-Z0-9_]+) +--", usage, re.M)
+        self.assertIn("REDIS_URL", settings)
+        services = {"GS_X", *(name.rsplit("_", cut)[0] for name in settings for cut in range(4))}
+        endings = {"SERVICE_HOST": "127.0.0.9", "SERVICE_PORT": "8087", "SERVICE_PORT_HTTP": "8087",
+                   "PORT": "tcp://127.0.0.9:8087", "PORT_8087_TCP": "tcp://127.0.0.9:8087",
+                   "PORT_8087_TCP_ADDR": "127.0.0.9", "PORT_53_UDP_PORT": "53", "PORT_9_SCTP_PROTO": "sctp",
+                   "PORT_8087_TCP_PORT_START": "8087", "NAME": "/game/gs", "ENV_GS_REGION": "eu-west"}
+        injected = {f"{service}_{ending}": value for service in services for ending, value in endings.items()}
+        self.assertEqual(injected.keys() & settings, set())
+        with self.serve(**injected) as (client, _):
+            self.assertEqual(client.call("PATCH", "/state/player/ada", EARN, bearer="").status, 200)
+        for name, value in {"GS_REGOIN": "eu", "GS_PORT": "8087", "GS_GOSSIP_PORT": "8089", "GS_CLUSTER_NAME": "game",
+                            "GS_SERVICE_HOSTS": "a", "GS_PORT_8087": "a", "GS_SEED": "a_SERVICE_HOST=b"}.items():
+            self.assertIn(f"{name}: unknown setting", self.rejected(**injected | {name: value}))
+
+    def test_invalid_proxy_networks(self):
+        for network in ("10.0.0.0/33", "10.0.0.0/", "10.0.0.0/-1", "10.0.0.0/8/8", "::/129", "/8"):
+            self.assertIn("is not an IP address or a network", self.rejected(GS_TRUSTED_PROXIES=network))
+
     def test_data_directory(self):
         for gold in (5, 10):
             with self.serve(GS_DATA_DIR="data") as (client, _):

@@ -108,6 +108,16 @@ class Policy:
         self.assertEqual(self.audit("kind=refusal", self.front.rejection_action),
                          {("", "192.0.2.7", "unauthorized"), ("rogue", "192.0.2.7", "banned")})
 
+    def test_trusted_proxy_networks(self):
+        self.start(GS_TRUSTED_PROXIES="fc00::/7, 127.0.4.0/22")
+        inside, outside = ("127.0.4.1", "127.0.7.254"), ("127.0.3.254", "127.0.8.1", "127.1.4.1")
+        for source in inside + outside:
+            self.assertEqual(self.front.read(ADA, token(source), {"X-Forwarded-For": "192.0.2.7"}, source), "ok")
+        self.assertEqual(self.node.stop(), 0)  # writes the summed entries
+        self.node.start()
+        self.assertEqual(self.audit("kind=read", self.front.audit_action),
+                         {(source, "192.0.2.7" if source in inside else source, None) for source in inside + outside})
+
 
 class WritePolicy:
     """Further cases for a front that can write."""

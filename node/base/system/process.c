@@ -17,9 +17,23 @@ uint64_t gs_allow_files(void) {
     return limit.rlim_cur;
 }
 
+/* Returns a container's limit under cgroup v2, which libuv reads only from version 1.45, or 0 if there is none. */
+static uint64_t read_container_limit(void) {
+    unsigned long long limit = 0;
+    FILE *file = fopen("/sys/fs/cgroup/memory.max", "r");
+    if (file != NULL) {
+        if (fscanf(file, "%llu", &limit) != 1) { /* "max" */
+            limit = 0;
+        }
+        fclose(file);
+    }
+    return limit;
+}
+
 uint64_t gs_memory_bytes(void) {
     uint64_t machine = uv_get_total_memory();
-    uint64_t allowed = uv_get_constrained_memory(); /* 0: not limited, or not known */
+    uint64_t allowed = read_container_limit();
+    allowed = allowed > 0 ? allowed : uv_get_constrained_memory(); /* 0: not limited, or not known */
     return allowed > 0 && allowed < machine ? allowed : machine;
 }
 

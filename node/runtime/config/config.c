@@ -3,6 +3,7 @@
 #include "node/base/system/log.h"
 #include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
+#include "node/runtime/config/injected.h"
 #include "node/runtime/config/url.h"
 #include "node/store/breaker.h"
 #include "node/store/engine.h"
@@ -168,7 +169,7 @@ static const struct {
     [RATE_PLAYER] = {"GS_RATE_PLAYER", "rate-player", "50", "requests per second per player; 0: unlimited", .least = 0,
                      .most = 10000000},
     [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
-                         "IP addresses of proxies whose X-Forwarded-For is trusted"},
+                         "IP addresses or networks (10.0.0.0/8) of proxies whose X-Forwarded-For is trusted"},
     [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
                       "web origins that may call this node from a browser: https://play.example …"},
     [PURGE_URL] = {"GS_PURGE_URL", "purge-url", NULL,
@@ -269,7 +270,7 @@ static int check_environment(struct gs_problem *problem) {
         for (int i = 0; i < SETTING_COUNT; i++) {
             known = known || (strlen(settings[i].name) == length && strncmp(*entry, settings[i].name, length) == 0);
         }
-        if (!known) {
+        if (!known && !gs_variable_is_injected(*entry)) {
             char name[64];
             snprintf(name, sizeof name, "%.*s", (int)(length < 63 ? length : 63), *entry);
             return gs_problem_set(problem, GS_EINVAL, name,

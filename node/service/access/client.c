@@ -10,30 +10,49 @@
 
 #include <arpa/inet.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-enum { IPV6_NETWORK_SIZE = 8 };
+enum { IPV6_NETWORK_SIZE = 8, IPV4_BITS = 32, IPV6_BITS = 128 };
 
-static bool parse_proxy(const char *text, struct in6_addr *ret_address) {
-    struct in_addr ipv4;
-    if (inet_pton(AF_INET, text, &ipv4) == 1) {
-        *ret_address = gs_client_address_from_ipv4(ipv4);
-        return true;
+/* Parses ADDRESS or ADDRESS/BITS, and overwrites the slash. */
+static bool parse_proxy(char *text, struct in6_addr *ret_address, uint8_t *ret_prefix_bits) {
+    char *slash = strchr(text, '/');
+    unsigned long bits = 0;
+    if (slash != NULL) {
+        char *end = NULL;
+        bits = strtoul(slash + 1, &end, 10);
+        if (slash[1] < '0' || slash[1] > '9' || *end != '\0') {
+            return false;
+        }
+        *slash = '\0';
     }
-    return inet_pton(AF_INET6, text, ret_address) == 1;
+    struct in_addr ipv4;
+    const bool is_ipv4 = inet_pton(AF_INET, text, &ipv4) == 1;
+    const unsigned long width = is_ipv4 ? IPV4_BITS : IPV6_BITS;
+    if (bits > width || (!is_ipv4 && inet_pton(AF_INET6, text, ret_address) != 1)) {
+        return false;
+    }
+    if (is_ipv4) {
+        *ret_address = gs_client_address_from_ipv4(ipv4);
+    }
+    *ret_prefix_bits = (uint8_t)(slash != NULL ? IPV6_BITS - width + bits : IPV6_BITS);
+    return true;
 }
 
 int gs_trusted_proxies_parse(const char *text, struct gs_trusted_proxies *ret_proxies, struct gs_problem *problem) {
     struct gs_trusted_proxies proxies = {0};
     size_t length = 0;
     for (const char *at = text + strspn(text, ", "); *at != '\0'; at += length + strspn(at + length, ", ")) {
-        char address[INET6_ADDRSTRLEN];
+        char address[INET6_ADDRSTRLEN + sizeof "/128"];
         length = strcspn(at, ", ");
         snprintf(address, sizeof address, "%.*s", (int)(length < sizeof address ? length : sizeof address - 1), at);
         if (proxies.count == GS_TRUSTED_PROXIES_MAX) {
             return gs_problem_set(problem, GS_EINVAL, NULL, "more than %d proxies", GS_TRUSTED_PROXIES_MAX);
         }
-        if (length >= sizeof address || !parse_proxy(address, &proxies.addresses[proxies.count])) {
-            return gs_problem_set(problem, GS_EINVAL, NULL, "\"%.*s\" is not an IP address", (int)length, at);
+        if (length >= sizeof address ||
+            !parse_proxy(address, &proxies.addresses[proxies.count], &proxies.prefix_bits[proxies.count])) {
+            return gs_problem_set(problem, GS_EINVAL, NULL,
+                                  "\"%.*s\" is not an IP address or a network such as 10.0.0.0/8", (int)length, at);
         }
         proxies.count++;
     }
@@ -41,9 +60,16 @@ int gs_trusted_proxies_parse(const char *text, struct gs_trusted_proxies *ret_pr
     return 0;
 }
 
+static bool is_in_network(const struct in6_addr *address, const struct in6_addr *network, unsigned prefix_bits) {
+    const unsigned bytes = prefix_bits / 8;
+    const unsigned rest = prefix_bits % 8;
+    return memcmp(address, network, bytes) == 0 &&
+           (rest == 0 || (address->s6_addr[bytes] ^ network->s6_addr[bytes]) >> (8 - rest) == 0);
+}
+
 static bool is_trusted(const struct gs_trusted_proxies *proxies, const struct in6_addr *address) {
     for (uint32_t i = 0; i < proxies->count; i++) {
-        if (IN6_ARE_ADDR_EQUAL(&proxies->addresses[i], address)) {
+        if (is_in_network(address, &proxies->addresses[i], proxies->prefix_bits[i])) {
             return true;
         }
     }

@@ -14,9 +14,11 @@ enum { GS_TRUSTED_PROXIES_MAX = 16 };
 struct gs_trusted_proxies {
     uint32_t count;
     struct in6_addr addresses[GS_TRUSTED_PROXIES_MAX];
+    uint8_t prefix_bits[GS_TRUSTED_PROXIES_MAX]; /* of the IPv6 form; 128 for a single address */
 };
 
-/* IP addresses with commas or blanks between; empty is none. GS_EINVAL with the culprit in the detail. */
+/* Parses IP addresses and networks (ADDRESS/BITS), separated by commas or spaces; the list may be empty. Returns
+ * GS_EINVAL with the invalid entry in the detail. */
 int gs_trusted_proxies_parse(const char *text, struct gs_trusted_proxies *ret_proxies, struct gs_problem *problem);
 
 /* The client behind a connection from `peer`. `forwarded` is the last X-Forwarded-For header, or NULL. */

@@ -1,0 +1,11 @@
+/* Recognizes the environment variables that Kubernetes and Docker links add to a container for each service. A service
+ * whose name begins with `gs` produces variables that begin with GS_ but are not settings. */
+#ifndef GS_NODE_CONFIG_INJECTED_H
+#define GS_NODE_CONFIG_INJECTED_H
+
+#include <stdbool.h>
+
+/* `entry` is NAME=VALUE, as in `environ`. No setting may have a name for which this returns true. */
+bool gs_variable_is_injected(const char *entry);
+
+#endif
