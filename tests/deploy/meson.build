@@ -12,3 +12,9 @@ test('hand_over', python3, args: [files('hand_over.py'), globalstate_exe], suite
 
 # The router's rules, in front of mock shards.
 test('routing', python3, args: [files('routing.py'), globalstate_exe], suite: 'deploy', timeout: 400)
+
+# The image's file system, the compose file and the Kubernetes manifests. `image` runs the same cases on an image that
+# it builds from the network, so only `tests/run.sh --all` includes that suite.
+test('containers', python3, args: [files('containers.py'), globalstate_exe], suite: 'deploy', timeout: 400)
+test('image', python3, args: [files('containers.py'), '--build'], suite: 'image', timeout: 1800)
+add_test_setup('offline', exclude_suites: ['image'], is_default: true)

@@ -1,0 +1,13 @@
+# One region with three shards. Each shard has two processes, and the proxy becomes the router.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - "0"
+  - "1"
+  - "2"
+  - ../proxy
+patches:
+  - path: router.yaml
+images:
+  - name: globalstate
+    newName: registry.example.com/globalstate

@@ -1,0 +1,25 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: globalstate-proxy
+spec:
+  template:
+    spec:
+      containers:
+        - name: proxy
+          command:
+            - sh
+            - -ec
+            - |
+              echo "$SHARDS" | /usr/lib/globalstate/router.sh >/tmp/haproxy.cfg
+              exec haproxy -db -n 8000 -f /tmp/haproxy.cfg
+          env:
+            - name: SHARDS
+              value: |
+                0 globalstate-a-s0:8087 globalstate-a-s0:8088 globalstate-b-s0:8087 globalstate-b-s0:8088
+                1 globalstate-a-s1:8087 globalstate-a-s1:8088 globalstate-b-s1:8087 globalstate-b-s1:8088
+                2 globalstate-a-s2:8087 globalstate-a-s2:8088 globalstate-b-s2:8087 globalstate-b-s2:8088
+            - {name: GS_PROXY_NODE, $patch: delete}
+            - {name: GS_PROXY_STREAM, $patch: delete}
+            - {name: GS_PROXY_NODE_B, $patch: delete}
+            - {name: GS_PROXY_STREAM_B, $patch: delete}
