@@ -1,5 +1,5 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--nodes N] [--no-floors] [--jobs N] [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -13,6 +13,7 @@
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
  * --standbys, with any of these but --forks and --found: standbys take over from most regions' processes (standbys.h).
  * --drains, with any of these but --forks: an operator drains and recalls regions (drains.h).
+ * --nodes: the number of regions, from 2 to 64. The kinds and options that allow only a few regions reduce it.
  * --no-floors: a check that judged too few cases (tally.h) does not fail the run. Mutants are tried with it.
  *
  * Runs N worlds, in as many processes as --jobs says. Every sixteenth is run twice: the same seed must give the same
@@ -47,6 +48,7 @@ enum {
 struct options {
     uint64_t first, seeds;
     uint32_t jobs;
+    uint32_t nodes; /* 0: the seed decides */
     bool verbose;
     enum sim_kind kind;
     bool cold, standbys, drains;
@@ -257,9 +259,13 @@ static void add_drains(struct sim_plan *plan) {
 }
 
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s%s%s%s --first %llu --seeds 1\n", options->program, kind_options[options->kind],
+    printf("again: %s%s%s%s%s%s --first %llu --seeds 1", options->program, kind_options[options->kind],
            options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->drains ? " --drains" : "",
            options->queues ? " --queues" : "", (unsigned long long)seed);
+    if (options->nodes > 0) {
+        printf(" --nodes %u", options->nodes);
+    }
+    printf("\n");
 }
 
 static bool run_seed(struct sim_world *world, uint64_t seed, const struct options *options, struct totals *totals,
@@ -267,7 +273,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     enum sim_kind kind = options->kind;
     struct sim_plan plan;
     totals->seed = seed;
-    sim_plan_draw(seed, &plan);
+    sim_plan_draw(seed, options->nodes, &plan);
     static void (*const adds[])(struct sim_plan *) = {
         [KIND_FORKS] = add_fork,        [KIND_FOUND] = add_found,       [KIND_SNAPSHOTS] = add_snapshots,
         [KIND_CLOCKS] = add_clocks,     [KIND_VOLATILE] = add_volatile, [KIND_HOMES] = add_homes,
@@ -486,6 +492,11 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->seeds = strtoull(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--jobs") == 0 && i + 1 < argc) {
             options->jobs = (uint32_t)strtoul(argv[++i], NULL, 10);
+        } else if (strcmp(argv[i], "--nodes") == 0 && i + 1 < argc) {
+            options->nodes = (uint32_t)strtoul(argv[++i], NULL, 10);
+            if (options->nodes < 2 || options->nodes > SIM_NODES_MAX) {
+                return false;
+            }
         } else if (strcmp(argv[i], "--forks") == 0) {
             options->kind = KIND_FORKS;
         } else if (strcmp(argv[i], "--found") == 0) {
@@ -526,12 +537,11 @@ static bool read_options(int argc, char **argv, struct options *options) {
 int main(int argc, char **argv) {
     struct options options;
     if (!read_options(argc, argv, &options)) {
-        fprintf(
-            stderr,
-            "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-            "--homes | --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--no-floors] [--jobs 1..%d] "
-            "[--verbose]\n",
-            argv[0], JOBS_MAX);
+        fprintf(stderr,
+                "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
+                "--homes | --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--nodes 2..%d] "
+                "[--no-floors] [--jobs 1..%d] [--verbose]\n",
+                argv[0], SIM_NODES_MAX, JOBS_MAX);
         return 2;
     }
     struct run *run = mmap(NULL, sizeof *run, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -120,5 +120,6 @@ transcript = executable(
 foreach name : ['clock_ahead', 'found_disk', 'found_disk_half_closed', 'found_disk_spread', 'lost_disk', 'members_crash', 'members_far', 'members_isolated', 'members_join', 'members_leave', 'members_many',
   'members_one_way', 'members_slow', 'old_backup', 'only_one_knows', 'partition', 'restart', 'retired_knows',
   'retired_takes_nothing']
-  test('transcript-' + name, transcript, args: files('transcripts/' + name + '.txt'), suite: 'simulation', timeout: 60)
+  test('transcript-' + name, transcript, args: files('transcripts/' + name + '.txt'), suite: 'simulation',
+    timeout: name == 'members_many' ? 600 : 60)
 endforeach

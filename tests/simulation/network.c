@@ -26,6 +26,7 @@ static void schedule_copy(struct sim_world *world, const struct sim_link *link, 
 void sim_send(struct sim_world *world, struct sim_node *from, const struct gs_core_send *send) {
     sim_check_sent(world, from, gs_slice_make(send->message.bytes, send->message.length));
     sim_trace(world, send->message.bytes, send->message.length);
+    world->sent_bytes += send->message.length;
     struct sim_node *to = sim_link_other(world, from, send->peer);
     if (to == NULL) {
         return;

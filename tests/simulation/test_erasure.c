@@ -265,7 +265,7 @@ struct totals {
 
 static struct sim_plan draw_plan(uint64_t seed) {
     struct sim_plan plan;
-    sim_plan_draw(seed, &plan);
+    sim_plan_draw(seed, 0, &plan);
     plan.nodes = 3 + (uint32_t)(seed % 2);
     plan.seeds = SIM_SEEDS_ALL;
     plan.byzantine = plan.mixed = plan.retires = plan.found_disks = plan.restored_disks = plan.lying_disks = false;

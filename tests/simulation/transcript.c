@@ -6,6 +6,7 @@
  *     start N            a cluster of N nodes, linked
  *     chain N, star N    … of which each knows the one before it, or the first, at first
  *     write A K          a client of node A adds 1 to t/0 /n, K times, each answered before the next
+ *     each               a client of every running node adds 1 to t/0 /n, all at the same time
  *     run MS             time passes
  *     cut A B, mend      links
  *     hole A B           what A sends to B vanishes
@@ -19,6 +20,7 @@
  *     show               what each node shows, and which lives of which regions it knows
  *     lives              what each running node makes of the others, and how it hears them
  *     mesh               how many pairs of running nodes hear each other, and what the others are to them
+ *     idle KB            whether the mean node sends less than KB kilobytes per second, over two seconds
  *     settle             until all running nodes agree */
 #include "node/core/closing/closing.h"
 #include "node/core/core.h"
@@ -31,7 +33,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LINE_MAX_BYTES = 256, SETTLE_MS = 30000, WRITE_MS = 10000 };
+enum { LINE_MAX_BYTES = 256, SETTLE_MS = 30000, WRITE_MS = 10000, IDLE_MS = 2000 };
 
 struct player {
     struct sim_world *world;
@@ -73,21 +75,55 @@ static struct gs_command *make_write(struct sim_call *call) {
     return command;
 }
 
+static struct sim_call *begin_write(struct sim_world *world, uint32_t at) {
+    struct sim_call *call = &world->calls[world->call_count++];
+    *call = (struct sim_call){.node = at, .active = true, .writes = 1, .epoch = world->nodes[at].epoch};
+    call->command = make_write(call);
+    sim_node_step(world, &world->nodes[at], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = call->command});
+    return call;
+}
+
+static bool await_write(struct player *player, const struct sim_call *call) {
+    for (uint64_t waited = 0; !call->acked && waited < WRITE_MS; waited += 10) {
+        sim_run(player->world, 10);
+    }
+    if (!call->acked) {
+        gs_buffer_printf(&player->said, "node %u does not answer\n", call->node);
+    }
+    return call->acked;
+}
+
 static void write_some(struct player *player, uint32_t at, uint32_t times) {
     struct sim_world *world = player->world;
     for (uint32_t i = 0; i < times && world->call_count < SIM_CALLS_MAX; i++) {
-        struct sim_call *call = &world->calls[world->call_count++];
-        *call = (struct sim_call){.node = at, .active = true, .writes = 1, .epoch = world->nodes[at].epoch};
-        call->command = make_write(call);
-        sim_node_step(world, &world->nodes[at],
-                      &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = call->command});
-        for (uint64_t waited = 0; !call->acked && waited < WRITE_MS; waited += 10) {
-            sim_run(world, 10);
-        }
-        if (!call->acked) {
-            gs_buffer_printf(&player->said, "node %u does not answer\n", at);
+        if (!await_write(player, begin_write(world, at))) {
             return;
         }
+    }
+}
+
+static void write_at_each(struct player *player) {
+    struct sim_world *world = player->world;
+    const uint32_t first = world->call_count;
+    for (uint32_t at = 0; at < world->plan.nodes && world->call_count < SIM_CALLS_MAX; at++) {
+        if (world->nodes[at].core != NULL) {
+            (void)begin_write(world, at);
+        }
+    }
+    for (uint32_t i = first; i < world->call_count; i++) {
+        (void)await_write(player, &world->calls[i]);
+    }
+}
+
+static void limit_idle_traffic(struct player *player, uint32_t kilobytes) {
+    struct sim_world *world = player->world;
+    const uint64_t before = world->sent_bytes;
+    sim_run(world, IDLE_MS);
+    const uint64_t rate = (world->sent_bytes - before) / IDLE_MS / world->plan.nodes;
+    if (rate < kilobytes) {
+        say(player, "less\n");
+    } else {
+        gs_buffer_printf(&player->said, "%llu KB/s\n", (unsigned long long)rate);
     }
 }
 
@@ -241,6 +277,10 @@ static bool play_members(struct player *player, const char *word, uint32_t a, ui
         sim_order_retirement(world, node);
     } else if (strcmp(word, "mesh") == 0) {
         show_mesh(player);
+    } else if (strcmp(word, "each") == 0) {
+        write_at_each(player);
+    } else if (strcmp(word, "idle") == 0) {
+        limit_idle_traffic(player, a);
     } else if (strcmp(word, "lives") == 0) {
         for (uint32_t i = 0; i < world->plan.nodes; i++) {
             show_lives(player, i);

@@ -296,13 +296,14 @@ struct sim_world {
     uint32_t retirement_node;      /* … this node's */
     bool flipped;                  /* verify.c: memory of a node has been changed */
     struct gs_retention retention;
-    uint64_t removed;   /* records, of all nodes */
-    uint64_t cleaned;   /* times that bookkeeping of an aggregate went out of a node's memory */
-    uint32_t reseeded;  /* nodes that were made anew from another one's disk */
-    uint32_t installed; /* snapshots */
-    uint64_t messages;  /* that cores have sent */
-    uint64_t loads;     /* of states that were not in memory */
-    uint32_t aside;     /* logs that were put aside */
+    uint64_t removed;    /* records, of all nodes */
+    uint64_t cleaned;    /* times that bookkeeping of an aggregate went out of a node's memory */
+    uint32_t reseeded;   /* nodes that were made anew from another one's disk */
+    uint32_t installed;  /* snapshots */
+    uint64_t messages;   /* that cores have sent */
+    uint64_t sent_bytes; /* of these messages */
+    uint64_t loads;      /* of states that were not in memory */
+    uint32_t aside;      /* logs that were put aside */
     uint64_t kills[SIM_KILL_POINTS];
     struct gs_command *asked; /* verify.c: the command that is being answered, if it is its own */
     uint64_t steady_ms[SIM_NODES_MAX][SIM_NODES_MAX]; /* members.c: since when one can hear of the other, */
@@ -330,8 +331,8 @@ struct sim_world {
     char failure[4096];
 };
 
-/* Draws a plan from a seed. */
-void sim_plan_draw(uint64_t seed, struct sim_plan *ret_plan);
+/* Draws a plan from a seed. If `nodes` is 0, the seed also decides the number of nodes. */
+void sim_plan_draw(uint64_t seed, uint32_t nodes, struct sim_plan *ret_plan);
 /* Makes a world and starts its nodes; sim_run lets time pass in it. */
 void sim_world_open(struct sim_world *world, const struct sim_plan *plan);
 void sim_run(struct sim_world *world, uint64_t for_ms);
