@@ -17,6 +17,7 @@ import tempfile
 import time
 from typing import Callable
 
+import sizing
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
 from benchmark_table import Results, Turn, failures, split_page, summary, table, write_page
@@ -198,6 +199,8 @@ def main() -> int:
     print(text, end="")
     if options.page:
         write_page(options.page, text)
+        if sizing.PERFORMANCE.samefile(options.page):
+            sizing.update_page()
     if options.readme:
         write_page(options.readme, summary(ROWS, benchmark.results))
     return 1 if any(map(failures, benchmark.results.values())) else 0

@@ -10,6 +10,8 @@ executable('insight_bench', files('insight_bench.c'), dependencies: [insight, te
 executable('cache_bench', files('cache_bench.c'), dependencies: [runtime], include_directories: root_include)
 executable('frozen_client', 'frozen_client.c', dependencies: client)
 
+test('sizing', python3, args: [files('sizing.py'), '--check'], suite: 'tidy')
+
 # The benchmark measures only builds without sanitizers.
 if get_option('b_sanitize') == 'none'
   test('benchmark', python3, args: [files('test_benchmark.py'), globalstate_exe, bench_load], suite: 'integration', timeout: 300)

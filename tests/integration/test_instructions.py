@@ -2,105 +2,29 @@
 
 usage: test_instructions.py GLOBALSTATE
 
-One client sends each request after the previous response, so every write has its own commit. A count covers the calls
-of the listed functions, and not the threads' periodic work. It is the least of several rounds, because a timer can
-expire within a call. The budgets are for GCC 12 at -O2, and leave about 30% of headroom.
+instructions.py describes the method. The budgets are for GCC 12 at -O2, and leave about 30% of headroom.
 """
-import collections
-import os
-import re
+import contextlib
 import sys
 import unittest
 
-from cluster import Cluster, Node
+from instructions import Profiler
 from waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 PLAYER = "/state/player/ada"
 CREATE = {"gold": 100, "name": "Ada", "level": 3}
 WRITE = {"ops": [{"op": "increment", "path": "/coins", "by": 1}]}
-ROUNDS, REQUESTS = 5, 20
-# A request to this route makes callgrind write the counts since the previous one.
-MARKER, MARKER_HANDLER = "/health/live", "gs_handle_get_health_live"
-
-PARTS = {
-    "front": {"on_ready", "deliver_all"},  # of node/front/http, with the service
-    "loop": {"gs_node_on_wake", "on_appended"},  # with the core, without the signature
-    "signature": {"gs_sign"},
-    "store": {"gs_sqlite_append"},
-}
 READ_BUDGET = {"front": 22_500}
 WRITE_BUDGET = {"front": 44_000, "loop": 70_000, "signature": 300_000, "store": 42_000}
 
 
-def read_calls(path):
-    """Returns the instructions of the calls in a profile, as {(caller, callee): count}."""
-    calls, caller, callee, is_call = collections.Counter(), None, None, False
-    with open(path, encoding="utf-8", errors="replace") as profile:
-        for line in profile:
-            if line.startswith("fn="):
-                caller = line[3:].strip()
-            elif line.startswith("cfn="):
-                callee = line[4:].strip()
-            elif is_call:
-                calls[caller, callee] += int(line.split()[1])
-            is_call = line.startswith("calls=")
-    return calls
-
-
-def count_parts(path):
-    calls = read_calls(path)
-    counts = {part: sum(count for (caller, callee), count in calls.items() if callee in names and caller not in names)
-              for part, names in PARTS.items()}
-    counts["loop"] = max(0, counts["loop"] - counts["signature"])
-    return counts
-
-
-def is_complete(path):
-    if not os.path.exists(path):
-        return False
-    with open(path, "rb") as profile:
-        return re.search(rb"^totals: \d+\n", profile.read(), re.MULTILINE) is not None
-
-
-class ProfiledNode(Node):
-    def command(self):
-        *guard, program, serve = super().command()
-        return [*guard, "valgrind", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",
-                "--dump-before=" + MARKER_HANDLER, f"--callgrind-out-file={self.directory}/profile", program, serve]
-
-
 class Instructions(unittest.TestCase):
-    def setUp(self):
-        cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west",), start=False, node_type=ProfiledNode))
-        node = cluster["eu-west"]
-        self.profiles, self.marks = os.path.join(node.directory, "profile"), 0
-        node.start(wait=False)
-        node.wait_ready(seconds=300)
-        self.client = node.client(timeout=120)
-        self.addCleanup(self.client.close)
-
-    def mark(self):
-        """Returns the path of the profile since the previous mark."""
-        self.assertEqual(self.client.call("GET", MARKER).status, 200)
-        self.marks += 1
-        path = f"{self.profiles}.{self.marks}"
-        wait_for("callgrind's profile", lambda: is_complete(path), 120)
-        return path
-
-    def measure(self, *request):
-        rounds = []
-        for _ in range(ROUNDS):
-            self.mark()
-            for _ in range(REQUESTS):
-                self.assertEqual(self.client.call(*request).status, 200)
-            rounds.append(count_parts(self.mark()))
-        return {part: min(counts[part] for counts in rounds) // REQUESTS for part in PARTS}
-
     def test_budgets(self):
-        wait_for("the first write", lambda: self.client.call("PUT", PLAYER, CREATE).status < 300, 120)
-        write = self.measure("PATCH", PLAYER, WRITE)
-        read = self.measure("GET", PLAYER)
+        profiler = Profiler(self.enterContext(contextlib.ExitStack()), PROGRAM)
+        wait_for("the first write", lambda: profiler.client.call("PUT", PLAYER, CREATE).status < 300, 120)
+        write = profiler.measure("PATCH", PLAYER, WRITE)
+        read = profiler.measure("GET", PLAYER)
         print(f"instructions of a cached read: {read}; of a write: {write}", file=sys.stderr)
         for name, counts, budgets in (("read", read, READ_BUDGET), ("write", write, WRITE_BUDGET)):
             for part, budget in budgets.items():

@@ -74,7 +74,7 @@ namespace GlobalState
                     throw;
                 return denial;
             }
-            catch (Exception error) when (credential == null || !Handshake.IsMisrouted(error))
+            catch (Exception error)
             {
                 if (credential != null && !cancel.IsCancellationRequested)
                     link.LiveQueries.Begin();
