@@ -163,6 +163,8 @@ func (c *Client) exchange(
 		problem := problemOf(a.response.Status, a.response.Body)
 		a.err, a.retryAfter = problem, retryAfterOf(a.response.Header)
 		a.class, suspends = classOf(problem)
+	} else if r.reads {
+		a.err = c.checkShard(a.response.Header)
 	}
 	if suspends {
 		region.suspend(began, a.retryAfter)
@@ -199,6 +201,9 @@ func (c *Client) requestOverHTTP(
 	}
 	for name, value := range headers {
 		request.Header.Set(name, value)
+	}
+	if c.shard != "" {
+		request.Header.Set(shardHeader, c.shard)
 	}
 	// net/http silently resends a request whose header map has this exact name, which would hide an uncertain attempt.
 	if key, exists := request.Header[keyHeader]; exists {

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -34,13 +35,17 @@ type Config struct {
 	DisableWebSocket bool
 	// TLS configures https and wss connections.
 	TLS *tls.Config
+	// Shards is the number of shards, or 0 for a deployment without shards. Regions then lists the routers.
+	Shards int
 }
 
 // Client is safe for concurrent use, and a program normally needs only one. Concurrent calls share one WebSocket for
 // each region and have no guaranteed order.
 type Client struct {
 	config   Config
-	regions  []*region
+	regions  []*region // nil if the client passes each call to one of shards
+	shards   []*Client // without Config.Shards, the client itself
+	shard    string    // the number of the shard that each request names, or ""
 	http     *http.Client
 	dialer   websocket.Dialer
 	causal   causalTokens
@@ -60,14 +65,10 @@ func New(config Config) (*Client, error) {
 	if config.Timeout <= 0 {
 		config.Timeout = 30 * time.Second
 	}
-	c := &Client{config: config}
-	for _, address := range config.Regions {
-		region, err := newRegion(address)
-		if err != nil {
-			return nil, err
-		}
-		c.regions = append(c.regions, region)
+	if config.Shards < 0 || config.Shards > maxShards {
+		return nil, fmt.Errorf("globalstate: Config.Shards must be from 0 to %d, such as 3", maxShards)
 	}
+	c := &Client{config: config}
 	c.http = &http.Client{
 		Transport: &http.Transport{
 			Proxy:               http.ProxyFromEnvironment,
@@ -80,25 +81,63 @@ func New(config Config) (*Client, error) {
 	}
 	c.dialer = websocket.Dialer{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config.TLS, ReadBufferSize: 64 << 10}
 	c.lifetime, c.cancel = context.WithCancel(context.Background())
+	c.shards = []*Client{c}
+	if config.Shards > 0 {
+		c.shards = make([]*Client, config.Shards)
+		for i := range c.shards {
+			shard := &Client{config: config, shards: c.shards, shard: strconv.Itoa(i), http: c.http, dialer: c.dialer}
+			shard.lifetime, shard.cancel = context.WithCancel(c.lifetime)
+			c.shards[i] = shard
+		}
+	}
+	for _, shard := range c.shards {
+		for _, address := range config.Regions {
+			region, err := newRegion(address)
+			if err != nil {
+				return nil, err
+			}
+			shard.regions = append(shard.regions, region)
+		}
+	}
 	return c, nil
 }
 
-// Close closes all connections. Calls, live queries and workers end with an error that matches ErrClosed.
+// Close closes all connections. Calls, live queries and workers end with an error that matches ErrClosed. On a result
+// of Shard, Close affects only that shard.
 func (c *Client) Close() {
 	c.cancel()
 	c.http.CloseIdleConnections()
 }
 
 // CausalToken returns the newest causal token, or "". Pass it to AddCausalToken of another client, so that the other
-// client reads this client's writes.
-func (c *Client) CausalToken() string { return c.causal.newest() }
+// client reads this client's writes. With Config.Shards, the result lists a token for each shard.
+func (c *Client) CausalToken() string {
+	if c.routes() {
+		return c.joinedTokens()
+	}
+	return c.causal.newest()
+}
 
-// AddCausalToken makes later calls wait until their region has the writes that the token covers.
-func (c *Client) AddCausalToken(token string) { c.causal.record(nil, token, 0, "") }
+// AddCausalToken makes later calls wait until their region has the writes that the token covers. It fails only if
+// Config.Shards is set and the token does not name its shards as CausalToken does.
+func (c *Client) AddCausalToken(token string) error {
+	if c.routes() {
+		return c.addJoinedTokens(token)
+	}
+	c.causal.record(nil, token, 0, "")
+	return nil
+}
 
 // ClearCausalTokens lets calls proceed without earlier writes, for example if a region was lost before it replicated
 // them.
-func (c *Client) ClearCausalTokens() { c.causal.clear() }
+func (c *Client) ClearCausalTokens() {
+	c.causal.clear()
+	if c.routes() {
+		for _, shard := range c.shards {
+			shard.causal.clear()
+		}
+	}
+}
 
 func (c *Client) accessToken(ctx context.Context) (token string, err error) {
 	token = c.config.Token

@@ -26,6 +26,9 @@ const (
 	PreconditionFailed Code = "precondition_failed"
 	VersionConflict    Code = "version_conflict"
 	NotYetStored       Code = "not_yet_stored"
+	ShardRequired      Code = "shard_required"
+	CrossShard         Code = "cross_shard"
+	WrongShard         Code = "wrong_shard"
 )
 
 // Error returns the code.
@@ -42,7 +45,8 @@ type Problem struct {
 	// Reason is the reason of a failed op.Require. For InsufficientRights, it is "insufficient" or "unreachable".
 	Reason    string `json:"reason"`
 	RequestID string `json:"requestId"`
-	// Document is the whole problem document, whose other members depend on the code.
+	// Document is the whole problem document, whose other members depend on the code. It is empty if the
+	// client itself rejected the call.
 	Document JSON `json:"-"`
 }
 

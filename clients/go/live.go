@@ -131,7 +131,11 @@ func (l *Live) Run(ctx context.Context, handlers Handlers) error {
 		return errors.New("globalstate: the live query is already running")
 	}
 	defer l.running.Unlock()
-	c := l.client
+	c, err := l.client.shardForQuery(l.query)
+	if err != nil {
+		return err
+	}
+	l.client = c
 	for count := 0; c.stopped(ctx) == nil; count++ {
 		region := c.choose()
 		a, received := l.connect(ctx, region, handlers)
@@ -166,7 +170,8 @@ func (l *Live) connect(ctx context.Context, region *region, handlers Handlers) (
 		problem, _ := a.err.(*Problem)
 		switch {
 		case problem != nil && problem.Status == http.StatusUnauthorized && c.hasNewToken(ctx, a.token):
-		case problem != nil && (problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden):
+		case problem != nil && (problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden ||
+			problem.Code == WrongShard || problem.Code == ShardRequired):
 			a.class = final
 		case ctx.Err() == nil:
 			region.suspend(began, a.retryAfter)

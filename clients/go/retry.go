@@ -12,26 +12,44 @@ import (
 
 // send makes one call, with a generated idempotency key if the request needs one.
 func (c *Client) send(ctx context.Context, r *request) (*Response, error) {
+	key, supplied := r.headers[keyHeader]
+	generates := r.needsKey && !supplied
+	if generates {
+		var err error
+		if key, err = newKey(); err != nil {
+			return nil, &NotSentError{fmt.Errorf("cannot generate an idempotency key: %w", err)}
+		}
+	}
+	shard, err := c.shardForRequest(r, key)
+	if err != nil {
+		return nil, err
+	}
+	return shard.sendWithKey(ctx, r, key, generates)
+}
+
+func newKey() (string, error) {
+	var random [18]byte
+	_, err := rand.Read(random[:])
+	return base64.RawURLEncoding.EncodeToString(random[:]), err
+}
+
+// sendWithKey omits a generated key if the aggregate's type is volatile.
+func (c *Client) sendWithKey(ctx context.Context, r *request, key string, generated bool) (*Response, error) {
 	deadline := time.Now().Add(c.config.Timeout + r.wait)
 	if end, ok := ctx.Deadline(); ok && end.Before(deadline) {
 		deadline = end
 	}
-	key, supplied := r.headers[keyHeader]
 	c.mutex.Lock()
 	earlier, isVolatile := c.uncertain.values[key], c.volatile.values[r.aggregateType]
 	c.mutex.Unlock()
-	if supplied || isVolatile || !r.needsKey {
+	if !generated || isVolatile {
 		if key == "" {
 			delete(r.headers, keyHeader)
 		}
 		return c.retry(ctx, r, deadline, earlier)
 	}
 
-	var random [18]byte
-	if _, err := rand.Read(random[:]); err != nil {
-		return nil, &NotSentError{fmt.Errorf("cannot generate an idempotency key: %w", err)}
-	}
-	r.headers[keyHeader] = base64.RawURLEncoding.EncodeToString(random[:])
+	r.headers[keyHeader] = key
 	response, err := c.retry(ctx, r, deadline, nil)
 	if problem, ok := err.(*Problem); !ok || problem.Code != "volatile_type" || problem.Field != keyHeader {
 		return response, err

@@ -65,7 +65,7 @@ func (c *Client) dial(ctx context.Context, r *region, token string) (_ *socket, 
 	for tried := 0; tried < len(r.streams); tried++ {
 		index := (first + tried) % len(r.streams)
 		var conn *websocket.Conn
-		if conn, retryAfter, err = c.handshake(ctx, r.streams[index], token); err == nil {
+		if conn, retryAfter, err = c.handshake(ctx, c.streamURL(r.streams[index]), token); err == nil {
 			return c.newSocket(r, conn, token), 0, nil
 		}
 		if problem, ok := err.(*Problem); ok && problem.Code != "" && problem.Code != NotFound {
@@ -106,6 +106,12 @@ func (c *Client) handshake(ctx context.Context, url, token string) (*websocket.C
 		if r.err != nil && r.response != nil && r.response.StatusCode >= 400 {
 			body, _ := io.ReadAll(r.response.Body) // The dialer has buffered at most 1 KiB.
 			return nil, retryAfterOf(r.response.Header), problemOf(r.response.StatusCode, body)
+		}
+		if r.err == nil {
+			if err := c.checkShard(r.response.Header); err != nil {
+				r.conn.Close()
+				return nil, 0, err
+			}
 		}
 		return r.conn, 0, r.err
 	}

@@ -28,6 +28,9 @@ type Worker struct {
 // Work processes a subscription's events in order, on the calling goroutine. It returns when the context ends, the
 // client is closed, or the node rejects a request with a final *Problem. The error is never nil.
 func (c *Client) Work(ctx context.Context, w Worker) error {
+	if c.routes() {
+		return shardRequired("a worker")
+	}
 	if w.Handle == nil || w.Region < 0 || w.Region >= len(c.regions) {
 		return errors.New("globalstate: a Worker needs a Handle function and a Region that indexes Config.Regions")
 	}

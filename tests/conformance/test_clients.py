@@ -22,6 +22,7 @@ from forwarder import Network  # noqa: E402
 from http_client import token  # noqa: E402
 from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request, lose_response, problem,  # noqa: E402
                    relay, reply, truncate_response, withhold_response)
+from shard_cases import HttpShards, ShardCase, WebSocketShards  # noqa: E402, F401
 from waits import wait_for  # noqa: E402
 
 STEAM_ID = 76561198012345679
@@ -613,7 +614,8 @@ class Defects(unittest.TestCase):
 
 def main(program, name, *cases):
     with tempfile.TemporaryDirectory(prefix="gs-driver-") as directory:
-        Case.program = build(name, directory)
+        Case.program = ShardCase.program = build(name, directory)
+        ShardCase.node_program = program
         with Cluster(program, network=Network()) as Case.cluster:
             Case.cluster.wait_linked()
             Case.cluster.wait_converged()

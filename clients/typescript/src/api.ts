@@ -174,6 +174,9 @@ export interface ProblemDocument {
     home?: { region: string; heard?: string };
     storedIn?: number;
     violations?: { rule: string; path: string; detail: string }[];
+    /** For `wrong_shard`: the shard that owns the aggregate, and the number of shards. */
+    shard?: number;
+    shards?: number;
 }
 
 export interface Change {

@@ -3,9 +3,8 @@ import { type Operations, ROUTES } from "./generated/operations.js";
 import { stringifyJson } from "./json.js";
 import type { Reply } from "./outcome.js";
 import { Problem } from "./problem.js";
-import type { Regions } from "./regions.js";
 import { isRepeatable } from "./repeatable.js";
-import type { Retries } from "./retries.js";
+import type { Shards } from "./shards.js";
 import type { Call } from "./transport.js";
 
 const STREAM_BODY_MAX = 65_536; // characters; an oversized message would close the WebSocket for all calls
@@ -56,9 +55,8 @@ export type Methods = { [K in keyof Operations]: Method<K, Operations[K]["result
 
 export class Calls {
     readonly methods: Methods;
-    readonly #volatile = new Set<string>(); // types that have rejected an idempotency key
 
-    constructor(private readonly regions: Regions, private readonly retries: Retries) {
+    constructor(private readonly shards: Shards) {
         const methods: Record<string, (args?: object) => Promise<unknown>> = {};
         for (const id of Object.keys(ROUTES) as OperationId[]) {
             methods[id] = async (args = {}) => (await this.invoke(id, args)).body;
@@ -72,31 +70,42 @@ export class Calls {
     /** Throws a TypeError for an argument that the operation does not have. */
     async invoke(id: OperationId, args: object, method: string = ROUTES[id][0]): Promise<Reply> {
         const { path, options } = bind(id, args as Record<string, unknown>);
-        const call = this.prepare(method, path, options);
-        call.region ??= REPLICATED_ROUTE.test(path) ? undefined : this.regions.find(0);
+        const call = this.#prepare(method, path, options);
         call.repeatable = (id === "patchState" || id === "postEvents") && isRepeatable(options.body ?? {});
         const given = args as { idempotencyKey?: unknown; type?: string; body?: { aggregateType?: string } };
         const type = (id === "postEvents" ? given.body?.aggregateType : given.type) ?? "";
-        if (given.idempotencyKey !== undefined || !(ROUTES[id][3] as readonly string[]).includes("Idempotency-Key") ||
-            (this.#volatile.has(type) && id !== "createState")) { // the key determines a new aggregate's id
-            return this.retries.send(call);
+        const [, , , headerNames]: Route = ROUTES[id];
+        const key = given.idempotencyKey === undefined && headerNames.includes("Idempotency-Key")
+            ? newKey() : undefined;
+        const { regions, retries, volatile } = this.shards.forCall(call, options.body, key);
+        const { via = REPLICATED_ROUTE.test(path) ? undefined : 0 } = options;
+        call.region = via === undefined ? undefined : regions.find(via);
+        // `createState` always sends a key, which determines the new aggregate's id.
+        if (key === undefined || (volatile.has(type) && id !== "createState")) {
+            return retries.send(call);
         }
         try {
-            const headers = { ...call.headers, "Idempotency-Key": newKey() };
-            return await this.retries.send({ ...call, headers, idempotent: true });
+            const headers = { ...call.headers, "Idempotency-Key": key };
+            return await retries.send({ ...call, headers, idempotent: true });
         } catch (error) {
             if (!(error instanceof Problem && error.code === "volatile_type" && error.field === "Idempotency-Key")) {
                 throw error;
             }
             if (type !== "") {
-                this.#volatile.add(type);
+                volatile.add(type);
             }
-            return this.retries.send(call);
+            return retries.send(call);
         }
     }
 
-    prepare(method: string, path: string, options: RequestOptions): Call {
-        const { query = {}, signal, timeout, via } = options;
+    request(method: string, path: string, options: RequestOptions): Promise<Reply> {
+        const call = this.#prepare(method, path, options);
+        const { regions, retries } = this.shards.forCall(call, options.body);
+        return retries.send({ ...call, region: options.via === undefined ? undefined : regions.find(options.via) });
+    }
+
+    #prepare(method: string, path: string, options: RequestOptions): Call {
+        const { query = {}, signal, timeout } = options;
         const headers = headersOf(options.headers ?? {});
         const body = options.body === undefined ? undefined : stringifyJson(options.body);
         const route = `${method} ${path.split("?", 1)[0]}`;
@@ -113,7 +122,6 @@ export class Calls {
             // Only HTTP can cancel a waiting `take`. On a WebSocket, it would lease events to a stopped worker.
             streamable: STREAM_ROUTE.test(route) && (body?.length ?? 0) <= STREAM_BODY_MAX && pollMs === 0 &&
                 !("Accept" in headers || "Authorization" in headers),
-            region: via === undefined ? undefined : this.regions.find(via),
         };
     }
 }

@@ -61,6 +61,7 @@ interface Settings {
     ticket(token: string | undefined, signal: AbortSignal): Promise<Outcome>;
     /** Whether to find out if the node serves requests. */
     requests: boolean;
+    shard: number | undefined;
     ended(end: End): void;
 }
 
@@ -164,7 +165,9 @@ export class Connection {
             this.#end(rejection, { rejected: !outdated });
         } else if (!this.hasEnded) {
             const { ticket } = outcome.reply.body as { ticket: string };
-            const socket = this.#socket = new this.settings.WebSocket(`${this.region.stream}?ticket=${ticket}`);
+            const { WebSocket, shard } = this.settings;
+            const query = `?ticket=${ticket}${shard === undefined ? "" : `&shard=${shard}`}`;
+            const socket = this.#socket = new WebSocket(this.region.stream + query);
             this.#timers.deadline = setTimeout(() => this.#fail("does not respond"), CONNECT_MS);
             socket.onopen = () => this.#opened(socket);
             socket.onmessage = ({ data }: { data: unknown }) => this.#receive(String(data));

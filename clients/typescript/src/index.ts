@@ -13,6 +13,7 @@ import type { Reply } from "./outcome.js";
 import { Problem } from "./problem.js";
 import { type RegionAddress, Regions } from "./regions.js";
 import { Retries } from "./retries.js";
+import { type Shard, Shards, SHARDS_MAX } from "./shards.js";
 import type { Handlers, Subscription } from "./subscribed.js";
 import { Transport } from "./transport.js";
 import { work, type WorkEvent, type WorkHandler, type WorkOptions } from "./worker.js";
@@ -39,6 +40,8 @@ export interface Options {
     fetch?: typeof globalThis.fetch;
     /** With "websocket", requests use the WebSocket where possible. That is the default unless `fetch` is given. */
     requests?: "websocket" | "http";
+    /** The number of shards, if the deployment has shards. `regions` then lists their routers. */
+    shards?: number | undefined;
 }
 
 export interface Answer<Body = unknown> {
@@ -85,40 +88,49 @@ export type PastMembers = Partial<Omit<PastState, keyof State>>;
 /** The arguments of an operation, except those that a method takes by position. */
 type Rest<K extends OperationId, Given extends string = never> = Omit<Arguments<K>, "type" | "id" | Given>;
 
+/** The internal option with which `shard()` creates a client on existing connections. */
+const SHARDS = Symbol("shards");
+
 /** A client of all regions. A program needs only one. */
 export class GlobalState {
     /** Every operation of the OpenAPI document, by `operationId`: `api.putSchema({ type, body })`. */
     readonly api: Methods;
-    readonly #regions: Regions;
-    readonly #transport: Transport;
-    readonly #retries: Retries;
+    readonly #shards: Shards;
+    readonly #shardClients: GlobalState[] = [];
     readonly #calls: Calls;
-    readonly #live: Live;
     readonly #warned = new Set<string>();
 
     constructor(options: Options) {
-        const { token, WebSocket = (globalThis as { WebSocket?: WebSocketType }).WebSocket } = options;
-        const { requests = options.fetch === undefined ? "websocket" : "http" } = options;
-        if (requests !== "websocket" && requests !== "http") {
-            throw new TypeError('requests: must be "websocket" or "http"');
-        }
-        this.#regions = new Regions(options.regions);
-        this.#transport = new Transport(this.#regions, typeof token === "function" ? token : () => token ?? undefined,
-            options.fetch ?? ((...request) => globalThis.fetch(...request)), WebSocket, requests === "websocket");
-        this.#retries = new Retries(this.#regions, this.#transport, options.timeout ?? 30_000);
-        this.#calls = new Calls(this.#regions, this.#retries);
-        this.#live = new Live(this.#regions, this.#transport);
+        this.#shards = (options as { [SHARDS]?: Shards })[SHARDS] ?? shardsOf(options);
+        this.#calls = new Calls(this.#shards);
         this.api = this.#calls.methods;
+    }
+
+    /** The option `shards`, or 1. */
+    get shardCount(): number {
+        return this.#shards.all.length;
+    }
+
+    /** Returns the number of the shard that has the aggregates with this id. */
+    shardOf(id: string): number {
+        return this.#shards.indexOf(id);
+    }
+
+    /** Returns a client that sends all calls to one shard. It shares this client's connections and causal tokens. */
+    shard(index: number): GlobalState {
+        const shard = this.#shards.at(index);
+        const options = { regions: [], [SHARDS]: new Shards(this.#shards.all, shard) };
+        return shard === this.#shards.only ? this : this.#shardClients[index] ??= new GlobalState(options);
     }
 
     /** The newest causal token. A client that is given this token reads this client's writes. */
     get causalToken(): string | undefined {
-        return this.#regions.causalToken;
+        return this.#shards.causalToken;
     }
 
     /** Adds a causal token. `undefined` clears all tokens, which is needed if a region lost an unreplicated write. */
     set causalToken(token: string | undefined) {
-        this.#regions.causalToken = token;
+        this.#shards.causalToken = token;
     }
 
     /** Reads an aggregate, or its past with `at` or `atVersion`. Returns null if it does not exist. */
@@ -201,12 +213,12 @@ export class GlobalState {
 
     /** Sends any request. If a POST or PATCH may have been applied, it is retried only with an `Idempotency-Key`. */
     async request(method: string, path: string, options: RequestOptions = {}): Promise<Answer> {
-        return answerOf(await this.#retries.send(this.#calls.prepare(method, path, options)));
+        return answerOf(await this.#calls.request(method, path, options));
     }
 
     /** Starts a live query, which keeps its states up to date and reports each change once. */
     subscribe<T = Free>(subscribe: Subscribe, handlers: Handlers<T> = {}): Subscription<T> {
-        return this.#live.subscribe(subscribe, handlers);
+        return this.#shards.forQuery(subscribe).live.subscribe(subscribe, handlers);
     }
 
     /** Calls `handler` for each event of a subscription, at least once. An event is redelivered if the handler throws.
@@ -217,8 +229,10 @@ export class GlobalState {
 
     /** Ends all live queries and closes the WebSockets. Calls in progress and later calls use HTTP. */
     close(): void {
-        this.#live.close();
-        this.#transport.close();
+        for (const { live, transport } of this.#shards.used) {
+            live.close();
+            transport.close();
+        }
     }
 
     /** Version 0.2 ignored unknown options, so they cause a warning instead of an error. */
@@ -237,6 +251,26 @@ export class GlobalState {
         });
         return this.#calls.invoke(id, { ...Object.fromEntries(applicable), ...args });
     }
+}
+
+function shardsOf(options: Options): Shards {
+    const { token, shards: count, WebSocket = (globalThis as { WebSocket?: WebSocketType }).WebSocket } = options;
+    const { requests = options.fetch === undefined ? "websocket" : "http" } = options;
+    if (requests !== "websocket" && requests !== "http") {
+        throw new TypeError('requests: must be "websocket" or "http"');
+    }
+    if (count !== undefined && !(Number.isInteger(count) && count >= 1 && count <= SHARDS_MAX)) {
+        throw new TypeError(`shards: must be an integer from 1 to ${SHARDS_MAX}, such as 3`);
+    }
+    const all = Array.from({ length: count ?? 1 }, (_, index): Shard => {
+        const regions = new Regions(options.regions);
+        const transport = new Transport(regions, typeof token === "function" ? token : () => token ?? undefined,
+            options.fetch ?? ((...request) => globalThis.fetch(...request)), WebSocket, requests === "websocket",
+            count === undefined ? undefined : { index, count });
+        const retries = new Retries(regions, transport, options.timeout ?? 30_000);
+        return { regions, transport, retries, live: new Live(regions, transport), volatile: new Set() };
+    });
+    return new Shards(all, count === undefined ? all[0] : undefined);
 }
 
 /** Programs pass one options object to both reads and writes, so a method ignores these where they do not apply. Each

@@ -18,12 +18,19 @@ export class Problem extends Error implements ProblemDocument {
     declare readonly home?: NonNullable<ProblemDocument["home"]>;
     declare readonly storedIn?: number;
     declare readonly violations?: NonNullable<ProblemDocument["violations"]>;
+    declare readonly shard?: number;
+    declare readonly shards?: number;
 
     constructor(document: ProblemDocument) {
         super(`${document.code}: ${document.detail}`);
         Object.assign(this, document);
         this.name = "Problem";
     }
+}
+
+/** A rejection by the client itself. */
+export function problem(status: number, code: string, detail: string): Problem {
+    return new Problem({ type: `urn:globalstate:problem:${code}`, title: code, status, code, detail, requestId: "" });
 }
 
 /** No region has answered in time. */

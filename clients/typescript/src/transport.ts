@@ -2,6 +2,7 @@
 import { Connection, type WebSocketType } from "./connection.js";
 import { parseJson } from "./json.js";
 import { classify, type Outcome, type Reply, wasSent } from "./outcome.js";
+import { problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
 import { within } from "./timing.js";
 
@@ -59,6 +60,7 @@ export class Transport {
         private readonly fetch: typeof globalThis.fetch,
         readonly WebSocket: WebSocketType | undefined,
         private streamsRequests: boolean,
+        private readonly shard: { index: number; count: number } | undefined,
     ) {}
 
     /** Closes the WebSockets. Later calls use HTTP. */
@@ -77,6 +79,7 @@ export class Transport {
             token: this.token,
             ticket: (token, signal) => this.attempt(region, { ...TICKET, signal }, token, Date.now() + ATTEMPT_MS),
             requests: this.streamsRequests && region.hasOwnStream,
+            shard: this.shard?.index,
             ended: ({ served, idleMs }) => {
                 link.connection = undefined;
                 link.idleMs = idleMs;
@@ -152,9 +155,19 @@ export class Transport {
         if (causal !== undefined) {
             this.regions.note(region, causal, sentAt, reply.status < 400 ? carried : undefined);
         }
+        const rejection = call.reads && reply.status < 400 ? this.#wrongShard(reply) : undefined;
+        if (rejection !== undefined) {
+            return { rejection };
+        }
         // A health route reports an unhealthy node with status 503 and its usual body.
         const isHealth = call.target.startsWith("/health") && typeof (reply.body as Health)?.status === "string";
         return isHealth && call.region !== undefined ? { reply } : classify(region, reply);
+    }
+
+    #wrongShard({ headers: { shard: actual } }: Reply): Error | undefined {
+        const expected = this.shard && `${this.shard.index}/${this.shard.count}`;
+        return expected === undefined || actual === undefined || actual === expected ? undefined
+            : problem(421, "wrong_shard", `the node is shard ${actual}, not ${expected}; check the option "shards"`);
     }
 
     async #fetch(region: Region, call: Call, headers: Record<string, string>, token: string | undefined, ms: number):
@@ -168,6 +181,7 @@ export class Transport {
                 method: call.method,
                 headers: {
                     ...headers,
+                    ...(this.shard === undefined ? {} : { Shard: String(this.shard.index) }),
                     ...(token ? { Authorization: `Bearer ${token}` } : {}),
                     ...(call.body === undefined ? {} : { "Content-Type": "application/json" }),
                 },

@@ -43,13 +43,14 @@ test("every operation of the OpenAPI document has a method that sends its route 
             const call = (gs.api as unknown as Record<string, (args: object) => Promise<unknown>>)[operationId];
             assert.ok(call, `the client lacks ${operationId}: run ninja -C build reference`);
             const all = parameters.map((each): Parameter => document.components.parameters[each.$ref?.split("/")[3] ?? ""] ?? each)
-                .filter(({ name }) => name !== "Causal-Token");
+                .filter(({ name }) => !["Causal-Token", "Shard", "shard"].includes(name));
             const names = all.map(({ name }) => name.replace(/^X-|-/g, "").replace(/^./, (first) => first.toLowerCase()));
             await call(Object.fromEntries([...names, ...path.match(/(?<=\{)\w+/g) ?? []].map((name) => [name, "7"])));
             const url = new URL(`http://${sent[0]?.url}`);
+            const headers = new Headers(sent[0]?.headers);
             assert.deepEqual([sent[0]?.method, url.pathname], [method.toUpperCase(), path.replace(/\{\w+\}/g, "7")]);
             for (const { name, in: place } of all.filter((each) => each.in !== "path")) {
-                assert.equal(place === "query" ? url.searchParams.get(name) : sent[0]?.headers[name], "7", name);
+                assert.equal(place === "query" ? url.searchParams.get(name) : headers.get(name), "7", name);
             }
         }
     }
@@ -166,4 +167,35 @@ test("a worker keeps the order of an aggregate, survives failures, and acknowled
         ['{"lease":"1","failed":["a1","a2"]}', '{"lease":"2","failed":["d1"]}']);
     assert.doesNotMatch(hosts(sent), /us/);
     await assert.rejects(mock([problem(404, "not_found")])[0].work("mail", () => {}), /not_found/);
+});
+
+test("a client with shards names the shard of each route that has an id, and rejects the others", async () => {
+    const [gs, sent] = mock([], { shards: 64 });
+    const id = "realm7::ada";
+    assert.deepEqual([gs.shardCount, gs.shardOf(id), gs.shardOf("123456789")], [64, gs.shardOf("realm7"), 0x26]);
+    await gs.getHistory("player", id);
+    await gs.api.getPublic({ type: "player", id });
+    await gs.api.getErasure({ type: "player", id });
+    await gs.request("POST", "/events?x=1", { body: { events: [{ changes: [{ aggregateId: id }] }] } });
+    await gs.request("POST", "/state/player?prefix=realm7%3A%3A", { body: {} });
+    await gs.shard(0).shard(gs.shardOf(id)).listStates("player");
+    for (const call of [() => gs.listStates("player"), () => gs.getFeed(), () => gs.request("GET", "/schema/a")]) {
+        await assert.rejects(call, { name: "Problem", code: "shard_required" });
+    }
+    assert.deepEqual(sent.map(({ headers }) => headers["Shard"]), Array(6).fill(String(gs.shardOf(id))));
+    assert.throws(() => gs.shard(64), RangeError);
+    for (const token of ["plain", "64:a", "1:a,2:"]) {
+        assert.throws(() => (gs.causalToken = token), /0:TOKEN/);
+    }
+    assert.equal(gs.causalToken, undefined);
+    for (const shards of [0, 1.5, 65]) {
+        assert.throws(() => mock([], { shards }), /shards: must be/);
+    }
+});
+
+test("a client without shards is its own shard 0, and names no shard", async () => {
+    const [gs, sent] = mock();
+    await gs.listStates("player");
+    assert.deepEqual([gs.shard(0) === gs, gs.shardOf("ada"), gs.shardCount], [true, 0, 1]);
+    assert.equal(sent[0]?.headers["Shard"], undefined);
 });

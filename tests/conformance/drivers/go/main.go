@@ -28,7 +28,40 @@ type command struct {
 	TimeoutMs                      int
 	WebSocket                      bool
 	By, Value                      int64 `json:",string"`
-	Aggregates, Count, Concurrency int
+	Count, Concurrency, Shards     int
+	Aggregates                     gs.JSON // a number for load, and otherwise ids
+	Shard                          *int
+	Prefix                         string
+	Batch                          bool
+}
+
+func (c command) client() *gs.Client {
+	if c.Shard != nil {
+		return client.Shard(*c.Shard)
+	}
+	return client
+}
+
+func (c command) options() (options []gs.Option) {
+	if c.Key != "" {
+		options = append(options, gs.IdempotencyKey(c.Key))
+	}
+	if c.Prefix != "" {
+		options = append(options, gs.Param("prefix", c.Prefix))
+	}
+	return options
+}
+
+// keys returns the command's aggregates, or else the pattern for all aggregates of its type.
+func (c command) keys() (keys []gs.Key) {
+	ids := []string{"*"}
+	if err := c.Aggregates.Decode(&ids); err != nil {
+		log.Fatal(err)
+	}
+	for _, id := range ids {
+		keys = append(keys, gs.Key{Type: c.Type, ID: id})
+	}
+	return keys
 }
 
 type members = map[string]any
@@ -103,38 +136,47 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		token.Store(c.Token)
 		client, err = gs.New(gs.Config{
 			Regions: c.Regions, Timeout: time.Duration(c.TimeoutMs) * time.Millisecond, DisableWebSocket: !c.WebSocket,
-			TokenFunc: func(context.Context) (string, error) { return *token.Load(), nil },
+			TokenFunc: func(context.Context) (string, error) { return *token.Load(), nil }, Shards: c.Shards,
 		})
 		return nil, err
 	case "increment":
-		increment, options := op.Increment("/n", c.By), []gs.Option{}
+		increment := op.Increment("/n", c.By)
 		if c.Once != "" {
 			increment = op.IncrementOnce("/n", c.By, c.Once)
 		}
-		if c.Key != "" {
-			options = append(options, gs.IdempotencyKey(c.Key))
-		}
-		return withValue(client.Patch(ctx, c.Type, c.Aggregate, gs.Patch{Ops: []op.Op{increment}}, options...))
+		return withValue(c.client().Patch(ctx, c.Type, c.Aggregate, gs.Patch{Ops: []op.Op{increment}}, c.options()...))
 	case "set":
 		return withValue(client.Apply(ctx, c.Type, c.Aggregate, op.Set("/n", c.Value)))
 	case "get":
-		state, err := client.Get(ctx, c.Type, c.Aggregate)
+		state, err := c.client().Get(ctx, c.Type, c.Aggregate)
 		if errors.Is(err, gs.NotFound) {
 			return members{"value": nil}, nil
 		}
 		return withValue(state, err)
 	case "copy":
 		return nil, copyState(ctx, c)
+	case "create":
+		state, err := c.client().Create(ctx, c.Type, members{"n": c.Value}, c.options()...)
+		if err != nil {
+			return nil, err
+		}
+		return members{"aggregate": state.ID}, nil
+	case "read":
+		return read(ctx, c)
+	case "event":
+		return nil, writeEvent(ctx, c)
+	case "shardOf":
+		return members{"shard": client.ShardOf(c.Aggregate)}, nil
 	case "token":
 		token.Store(c.Token)
 		return nil, nil
 	case "causal":
 		if c.Token != nil && *c.Token == "" {
-			client.ClearCausalTokens()
+			c.client().ClearCausalTokens()
 		} else if c.Token != nil {
-			client.AddCausalToken(*c.Token)
+			err = c.client().AddCausalToken(*c.Token)
 		}
-		return members{"token": client.CausalToken()}, nil
+		return members{"token": c.client().CausalToken()}, err
 	case "listen":
 		return nil, listen(ctx, c)
 	case "work":
@@ -178,9 +220,37 @@ func copyState(ctx context.Context, c command) error {
 	return err
 }
 
+func read(ctx context.Context, c command) (members, error) {
+	states, err := client.Read(ctx, c.keys())
+	values := make([]any, len(states))
+	for i, state := range states {
+		if state != nil {
+			values[i] = valueOf(*state)
+		}
+	}
+	return members{"values": values}, err
+}
+
+func writeEvent(ctx context.Context, c command) (err error) {
+	ops, event, events := []op.Op{op.Increment("/n", c.By)}, gs.NewEvent{EventType: "test"}, []gs.NewEvent{}
+	for _, key := range c.keys() {
+		event.Changes = append(event.Changes, gs.NewChange{Type: key.Type, ID: key.ID, Ops: ops})
+		events = append(events, gs.NewEvent{EventType: "test", Type: key.Type, ID: key.ID, Ops: ops})
+	}
+	if c.Batch {
+		_, err = client.WriteBatch(ctx, events, false)
+	} else {
+		_, err = client.Write(ctx, event)
+	}
+	return err
+}
+
 func listen(ctx context.Context, c command) error {
-	query := gs.Query{Aggregates: []gs.Selector{{Type: c.Type, ID: "*"}}, Content: c.Content, Since: c.Since}
-	return client.Live(query).Run(ctx, gs.Handlers{
+	query := gs.Query{Content: c.Content, Since: c.Since}
+	for _, key := range c.keys() {
+		query.Aggregates = append(query.Aggregates, gs.Selector{Type: key.Type, ID: key.ID})
+	}
+	return c.client().Live(query).Run(ctx, gs.Handlers{
 		Snapshot: func(states []gs.State, cursor string) {
 			values := members{}
 			for _, state := range states {
@@ -202,7 +272,7 @@ func listen(ctx context.Context, c command) error {
 
 func work(ctx context.Context, c command) error {
 	seen := map[string]bool{}
-	return client.Work(ctx, gs.Worker{Subscription: c.Subscription, Handle: func(_ context.Context, e gs.Event) error {
+	handle := func(_ context.Context, e gs.Event) error {
 		fails := e.EventType == "fail" && !seen[e.EventID]
 		seen[e.EventID] = true
 		emit(c, members{"event": "handled", "eventId": e.EventID, "failed": fails})
@@ -210,17 +280,22 @@ func work(ctx context.Context, c command) error {
 			return errors.New("the first delivery fails")
 		}
 		return nil
-	}})
+	}
+	return c.client().Work(ctx, gs.Worker{Subscription: c.Subscription, Handle: handle})
 }
 
 func load(ctx context.Context, c command) (first error) {
+	var aggregates int
+	if err := c.Aggregates.Decode(&aggregates); err != nil {
+		return err
+	}
 	var started atomic.Int64
 	results := make(chan error)
 	for i := 0; i < c.Concurrency; i++ {
 		go func() {
 			var err error
 			for n := int(started.Add(1)); n <= c.Count && err == nil; n = int(started.Add(1)) {
-				_, err = client.Apply(ctx, c.Type, "a"+strconv.Itoa((n-1)%c.Aggregates), op.Increment("/n", 1))
+				_, err = client.Apply(ctx, c.Type, "a"+strconv.Itoa((n-1)%aggregates), op.Increment("/n", 1))
 			}
 			results <- err
 		}()

@@ -8,37 +8,55 @@ let token;
 const running = new Map();
 const write = (line) => process.stdout.write(JSON.stringify(line) + "\n");
 const valueOf = (item) => item?.state?.n?.toString() ?? null;
+const clientOf = (shard) => (shard === undefined ? gs : gs.shard(shard));
 
 const commands = {
     open(command) {
         token = command.token;
         const requests = command.webSocket === false ? "http" : "websocket";
-        gs = new GlobalState({ regions: command.regions, token: () => token, timeout: command.timeoutMs, WebSocket, requests });
+        const { regions, shards, timeoutMs: timeout } = command;
+        gs = new GlobalState({ regions, shards, token: () => token, timeout, WebSocket, requests });
     },
-    async increment({ type, aggregate, by, key, once }, signal) {
+    async increment({ type, aggregate, by, key, once, shard }, signal) {
         const ops = [op.increment("/n", BigInt(by), { once })];
-        return { value: valueOf(await gs.patchState(type, aggregate, ops, { idempotencyKey: key, signal })) };
+        const options = { idempotencyKey: key, signal };
+        return { value: valueOf(await clientOf(shard).patchState(type, aggregate, ops, options)) };
     },
     async set({ type, aggregate, value }) {
         return { value: valueOf(await gs.patchState(type, aggregate, [op.set("/n", BigInt(value))])) };
     },
-    async get({ type, aggregate }, signal) {
-        return { value: valueOf(await gs.getState(type, aggregate, { signal })) };
+    async get({ type, aggregate, shard }, signal) {
+        return { value: valueOf(await clientOf(shard).getState(type, aggregate, { signal })) };
     },
     async copy({ type, aggregate, to }) {
         await gs.putState(type, to, (await gs.getState(type, aggregate)).state);
     },
+    async create({ type, value, prefix, key, shard }) {
+        const created = await clientOf(shard).createState(type, { n: BigInt(value) }, { prefix, idempotencyKey: key });
+        return { aggregate: created.aggregateId };
+    },
+    async read({ type, aggregates }) {
+        return { values: (await gs.readStates(aggregates.map((id) => ({ type, id })))).map(valueOf) };
+    },
+    async event({ type, aggregates, by, batch }) {
+        const ops = [op.increment("/n", BigInt(by))];
+        const changes = aggregates.map((aggregateId) => ({ aggregateType: type, aggregateId, ops }));
+        const events = changes.map((change) => ({ eventType: "test", ...change }));
+        await gs.postEvents(batch ? { events } : { eventType: "test", changes });
+    },
+    shardOf: ({ aggregate }) => ({ shard: gs.shardOf(aggregate) }),
     token(command) {
         token = command.token;
     },
     causal(command) {
         if (command.token !== undefined) {
-            gs.causalToken = command.token || undefined;
+            clientOf(command.shard).causalToken = command.token || undefined;
         }
-        return { token: gs.causalToken ?? "" };
+        return { token: clientOf(command.shard).causalToken ?? "" };
     },
-    listen: ({ id, type, content, since }, signal) => new Promise((_, reject) => {
-        const live = gs.subscribe({ aggregates: [{ type, id: "*" }], content, since }, {
+    listen: ({ id, type, content, since, aggregates = ["*"], shard }, signal) => new Promise((_, reject) => {
+        const selectors = aggregates.map((each) => ({ type, id: each }));
+        const live = clientOf(shard).subscribe({ aggregates: selectors, content, since }, {
             snapshot(items) {
                 const values = Object.fromEntries(items.map((item) => [item.aggregateId, valueOf(item)]));
                 write({ id, event: "snapshot", values, cursor: live.cursor });
@@ -56,9 +74,9 @@ const commands = {
             reject(signal.reason);
         });
     }),
-    async work({ id, subscription }, signal) {
+    async work({ id, subscription, shard }, signal) {
         const seen = new Set();
-        await gs.work(subscription, ({ eventId, eventType }) => {
+        await clientOf(shard).work(subscription, ({ eventId, eventType }) => {
             const failed = eventType === "fail" && !seen.has(eventId);
             seen.add(eventId);
             write({ id, event: "handled", eventId, failed });

@@ -1,0 +1,158 @@
+package globalstate
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+)
+
+const (
+	maxShards   = 64
+	shardHeader = "Shard"
+)
+
+// ShardCount returns Config.Shards, or 1 if that is 0.
+func (c *Client) ShardCount() int { return len(c.shards) }
+
+// ShardOf returns the number of the shard that has the aggregates with this id.
+func (c *Client) ShardOf(id string) int {
+	tag, _, _ := strings.Cut(id, "::")
+	return c.hash(tag)
+}
+
+// Shard returns a client that sends all calls to one shard. Use it for calls that name no aggregate, such as List and
+// Work. It shares this client's connections and causal tokens. Shard panics unless 0 <= index < ShardCount().
+func (c *Client) Shard(index int) *Client { return c.shards[index] }
+
+// routes reports whether the client passes its calls to shard clients, instead of sending them itself.
+func (c *Client) routes() bool { return c.regions == nil }
+
+func (c *Client) hash(text string) int {
+	return int(crc32.ChecksumIEEE([]byte(text)) % uint32(len(c.shards)))
+}
+
+// shardForRequest returns the client that sends the request. key is the request's idempotency key, or "".
+func (c *Client) shardForRequest(r *request, key string) (*Client, error) {
+	if !c.routes() {
+		return c, nil
+	}
+	route, _, _ := strings.Cut(r.path, "?")
+	names, post := strings.Split(route[1:], "/"), r.method == "POST"
+	switch {
+	case len(names) >= 3 && (names[0] == "state" || names[0] == "events" || names[0] == "public"):
+		id, _ := url.PathUnescape(names[2]) // newRequest has validated the path.
+		return c.shards[c.ShardOf(id)], nil
+	case post && (route == "/events" || route == "/state/read"):
+		var body idsOfBody
+		_ = json.Unmarshal(r.body, &body) // The node rejects an invalid body.
+		return c.shards[c.ShardOf(body.first())], nil
+	case post && len(names) == 2 && names[0] == "state":
+		if prefix := r.query.Get("prefix"); strings.Contains(prefix, "::") {
+			return c.shards[c.ShardOf(prefix)], nil
+		}
+		if key == "" {
+			key, _ = newKey() // Only spreads the aggregates; any shard is correct.
+		}
+		return c.shards[c.hash(key)], nil
+	}
+	return nil, shardRequired(r.method + " " + route)
+}
+
+type idsOfBody struct {
+	AggregateID, ID             string
+	Changes, Events, Aggregates []idsOfBody
+}
+
+// first returns "", which belongs to shard 0, if the body has no id.
+func (b idsOfBody) first() string {
+	for _, parts := range [...][]idsOfBody{b.Changes, b.Events, b.Aggregates} {
+		if len(parts) > 0 {
+			return parts[0].first()
+		}
+	}
+	if b.AggregateID != "" {
+		return b.AggregateID
+	}
+	return b.ID
+}
+
+// shardForQuery returns the client that runs the live query.
+func (c *Client) shardForQuery(query Query) (*Client, error) {
+	if !c.routes() {
+		return c, nil
+	}
+	shard, several := 0, false
+	for i, selector := range query.Aggregates {
+		id := selector.ID
+		if id == "" || id == "*" {
+			if id = selector.Prefix; !strings.Contains(id, "::") {
+				return nil, shardRequired(`a live query for a type, or for a prefix without "::",`)
+			}
+		}
+		several = several || i > 0 && c.ShardOf(id) != shard
+		shard = c.ShardOf(id)
+	}
+	if several {
+		return nil, &Problem{Status: http.StatusUnprocessableEntity, Code: CrossShard,
+			Detail: "the live query selects aggregates of several shards; run one for each client.ShardOf(id)"}
+	}
+	return c.shards[shard], nil
+}
+
+func shardRequired(call string) error {
+	return &Problem{Status: http.StatusBadRequest, Code: ShardRequired,
+		Detail: call + " names no aggregate; call it on a shard, such as client.Shard(0)"}
+}
+
+// checkShard returns a *Problem if a response comes from another shard, or from another number of shards.
+func (c *Client) checkShard(header http.Header) error {
+	if c.shard == "" {
+		return nil
+	}
+	actual, expected := header.Get(shardHeader), c.shard+"/"+strconv.Itoa(len(c.shards))
+	if actual == "" || actual == expected {
+		return nil
+	}
+	return &Problem{Status: http.StatusMisdirectedRequest, Code: WrongShard,
+		Detail: fmt.Sprintf("the node is shard %s, not %s; check Config.Shards", actual, expected)}
+}
+
+// streamURL adds the client's shard to a WebSocket address.
+func (c *Client) streamURL(address string) string {
+	switch {
+	case c.shard == "":
+		return address
+	case strings.Contains(address, "?"):
+		return address + "&shard=" + c.shard
+	}
+	return address + "?shard=" + c.shard
+}
+
+// joinedTokens returns the newest causal token of each shard, as "0:TOKEN,2:TOKEN".
+func (c *Client) joinedTokens() string {
+	var parts []string
+	for _, shard := range c.shards {
+		if token := shard.CausalToken(); token != "" {
+			parts = append(parts, shard.shard+":"+token)
+		}
+	}
+	return strings.Join(parts, ",")
+}
+
+func (c *Client) addJoinedTokens(joined string) error {
+	for _, part := range strings.FieldsFunc(joined, func(r rune) bool { return r == ',' }) {
+		number, token, _ := strings.Cut(part, ":")
+		index, err := strconv.Atoi(number)
+		if err != nil || index < 0 || index >= len(c.shards) || token == "" {
+			return errors.New(
+				`globalstate: a causal token must look like "0:TOKEN,2:TOKEN"; add a plain token to client.Shard(i)`)
+		}
+		c.shards[index].causal.record(nil, token, 0, "")
+	}
+	return nil
+}
