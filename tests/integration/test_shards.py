@@ -261,15 +261,18 @@ class Regions(Case):
         cluster.wait_linked(120)
         self.succeed(cluster[EU].call("PUT", "/schema/owned", {"writes": "home"}))
         self.succeed(cluster[EU].call("PUT", "/schema/presence", {"lifetime": {"kind": "volatile", "ttlSeconds": 600}}))
+        tag = id_in(63, 64)
+        wait_for("all regions have confirmed the homes", lambda: all(
+            node.call("GET", f"/state/owned/{tag}/home").json.get("agreed") for node in cluster), 120)
         cluster.wait_converged(120)
 
         def create(node, path, key, **headers):
             return self.succeed(node.call("POST", "/state/" + path, {"n": 1}, {"Idempotency-Key": key, **headers}))
-        tag = id_in(63, 64)
         for number, path in enumerate(("item", "item?prefix=a:", f"item?prefix={tag}::", "owned", "owned", "presence")):
             first = create(cluster[EU], path, f"key{number}")
             name = first.json["aggregateId"]
             self.assertEqual(shard_of(name, 64), 63, name)
+            cluster.wait_converged(120)
             again = create(cluster[US], path, f"key{number}", **{"Causal-Token": first.headers["causal-token"],
                                                                  "Causal-Wait": "10000"})
             self.assertEqual(again.json["aggregateId"], name)
@@ -291,9 +294,9 @@ class Regions(Case):
         cluster.start()
         for node in cluster:
             def conditions():
-                return [one for one in node.call("GET", "/health").json["problems"] if one["code"] == "seed_foreign"]
-            wait_for(node.log, lambda: len(conditions()) == 2 and "seed_foreign" in node.log(), 120)
-            self.assertIn("GS_SHARD", conditions()[0]["remedy"])
+                found = [one for one in node.call("GET", "/health").json["problems"] if one["code"] == "seed_foreign"]
+                return len(found) == 2 and "seed_foreign" in node.log() and found
+            self.assertIn("GS_SHARD", wait_for(node.log, conditions, 120)[0]["remedy"])
             self.assertEqual(node.call("GET", "/health").json["checks"]["gossip"]["peersAlive"], 0)
 
     def test_shared_key_redis_and_witness_directory(self):
