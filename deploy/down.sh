@@ -44,7 +44,9 @@ for region in "${regions[@]}"; do
         stopped=$((stopped + 1))
     fi
     # Stop the standby first, so that the active process does not hand over to it.
-    if has_standbys && node_answers "$region/a"; then stop_node "$region/b"; fi
+    for replica in $(replicas_of "$region"); do
+        if has_standbys && node_answers "$replica/a"; then stop_node "$replica/b"; fi
+    done
     for node in $(nodes_of "$region"); do stop_node "$node"; done
     if pid=$(redis_pid "$region"); then
         redis_stop "$region"

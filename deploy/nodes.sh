@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The demonstration's nodes: where they live, whether they run, how they start and stop. To be sourced, with `root` set
-# to the folder of the repository. A NODE is the name of one process and of its folder: REGION, or, if the file
-# var/cluster/standby exists, REGION/a and REGION/b.
+# to the folder of the repository. A REPLICA has one key and one store. Its name, which is also its folder, is REGION,
+# or REGION/shard-I if the file var/cluster/shards exists. A NODE is the name of one process and of its folder: REPLICA,
+# or REPLICA/a and REPLICA/b if the file var/cluster/standby exists.
 set -euo pipefail
 
 : "${root:?the folder of the repository}"
@@ -17,20 +18,54 @@ has_standbys() {
     [[ -f $cluster/standby ]]
 }
 
-# nodes_of REGION…: prints the names of their nodes, one per line.
-nodes_of() {
+has_shards() {
+    [[ -f $cluster/shards ]]
+}
+
+# Whether HAProxy serves the regions' HTTP and stream ports.
+has_proxies() {
+    has_standbys || has_shards
+}
+
+# replicas_of REGION…: prints the names of their replicas, one per line.
+replicas_of() {
     local region
     for region in "$@"; do
-        if has_standbys; then printf '%s\n' "$region/a" "$region/b"; else echo "$region"; fi
+        if has_shards; then seq -f "$region/shard-%g" 0 $(($(<"$cluster/shards") - 1)); else echo "$region"; fi
     done
 }
 
-# The next four functions also accept a region with standbys, and then print the addresses of its proxy.
+# processes_of REPLICA: prints the names of its nodes, one per line.
+processes_of() {
+    if has_standbys; then printf '%s\n' "$1/a" "$1/b"; else echo "$1"; fi
+}
+
+# nodes_of REGION…: prints the names of their nodes, one per line.
+nodes_of() {
+    local replica
+    for replica in $(replicas_of "$@"); do processes_of "$replica"; done
+}
+
+# shard_of NODE: prints the number of its shard, or nothing if there are no shards. It also accepts a replica.
+shard_of() {
+    if [[ $1 =~ /shard-([0-9]+) ]]; then echo "${BASH_REMATCH[1]}"; fi
+}
+
+# trust_file NODE: prints the path of the public keys of its cluster. It also accepts a replica.
+trust_file() {
+    local shard
+    shard=$(shard_of "$1")
+    echo "$cluster/trust${shard:+-shard-$shard}"
+}
+
+# The next four functions also accept a region with standbys or shards, and then print the addresses of its proxy.
 node_port() { # NODE
+    local port=${http_port[${1%%/*}]}
+    if [[ $1 =~ /shard-([0-9]+) ]]; then port=$((port + 30 * (BASH_REMATCH[1] + 1))); fi
     case $1 in
-    */a) echo $((http_port[${1%/*}] + 4)) ;;
-    */b) echo $((http_port[${1%/*}] + 7)) ;;
-    *) echo "${http_port[$1]}" ;;
+    */a) echo $((port + 4)) ;;
+    */b) echo $((port + 7)) ;;
+    *) echo "$port" ;;
     esac
 }
 
@@ -70,7 +105,7 @@ node_settings() {
     for name in $("$binary" serve --help | sed -n 's/^  \([A-Z][A-Z0-9_]*\) .*/\1/p'); do
         case $name in
         *_ADDR | GS_REGION | GS_CLUSTER | GS_LOCATION | GS_SEEDS | GS_KEY_FILE | GS_TRUST_FILE | GS_DATA_DIR) ;;
-        DATABASE_URL | REDIS_URL | GS_STANDBY | GS_TRUSTED_PROXIES | JWT_SECRET* | JWT_DENY_FILE) ;;
+        DATABASE_URL | REDIS_URL | GS_STANDBY | GS_SHARD | GS_TRUSTED_PROXIES | JWT_SECRET* | JWT_DENY_FILE) ;;
         *) [[ -z ${!name-} ]] || echo "$name" ;;
         esac
     done
@@ -80,23 +115,29 @@ node_settings() {
 # process id.
 # Does not wait until it answers.
 node_start() {
-    local node=$1 region=${1%/*} other seeds=() database=() cache=() role=() name given=()
+    local node=$1 region=${1%%/*} shard peer other seeds=() database=() cache=() role=() name given=()
     for name in $(node_settings); do given+=("$name=${!name}"); done
-    for other in $(nodes_of "${regions[@]}"); do
-        [[ ${other%/*} == "$region" ]] || seeds+=("127.0.0.1:$(gossip_port "$other")")
+    shard=$(shard_of "$node")
+    for peer in "${regions[@]}"; do
+        [[ $peer != "$region" ]] || continue
+        for other in $(processes_of "$peer${shard:+/shard-$shard}"); do
+            seeds+=("127.0.0.1:$(gossip_port "$other")")
+        done
     done
     mkdir -p "$cluster/$node/data"
     rm -f "$cluster/$node/pid"
     if [[ $(cat "$cluster/store" 2>/dev/null) == postgres ]]; then
-        database=("DATABASE_URL=$(postgres_url "$region")")
+        database=("DATABASE_URL=$(postgres_url "${node%/[ab]}")")
     fi
     if [[ -f $cluster/redis ]]; then cache=("REDIS_URL=$(redis_url "$region")"); fi
     if has_standbys; then role=(GS_STANDBY=on); fi
+    if has_shards; then role+=("GS_SHARD=$shard/$(<"$cluster/shards")"); fi
     env -i PATH="$PATH" "${given[@]}" "${database[@]}" "${cache[@]}" "${role[@]}" \
         GS_REGION="$region" GS_CLUSTER=demo GS_LOCATION="${location[$region]}" \
         SERVER_ADDR="127.0.0.1:$(node_port "$node")" STREAM_ADDR="127.0.0.1:$(stream_port "$node")" \
         GOSSIP_ADDR="127.0.0.1:$(gossip_port "$node")" \
-        GS_SEEDS="$(IFS=,; echo "${seeds[*]}")" GS_KEY_FILE="$cluster/$region/key" GS_TRUST_FILE="$cluster/trust" \
+        GS_SEEDS="$(IFS=,; echo "${seeds[*]}")" GS_KEY_FILE="$cluster/${node%/[ab]}/key" \
+        GS_TRUST_FILE="$(trust_file "$node")" \
         GS_DATA_DIR="$cluster/$node/data" JWT_SECRET_FILE="$cluster/jwt-secret" \
         JWT_DENY_FILE="$cluster/denied" \
         GS_TRUSTED_PROXIES=127.0.0.1 \
@@ -135,7 +176,7 @@ node_stop() {
 # node_answers NODE [QUERY]: whether it reports that it is ready for requests, and that it belongs to this region.
 node_answers() {
     curl -fsS --noproxy '*' --max-time 2 "$(node_url "$1")/health/ready${2-}" 2>/dev/null |
-        grep -q "\"region\" *: *\"${1%/*}\""
+        grep -q "\"region\" *: *\"${1%%/*}\""
 }
 
 # node_works NODE: whether it is ready for requests or, as a standby, ready to take over.

@@ -27,8 +27,12 @@ postgres_data() {
     cat "$postgres_home/place" 2>/dev/null || echo "$postgres_home/data"
 }
 
-postgres_url() { # REGION
-    echo "postgresql:///$1?host=$(postgres_socket)&user=globalstate"
+postgres_database() { # REPLICA
+    echo "${1//\//-}"
+}
+
+postgres_url() { # REPLICA
+    echo "postgresql:///$(postgres_database "$1")?host=$(postgres_socket)&user=globalstate"
 }
 
 # The words before a command that make it run as somebody who may run a server, in `as`.
@@ -81,15 +85,16 @@ postgres_make() {
     fi
 }
 
-# postgres_start: makes it if need be, starts it unless it runs, makes the regions' databases.
+# postgres_start: makes it if need be, starts it unless it runs, makes a database for each replica.
 postgres_start() {
-    local bin as tries region
+    local bin as tries replica database limits=()
     bin=$(postgres_bin) || return 1
     if ! postgres_pid >/dev/null; then
         postgres_make || return 1
         postgres_as || return 1
+        if has_shards; then limits=(-c max_connections=300); fi
         (cd / && exec env -i PATH="$PATH" LC_ALL=C setsid "${as[@]}" "$bin/postgres" \
-            -D "$(postgres_data)" -k "$(postgres_socket)" -c listen_addresses= \
+            -D "$(postgres_data)" -k "$(postgres_socket)" -c listen_addresses= "${limits[@]}" \
             >>"$postgres_home/log" 2>&1 </dev/null 9>&-) &
         echo $! >"$postgres_home/pid"
     fi
@@ -97,13 +102,14 @@ postgres_start() {
         if "$bin/pg_isready" -q -h "$(postgres_socket)"; then break; fi
         sleep 0.1
     done
-    for region in "${regions[@]}"; do
-        postgres_has "$region" ||
-            "$bin/createdb" -h "$(postgres_socket)" -U globalstate "$region" 2>>"$postgres_home/log" || return 1
+    for replica in $(replicas_of "${regions[@]}"); do
+        database=$(postgres_database "$replica")
+        postgres_has "$database" ||
+            "$bin/createdb" -h "$(postgres_socket)" -U globalstate "$database" 2>>"$postgres_home/log" || return 1
     done
 }
 
-postgres_has() { # REGION: whether its database is there
+postgres_has() { # DATABASE
     "$(postgres_bin)/psql" -X -q -h "$(postgres_socket)" -U globalstate -d postgres -Atc \
         "SELECT 'yes' FROM pg_database WHERE datname = '$1'" 2>>"$postgres_home/log" | grep -q yes
 }

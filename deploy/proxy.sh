@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # The proxies of the demonstration: one HAProxy per region, with deploy/haproxy.cfg. It serves TLS on the region's HTTP
-# port + 3, unless `proxy_tls` is `no`. With standbys, it also serves the region's HTTP and stream ports.
+# port + 3, unless `proxy_tls` is `no`. With standbys or shards, it also serves the region's HTTP and stream ports.
+# With shards, its configuration is REGION/router.cfg, which deploy/router.sh generates.
 # To be sourced after nodes.sh.
 set -euo pipefail
 
 : "${root:?the folder of the repository}" "${cluster:?}"
-proxy_config="$root/deploy/haproxy.cfg"
 proxy_cert="$cluster/tls/proxy.pem"
 proxy_certificate_days=365
 proxy_tls=yes
@@ -48,22 +48,41 @@ proxy_run() {
     if [[ $proxy_tls == yes ]]; then
         settings+=("GS_PROXY_BIND=127.0.0.1:$(proxy_port "$region")" "GS_PROXY_CERT=$proxy_cert")
     fi
-    if has_standbys; then
+    if has_proxies; then
+        settings+=("GS_PROXY_PLAIN=127.0.0.1:$(node_port "$region"),127.0.0.1:$(stream_port "$region")")
+    fi
+    if has_standbys && ! has_shards; then
         node=$region/a
-        settings+=("GS_PROXY_PLAIN=127.0.0.1:$(node_port "$region"),127.0.0.1:$(stream_port "$region")"
-            "GS_PROXY_NODE_B=127.0.0.1:$(node_port "$region/b")"
+        settings+=("GS_PROXY_NODE_B=127.0.0.1:$(node_port "$region/b")"
             "GS_PROXY_STREAM_B=127.0.0.1:$(stream_port "$region/b")")
     fi
+    has_shards ||
+        settings+=("GS_PROXY_NODE=127.0.0.1:$(node_port "$node")" "GS_PROXY_STREAM=127.0.0.1:$(stream_port "$node")")
     env -i PATH="$PATH:/usr/sbin" "${settings[@]}" \
-        GS_PROXY_NODE="127.0.0.1:$(node_port "$node")" GS_PROXY_STREAM="127.0.0.1:$(stream_port "$node")" \
         ${GS_CORS_ORIGINS:+"GS_CORS_ORIGINS=$GS_CORS_ORIGINS"} \
         ${GS_PROXY_METRICS_FROM:+"GS_PROXY_METRICS_FROM=$GS_PROXY_METRICS_FROM"} "$@"
+}
+
+# proxy_shards REGION: prints the list of its shards for router.sh.
+proxy_shards() {
+    local replica node line
+    for replica in $(replicas_of "$1"); do
+        line=$(shard_of "$replica")
+        for node in $(processes_of "$replica"); do
+            line+=" 127.0.0.1:$(node_port "$node") 127.0.0.1:$(stream_port "$node")"
+        done
+        echo "$line"
+    done
 }
 
 # proxy_start REGION: starts it. With TLS, a running proxy reloads its configuration and certificate. A reload keeps the
 # environment, so a proxy that was started without TLS is restarted instead.
 proxy_start() {
-    local region=$1 pid log="$cluster/$1/proxy.log"
+    local region=$1 pid log="$cluster/$1/proxy.log" proxy_config="$root/deploy/haproxy.cfg"
+    if has_shards; then
+        proxy_config="$cluster/$region/router.cfg"
+        proxy_shards "$region" | "$root/deploy/router.sh" >"$proxy_config" 2>>"$log" || return 1
+    fi
     proxy_run "$region" haproxy -c -q -f "$proxy_config" >>"$log" 2>&1 || return 1
     if pid=$(proxy_pid "$region"); then
         [[ $proxy_tls == yes ]] || return 0
@@ -78,14 +97,19 @@ proxy_start() {
         >>"$log" 2>&1 </dev/null 9>&- &
 }
 
-# proxy_answers REGION: whether the node can be reached through it.
+# proxy_answers REGION: whether each of the region's replicas can be reached through it.
 proxy_answers() {
-    if [[ $proxy_tls == no ]]; then
-        node_answers "$1"
-        return
-    fi
-    curl -fsS --noproxy '*' --max-time 2 --cacert "$cluster/tls/certificate.pem" "$(proxy_url "$1")/health/ready" \
-        2>/dev/null | grep -q "\"region\" *: *\"$1\""
+    local replica shard
+    for replica in $(replicas_of "$1"); do
+        shard=$(shard_of "$replica")
+        if [[ $proxy_tls == no ]]; then
+            node_answers "$1" "${shard:+?shard=$shard}" || return 1
+        else
+            curl -fsS --noproxy '*' --max-time 2 --cacert "$cluster/tls/certificate.pem" \
+                "$(proxy_url "$1")/health/ready${shard:+?shard=$shard}" 2>/dev/null |
+                grep -q "\"region\" *: *\"$1\"" || return 1
+        fi
+    done
 }
 
 # proxy_stop REGION: nothing to do is fine.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# usage: deploy/up.sh [--no-demo] [--postgres] [--redis] [--standby] [--tls]
+# usage: deploy/up.sh [--no-demo] [--postgres] [--redis] [--shards N] [--standby] [--tls]
 # Installs missing packages, builds the program, and starts the regions eu-west, us-east and ap-south on this machine.
 # It then replays the bundled battle trace through all three and verifies that they converge. A later run starts only
 # the processes that are not running, and preserves keys, secrets and data.
@@ -7,17 +7,19 @@
 #   --tls           Start HAProxy in front of each region, with TLS 1.3 on the HTTP port + 3. A later run reloads
 #                   deploy/haproxy.cfg and the certificate (var/cluster/tls/proxy.pem).
 #   --postgres      Use a private PostgreSQL server in var/cluster/postgres/ instead of SQLite, with one database per
-#                   region. The first run selects the store permanently.
+#                   region and shard. The first run selects the store permanently.
 #   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
+#   --shards N      Run 2 or 3 shards (docs/shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
+#                   the router (HAProxy) serves the usual ones. Replays nothing. The first run fixes N permanently.
 #   --standby       Run each region as two processes, `a` and `b`, of which one is active. HAProxy serves the region's
 #                   HTTP and WebSocket ports. `a` uses the HTTP port + 4 to + 6, and `b` + 7 to + 9. Implies --postgres.
-#                   Later runs keep the standbys.
+#                   Later runs keep the standbys. With --shards, each shard has both, counted from its own HTTP port.
 #   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
 #                   +20. Each region serves WebSocket on its HTTP port + 1 and gossip on its HTTP port + 2.
 # Settings in the environment, such as GS_RETENTION=30d, apply to the nodes that this run starts. The script chooses
-# their names, addresses, keys and stores itself.
-# Data, logs and process ids are in var/cluster/REGION/, or in its folders a/ and b/. To stop the cluster, run
-# deploy/down.sh.
+# their names, shards, addresses, keys and stores itself.
+# Data, logs and process ids are in var/cluster/REGION/, or in its folders shard-I/, a/ and b/. To stop the
+# cluster, run deploy/down.sh.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -30,16 +32,18 @@ source "$root/deploy/proxy.sh"
 source "$root/deploy/postgres.sh"
 # shellcheck source=deploy/redis.sh
 source "$root/deploy/redis.sh"
+# shellcheck source=deploy/layout.sh
+source "$root/deploy/layout.sh"
 
 start_seconds=60
 converge_seconds=60
 log_lines=15
-token_days=30
 trace="$root/tests/data/battles.jsonl.gz"
 demo=yes
 store=
 redis=no
 said=no
+shards=
 standby=no
 proxy_tls=no
 started=()
@@ -52,11 +56,15 @@ die() { # LINE
 }
 
 read_arguments() {
-    local argument
-    for argument in "$@"; do
-        case $argument in
+    while (($# > 0)); do
+        case $1 in
         --no-demo) demo=no ;;
         --tls) proxy_tls=yes ;;
+        --shards)
+            [[ ${2-} == [23] ]] || die "--shards needs the number 2 or 3, as in --shards 3" 2
+            shards=$2
+            shift
+            ;;
         --standby) standby=yes store=postgres ;;
         --postgres) store=postgres ;;
         --redis) redis=yes ;;
@@ -64,8 +72,9 @@ read_arguments() {
             sed -n '2,/^set/s/^# \{0,1\}//p' "$0"
             exit 0
             ;;
-        *) die "unknown argument: $argument (see --help)" 2 ;;
+        *) die "unknown argument: $1 (see --help)" 2 ;;
         esac
+        shift
     done
 }
 
@@ -117,7 +126,7 @@ check_ports() {
         ports+=("$(node_port "$node")" "$(stream_port "$node")" "$(gossip_port "$node")")
     done
     for region in "${regions[@]}"; do
-        if has_standbys && ! proxy_pid "$region" >/dev/null; then
+        if has_proxies && ! proxy_pid "$region" >/dev/null; then
             ports+=("$(node_port "$region")" "$(stream_port "$region")")
         fi
     done
@@ -150,39 +159,6 @@ build_failed() { # LOG
     die "the build failed; see $1"
 }
 
-# write_file PATH: stdin becomes the file, whole or not at all, readable by its owner only.
-write_file() {
-    cat >"$1.new" && mv -f "$1.new" "$1"
-}
-
-# A region's data does not move from one store to the other: what the first run chose stays.
-choose_store() {
-    local chosen
-    chosen=$(cat "$cluster/store" 2>/dev/null || true)
-    if [[ -z $chosen && -n $(find "$cluster" -mindepth 3 -maxdepth 3 -name 'globalstate.db' -print -quit) ]]; then
-        chosen=sqlite
-    fi
-    if [[ -n $chosen && -n $store && $chosen != "$store" ]]; then
-        die "the data under var/cluster is in $chosen; to delete it and start over: deploy/down.sh && rm -r var/cluster"
-    fi
-    store=${chosen:-${store:-sqlite}}
-    echo "$store" | write_file "$cluster/store"
-}
-
-# A stopped cluster on PostgreSQL can get standbys. Each region's data directory then becomes that of its process `a`.
-choose_standbys() {
-    local region
-    if [[ $standby == no ]] || has_standbys; then return 0; fi
-    for region in "${regions[@]}"; do
-        ! node_pid "$region" >/dev/null || die "$region is running without a standby; run deploy/down.sh first"
-    done
-    for region in "${regions[@]}"; do
-        mkdir -p "$cluster/$region/a"
-        [[ ! -d $cluster/$region/data ]] || mv "$cluster/$region/data" "$cluster/$region/a/data"
-    done
-    touch "$cluster/standby"
-}
-
 start_store() {
     [[ $store == postgres ]] || return 0
     packages_ensure postgres || { said=yes; exit 1; }
@@ -213,45 +189,17 @@ start_redis() {
     done
 }
 
-make_secrets() {
-    local region line
-    for region in "${regions[@]}"; do
-        mkdir -p "$cluster/$region"
-        if [[ -f $cluster/$region/key ]]; then
-            grep -qs "^$region " "$cluster/trust" ||
-                die "$cluster/trust has no key for $region: restore it, or remove $cluster/$region to start over"
-            continue
-        fi
-        rm -f "$cluster/$region/key.new"
-        line=$("$binary" keygen --region "$region" --out "$cluster/$region/key.new") ||
-            die "key generation failed for $region"
-        { grep -sv "^$region " "$cluster/trust" || true; echo "$line"; } | write_file "$cluster/trust"
-        mv "$cluster/$region/key.new" "$cluster/$region/key"
-    done
-    if [[ ! -s $cluster/jwt-secret ]]; then
-        head -c 48 /dev/urandom | base64 -w 0 | write_file "$cluster/jwt-secret"
-    fi
-    [[ -e $cluster/denied ]] || echo "# JTI EXPIRES: see globalstate token revoke" | write_file "$cluster/denied"
-    # Half its life is kept: what was copied out of it a while ago still works.
-    if [[ ! -s $cluster/token || -n $(find "$cluster/token" -mtime "+$((token_days / 2))") ||
-        $cluster/jwt-secret -nt $cluster/token || -n ${GS_JWT_ISSUER-}${GS_JWT_AUDIENCE-} ]]; then
-        "$binary" token --secret-file "$cluster/jwt-secret" --subject operator --days "$token_days" --scopes \
-            "admin state:read state:write events:read events:write sync:read sync:write audit:read" \
-            ${GS_JWT_ISSUER:+--issuer "$GS_JWT_ISSUER"} ${GS_JWT_AUDIENCE:+--audience "$GS_JWT_AUDIENCE"} |
-            write_file "$cluster/token" || die "token creation failed"
-    fi
-}
-
 # The processes `b` start last, so that `a` is the active process of a new region.
 start_nodes() {
-    local names
+    local names replicas
     names=$(node_settings | paste -sd ' ')
     [[ -z $names ]] || echo "settings for the nodes that start now (deploy/down.sh stops the others): $names"
+    mapfile -t replicas < <(replicas_of "${regions[@]}")
     if has_standbys; then
-        start_group "${regions[@]/%//a}"
-        start_group "${regions[@]/%//b}"
+        start_group "${replicas[@]/%//a}"
+        start_group "${replicas[@]/%//b}"
     else
-        start_group "${regions[@]}"
+        start_group "${replicas[@]}"
     fi
 }
 
@@ -343,7 +291,7 @@ start_proxies() {
             ((SECONDS < deadline)) || die "the proxy of $region does not respond; see $cluster/$region/proxy.log"
             sleep 0.1
         done
-        if has_standbys; then echo "$region: $(node_url "$region") (HAProxy, process $(proxy_pid "$region"))"; fi
+        if has_proxies; then echo "$region: $(node_url "$region") (HAProxy, process $(proxy_pid "$region"))"; fi
         [[ $proxy_tls == no ]] || echo "$region: $(proxy_url "$region") (HAProxy, process $(proxy_pid "$region"))"
     done
     [[ $proxy_tls == yes ]] || return 0
@@ -351,7 +299,8 @@ start_proxies() {
 }
 
 show_lines_to_try() {
-    local token battles=
+    local token battles='' more=docs/tour.md
+    if has_shards; then more=docs/shards.md; fi
     printf -v token '%q' "$cluster/token"
     if [[ $(cat "$cluster/replayed" 2>/dev/null) == "done" ]]; then
         battles=$'\n'"    curl -s -H \"Authorization: Bearer \$TOKEN\" $(node_url eu-west)/state/world/arena"
@@ -368,7 +317,7 @@ Try (the token is in var/cluster/token):
     curl -s -H "Authorization: Bearer \$TOKEN" $(node_url ap-south)/state/player/me
     curl -s $(node_url eu-west)/health
 Stop: $(printf '%q' "$root/deploy/down.sh")
-More: docs/tour.md
+More: $more
 LINES
 }
 
@@ -380,8 +329,9 @@ main() {
     trap 'exit 143' TERM HUP
     packages_ensure run || { said=yes; exit 1; }
     take_lock
+    choose_shards "$shards"
     choose_store
-    choose_standbys
+    [[ $standby == no ]] || add_standbys
     find_down
     check_ports
     build
@@ -389,11 +339,11 @@ main() {
     start_store
     start_redis
     start_nodes
-    if has_standbys; then start_proxies; fi
-    [[ $demo == no ]] || replay
+    if has_proxies; then start_proxies; fi
+    [[ $demo == no ]] || has_shards || replay
     show_convergence
     show_lines_to_try
-    if [[ $proxy_tls == yes ]] && ! has_standbys; then start_proxies; fi
+    if [[ $proxy_tls == yes ]] && ! has_proxies; then start_proxies; fi
 }
 
 main "$@"
