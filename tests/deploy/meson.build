@@ -18,3 +18,8 @@ test('routing', python3, args: [files('routing.py'), globalstate_exe], suite: 'd
 test('containers', python3, args: [files('containers.py'), globalstate_exe], suite: 'deploy', timeout: 400)
 test('image', python3, args: [files('containers.py'), '--build'], suite: 'image', timeout: 1800)
 add_test_setup('offline', exclude_suites: ['image'], is_default: true)
+
+# Shards: up.sh --shards, moving a shard under load, and the example of a trade between shards.
+foreach name : ['up_shards', 'move_shard', 'transfers']
+  test(name, python3, args: [files(name + '.py'), globalstate_exe], suite: 'deploy', timeout: 600)
+endforeach

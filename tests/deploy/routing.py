@@ -64,8 +64,9 @@ def unused():
 def outcome(router, *request):
     """The number of the mock that got the request, or the router's problem code."""
     def attempt():  # a stalled machine can fail the health checks of a mock
-        response = router.call(*request)
-        return response.status not in (502, 503) and response.json
+        with contextlib.suppress(ConnectionError, EOFError):
+            response = router.call(*request)
+            return response.status not in (502, 503) and response.json
     body = wait_for(f"a response to {request[:2]}", attempt, PATIENCE)
     return body.get("mock", body.get("code"))
 

@@ -79,8 +79,10 @@ class Router:
             return client.call(*arguments, **options)
 
     def wait_serves(self, shard):
-        wait_for(lambda: f"the router reaches shard {shard}: {self.log()[-2000:]}",
-                 lambda: self.call("GET", f"/health/ready?shard={shard}").status == 200, PATIENCE)
+        def serves():
+            with contextlib.suppress(ConnectionError, EOFError):
+                return self.call("GET", f"/health/ready?shard={shard}").status == 200
+        wait_for(lambda: f"the router reaches shard {shard}: {self.log()[-2000:]}", serves, PATIENCE)
 
     def close(self):
         self.process.terminate()
