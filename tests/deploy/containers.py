@@ -139,6 +139,20 @@ class Image(Case):
         self.wait_healthy(self.start(restored))
         self.assertEqual(self.succeed(restored, "GET", "/state/town/lodz").json["state"], {"name": "Łódź"})
 
+    def test_volume_on_another_host(self):
+        """A new container continues the writer id of its SQLite volume, unless the host's machine id has changed."""
+        machine, secrets = HOME / "machine-id", engine.volume("solo-secrets", "/secrets")
+        node = Container(engine, "solo", None, {
+            "GS_REGION": "solo", "GS_KEY_FILE": "/secrets/solo.key", "GS_TRUST_FILE": "/secrets/trust",
+            "JWT_SECRET_FILE": "/secrets/jwt-secret"}, {"/secrets": secrets, "/etc/machine-id:ro": machine})
+        machine.touch()
+        self.output(node, "/usr/lib/globalstate/demo-secrets.sh", "/secrets", "solo")
+        self.token = (secrets / "admin-token").read_text().strip()
+        for digit, writer_ids in (("1", 1), ("1", 1), ("2", 2)):
+            machine.write_text(digit * 32)
+            self.assertEqual(len(self.succeed(self.start(node), "PATCH", ADA, ONE).json["vectorClock"]), writer_ids)
+            self.assertEqual(node.stop(), 0)
+
     def test_memory_limit(self):
         """The default cache size follows a cgroup v2 limit, so 12 MB of state do not fit."""
         (HOME / "sys/fs/cgroup").mkdir(parents=True)
