@@ -4,6 +4,7 @@ include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 
 find_package(CURL 7.80 REQUIRED)
+find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 find_package(Threads REQUIRED)
 find_package(wslay CONFIG REQUIRED)
 
@@ -15,7 +16,7 @@ set_target_properties(gs_client PROPERTIES EXPORT_NAME client C_STANDARD 11 POSI
 target_compile_definitions(gs_client PRIVATE _XOPEN_SOURCE=700)
 target_include_directories(gs_client PUBLIC "$<BUILD_INTERFACE:${headers}>"
                                             "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
-target_link_libraries(gs_client PRIVATE CURL::libcurl wslay Threads::Threads)
+target_link_libraries(gs_client PRIVATE CURL::libcurl wslay OpenSSL::Crypto Threads::Threads)
 
 set(package "${CMAKE_INSTALL_LIBDIR}/cmake/globalstate-client")
 install(TARGETS gs_client EXPORT targets ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}")

@@ -2,5 +2,6 @@
 include(CMakeFindDependencyMacro)
 find_dependency(CURL)
 find_dependency(Threads)
+find_dependency(OpenSSL COMPONENTS Crypto)
 find_dependency(wslay CONFIG)
 include("${CMAKE_CURRENT_LIST_DIR}/targets.cmake")

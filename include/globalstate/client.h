@@ -61,6 +61,21 @@ void gs_client_free(struct gs_client *client); /* NULL is allowed */
 /* From now on. GS_ENOMEM: the one before stays. */
 int gs_client_set_token(struct gs_client *client, const char *token);
 
+/* --- Shards (clients/SPECIFICATION.md, section 10) --- */
+
+enum { GS_CLIENT_SHARDS_MAX = 64 };
+
+/* Like gs_client_new, for a deployment with `shards` shards; 0 means none. `regions` are then the routers' URLs. The
+ * client sends each call to the shard of the aggregate that the call names, and rejects other calls with the code
+ * "shard_required". Also returns NULL for more than GS_CLIENT_SHARDS_MAX shards. */
+struct gs_client *gs_client_new_sharded(const struct gs_client_options *options, uint32_t shards);
+/* Returns the client that sends all calls to one shard, such as lists, schemas and the feed, or NULL if there is no
+ * such shard. It is part of `client`, and shares its thread, token and lifetime; gs_client_free ignores it. Without
+ * shards, shard 0 is `client` itself. */
+struct gs_client *gs_client_shard(struct gs_client *client, uint32_t shard);
+/* Returns the shard of the aggregates with this id, or 0 without shards. */
+uint32_t gs_client_shard_of(const struct gs_client *client, const char *id);
+
 /* What was answered. It belongs to the client, and is good until its next call. No member is NULL. */
 struct gs_reply {
     long status;        /* of HTTP; 0: no answer */
@@ -96,9 +111,11 @@ struct gs_request {
 int gs_client_send(struct gs_client *client, const struct gs_request *request, struct gs_reply *ret_reply);
 
 /* Stands for all that this client has read and written; "" at first. Given to another client, in another thread or
- * program, that one sees it, too. The text is the client's, until its next call. */
+ * program, that one sees it, too. The text is the client's, until its next call. With shards, it lists a
+ * token for each shard that the client has used. */
 const char *gs_client_causal_token(const struct gs_client *client);
-/* Copied. NULL: what was seen need not be seen again, if a region was lost with what only it had. */
+/* Copied. NULL: what was seen need not be seen again, if a region was lost with what only it had. With shards,
+ * the list replaces the tokens of the shards that it names, and any other text is GS_EINVAL. */
 int gs_client_set_causal_token(struct gs_client *client, const char *token);
 
 /* --- Live changes ---
@@ -121,7 +138,9 @@ void gs_live_free(struct gs_live *live); /* NULL is allowed */
  * and the event comes again at the next call.
  *
  * GS_EGONE: what came next is no longer kept. It goes on from now; read the states that you need again.
- * GS_ENOANSWER: no region answers; call it again, nothing will be missed. */
+ * GS_ENOANSWER: no region answers; call it again, nothing will be missed.
+ *
+ * With shards, `client` must be a shard client unless `live` follows one aggregate. A cursor belongs to one shard. */
 int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait_ms,
                    int (*heard)(void *context, const char *event), void *context);
 /* All before it was heard. Keep it to go on there after a restart of your program. "" before the first call. It is good

@@ -2,7 +2,7 @@
  *
  * A function such as gs_async_send starts a *task* and returns its positive id, or a negative error code if the task
  * did not start. A started task ends with exactly one call of its `done` callback, which may be NULL. All callbacks run
- * inside gs_async_poll. They may call any function here except gs_async_free.
+ * inside gs_async_poll. They may call any function here except gs_async_free and gs_async_try_free.
  *
  * Only one thread at a time may use a client. A private thread does DNS, TLS and all socket I/O. All arguments are
  * copied. Data passed to a callback is valid until the callback returns. Retries, failover and resume follow
@@ -40,13 +40,19 @@ struct gs_async_options {
     uint32_t timeout_ms;     /* for a request with all its retries; 0 means 30,000 */
     uint32_t poll_budget_us; /* gs_async_poll starts no more work after this time; 0 means 250 */
     bool http_only;          /* sends no requests over the WebSocket; live queries still use it */
+    uint32_t shards;         /* the deployment's number of shards, or 0; `regions` are then the routers' URLs */
+    const char *ca_file;     /* a PEM file of trusted certificates, instead of the system's; may be NULL */
 };
 
-/* Returns NULL without a region, for a token or URL with control characters, or when resources run out. */
+/* Returns NULL without a region, for a token or URL with control characters, for more than GS_CLIENT_SHARDS_MAX shards,
+ * or when resources run out. */
 struct gs_async *gs_async_new(const struct gs_async_options *options);
-/* Drops all tasks without calling their callbacks. Waits for the private thread to exit, but not for the network.
- * NULL is allowed. */
+/* Drops all tasks without calling their callbacks. Blocks until the private thread has closed all connections and
+ * exited, but does not wait for the network. NULL is allowed. */
 void gs_async_free(struct gs_async *client);
+/* Like gs_async_free, but does not block. Returns true if it has freed the client. After false, the client accepts only
+ * gs_async_free and this function: call it again in the next frame. */
+bool gs_async_try_free(struct gs_async *client);
 
 /* Handles responses and timers, and runs callbacks. Call it once per frame; retries need it too. Returns true if the
  * budget ended before all work was done. */
@@ -60,11 +66,22 @@ void gs_async_cancel(struct gs_async *client, int64_t task);
 /* Replaces the token, also on open WebSockets. NULL means no token. Errors: GS_EINVAL, GS_ENOMEM. */
 int gs_async_set_token(struct gs_async *client, const char *token);
 
-/* Returns the newest causal token, or "". It is valid until the next call that takes `client`. */
+/* Returns the newest causal token, or "". It is valid until the next call that takes `client`. With shards, it lists a
+ * token for each shard that the client has used; gs_async_add_causal_token then accepts only such a list. */
 const char *gs_async_causal_token(const struct gs_async *client);
 /* Makes later requests see what another client has seen. NULL or "" clears all causal tokens. Errors: GS_EINVAL,
  * GS_ENOMEM, and GS_EBUSY while the client has GS_ASYNC_TASKS_MAX causal tokens. */
 int gs_async_add_causal_token(struct gs_async *client, const char *token);
+
+/* --- Shards (clients/SPECIFICATION.md, section 10). With the option `shards`, the client sends each task to the shard
+ * of the aggregates that the task names. Other tasks end with the code "shard_required". --- */
+
+/* Returns the client that sends all tasks to one shard, such as lists, workers and live queries of a whole type, or
+ * NULL if there is no such shard. It is part of `client`, and shares its thread, token, task ids, poll and lifetime;
+ * gs_async_free and gs_async_try_free ignore it. Without shards, shard 0 is `client` itself. */
+struct gs_async *gs_async_shard(struct gs_async *client, uint32_t shard);
+/* Returns the shard of the aggregates with this id, or 0 without shards. */
+uint32_t gs_async_shard_of(const struct gs_async *client, const char *id);
 
 /* --- Requests. Bodies are JSON texts; client_patch.h builds those with operations. Concurrent requests have no
  * guaranteed order. --- */

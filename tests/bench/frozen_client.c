@@ -12,7 +12,7 @@ enum { NEW, PATCH, GET, SEND, WATCH, STATE, PRESENCE, WORK, TOKEN, CANCEL, POLL,
 enum { TARGET_US = 1000, FRAME_NS = 16666667 };
 
 static const char *const names[KINDS] = {"new",          "patch_state", "get_state", "send",   "watch", "state",
-                                         "set_presence", "work",        "set_token", "cancel", "poll",  "free"};
+                                         "set_presence", "work",        "set_token", "cancel", "poll",  "try_free"};
 static struct {
     double longest_us, longest_cpu_us, begun_us, begun_cpu_us;
     long count;
@@ -104,13 +104,15 @@ int main(int count, char **arguments) {
         TIMED(POLL, gs_async_poll(client));
         nanosleep(&(struct timespec){.tv_nsec = FRAME_NS}, NULL);
     }
-    TIMED(FREE, gs_async_free(client));
+    for (bool freed = false; !freed; nanosleep(&(struct timespec){.tv_nsec = FRAME_NS}, NULL)) {
+        TIMED(FREE, freed = gs_async_try_free(client));
+    }
     double longest_us = 0;
     for (int kind = 0; kind < KINDS; kind++) {
         printf("gs_async_%-13s %6ld calls, longest %6.0f us, most CPU %6.0f us\n", names[kind], figures[kind].count,
                figures[kind].longest_us, figures[kind].longest_cpu_us);
-        longest_us = kind != FREE && figures[kind].longest_us > longest_us ? figures[kind].longest_us : longest_us;
+        longest_us = figures[kind].longest_us > longest_us ? figures[kind].longest_us : longest_us;
     }
-    printf("longest call before gs_async_free: %.0f us (target %d); %ld tasks ended\n", longest_us, TARGET_US, ended);
+    printf("longest call: %.0f us (target %d); %ld tasks ended\n", longest_us, TARGET_US, ended);
     return longest_us > TARGET_US;
 }

@@ -2,7 +2,7 @@
 """Measures the longest call of the asynchronous C client in a 60 Hz loop while its node is frozen with SIGSTOP.
 
 The client also has a second region, whose DNS lookups hang. The default duration covers timeouts, reconnection and
-failover. The exit status is 1 if a call other than gs_async_free, which joins a thread, took over 1 ms.
+failover. The exit status is 1 if a call took over 1 ms.
 
 usage: frozen_client.py GLOBALSTATE BUILD/tests/bench/frozen_client [SECONDS]"""
 import os

@@ -41,6 +41,7 @@ static class Cases
         {
             ["json"] = JsonValues, ["operations"] = Operations, ["context"] = Context, ["renewal"] = Renewal,
             ["routes"] = () => Routes(true), ["http_routes"] = () => Routes(false), ["unreachable"] = Unreachable,
+            ["tls"] = Tls, ["untrusted"] = Untrusted, ["shards"] = Shards,
         };
         new GameLoop().Run(cases[args[0]]);
         Console.WriteLine("passed");
@@ -230,6 +231,80 @@ static class Cases
     }
 
     // The first region is unreachable. These writes are not repeatable, so they fail over only if unsent.
+    static GlobalStateClient ConnectToProxy(bool webSocket, int seconds) => new GlobalStateClient(new ClientOptions
+    {
+        Regions = { new Region(arguments[3], arguments[3].Replace("https", "wss") + "/stream") },
+        AccessToken = Environment.GetEnvironmentVariable("TOKEN"),
+        WebSocketRequests = webSocket,
+        Timeout = TimeSpan.FromSeconds(seconds),
+    });
+
+    static async Task Tls()
+    {
+        string text = new string('x', 50000); // several TLS records
+        foreach (bool webSocket in new[] { false, true })
+        {
+            using (GlobalStateClient gs = ConnectToProxy(webSocket, 90))
+            {
+                string id = "over-" + webSocket;
+                var seen = new TaskCompletionSource<State>();
+                LiveQuery query = new LiveQuery().Follow("secret", id);
+                query.OnSnapshot = states => seen.TrySetResult(states.Single());
+                await gs.PatchStateAsync("secret", id, Op.Set("/text", text));
+                await await Task.WhenAny(seen.Task, gs.ListenAsync(query));
+                Equal(text, (await seen.Task).Value["text"].AsString());
+            }
+        }
+    }
+
+    static async Task Untrusted()
+    {
+        using (GlobalStateClient gs = ConnectToProxy(false, 1))
+        {
+            await Fails<NotSentException>(() => gs.PatchStateAsync("secret", "leaked", Op.Increment("/n", 1)));
+            var cause = new TaskCompletionSource<Exception>();
+            LiveQuery query = new LiveQuery().Follow("secret");
+            query.OnSnapshot = states => cause.TrySetResult(new Exception("the live query connected"));
+            query.OnDisconnect = error =>
+            {
+                if (!(error is TimeoutException))
+                    cause.TrySetResult(error);
+            };
+            await await Task.WhenAny(cause.Task, gs.ListenAsync(query));
+            if (!(await cause.Task).ToString().Contains("CERTIFICATE_VERIFY_FAILED"))
+                throw new Exception("expected a certificate error", await cause.Task);
+        }
+    }
+
+    // The node has no shards, and ignores the header Shard. Its causal tokens show which shard client made a call.
+    static async Task Shards()
+    {
+        Func<int, GlobalStateClient> connect = shards => new GlobalStateClient(new ClientOptions
+        {
+            Regions = { new Region(arguments[1], arguments[2]) },
+            AccessToken = Environment.GetEnvironmentVariable("TOKEN"),
+            WebSocketRequests = false,
+            Timeout = TimeSpan.FromSeconds(90),
+            Shards = shards,
+        });
+        await Throws<ArgumentException>(() => connect(65));
+        using (GlobalStateClient gs = connect(0))
+            Equal((true, 0), (gs.Shard(0) == gs, gs.ShardOf("ada")));
+        using (GlobalStateClient gs = connect(64))
+        {
+            await Throws<ArgumentOutOfRangeException>(() => gs.Shard(64));
+            foreach (string token in new[] { "plain", "64:a", "1:a,", "1:" })
+                await Throws<ArgumentException>(() => { gs.AddCausalToken(token); return null; });
+            Equal(null, gs.CausalToken);
+            Equal("shard_required", (await Fails<ProblemException>(() => gs.ListStatesAsync("member"))).Code);
+            gs.Shard(gs.ShardOf("realm7")).Dispose();
+            await gs.PatchStateAsync("member", "realm7::ada", Op.Add("/tags", "a"));
+            gs.ClearCausalTokens();
+            await gs.GetEntriesAsync("member", "realm7::ada", "/tags");
+            Equal($"{gs.ShardOf("realm7")}:{gs.Shard(gs.ShardOf("realm7")).CausalToken}", gs.CausalToken);
+        }
+    }
+
     static async Task Unreachable()
     {
         foreach (string url in new[] { arguments[3], arguments[4] })

@@ -1,10 +1,11 @@
 /* Tests the parts of the asynchronous client that the conformance suite does not reach. test_c_async.py prepares the
- * node and runs this program: async_checks URL STREAM TOKEN. */
+ * node and runs this program: async_checks URL STREAM TOKEN HTTPS_URL CA_FILE MOCK_URL. */
 #include <globalstate/client_async.h>
 #include <globalstate/client_patch.h>
 
 #include <math.h>
 #include <netdb.h>
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,10 +18,10 @@
 struct result {
     int calls, error;
     long status;
-    char json[4096];
+    char json[4096], code[64], detail[256];
 };
 
-static const char *regions[3], *streams[2], *token;
+static const char *regions[3], *streams[2], *token, *secure[2], *ca_file, *mock[2];
 static struct gs_async *client;
 
 /* This replaces the resolver for libcurl, which does not call it for the node's numeric address. */
@@ -40,6 +41,8 @@ static void on_done(void *context, int error, const struct gs_reply *reply) {
     result->error = error;
     result->status = reply->status;
     snprintf(result->json, sizeof result->json, "%s", reply->json);
+    snprintf(result->code, sizeof result->code, "%s", reply->code);
+    snprintf(result->detail, sizeof result->detail, "%s", reply->detail);
 }
 
 static void frame(void) {
@@ -276,13 +279,115 @@ static void test_a_hanging_dns_lookup_blocks_neither_failover_nor_free(void **st
     assert_int_equal(finish(gs_async_put_state(client, "hero", "dns", "{\"a\":1}", on_done, &result), &result), 0);
 }
 
+static void test_https_and_wss(void **state) {
+    (void)state;
+    static char big[50000]; /* several TLS records */
+    snprintf(big, sizeof big, "{\"text\":\"%0*d\"}", (int)sizeof big - 20, 0);
+    for (int http_only = 0; http_only < 2; http_only++) {
+        struct result result = {0};
+        const char *id = http_only ? "https" : "wss";
+        client = gs_async_new(&(struct gs_async_options){.regions = secure,
+                                                         .streams = secure,
+                                                         .token = token,
+                                                         .timeout_ms = 120000,
+                                                         .http_only = http_only,
+                                                         .ca_file = ca_file});
+        const struct gs_watch_options watch = {.aggregates = &(struct gs_selector){.type = "secret", .id = id},
+                                               .aggregate_count = 1};
+        int64_t query = gs_async_watch(client, &watch, NULL, NULL);
+        assert_int_equal(finish(gs_async_put_state(client, "secret", id, big, on_done, &result), &result), 0);
+        while (gs_async_state(client, query, "secret", id) == NULL) {
+            frame();
+        }
+        assert_json(gs_async_state(client, query, "secret", id), "/state", big);
+        while (!gs_async_try_free(client)) {
+            poll(NULL, 0, 1);
+        }
+    }
+}
+
+static void test_an_untrusted_certificate_is_rejected(void **state) {
+    (void)state;
+    struct result result = {0};
+    client = gs_async_new(
+        &(struct gs_async_options){.regions = secure, .streams = secure, .token = token, .timeout_ms = 300});
+    const struct gs_watch_options watch = {.aggregates = &(struct gs_selector){.type = "secret"}, .aggregate_count = 1};
+    int64_t query = gs_async_watch(client, &watch, NULL, NULL);
+    while (strstr(result.detail, "certificate") == NULL) { /* on a slow machine, a call may time out first */
+        assert_int_not_equal(finish(gs_async_get_state(client, "secret", "wss", on_done, &result), &result), 0);
+        assert_int_equal(result.status, 0);
+    }
+    assert_int_equal(result.error, GS_ENOANSWER);
+    assert_null(gs_async_state(client, query, "secret", "wss"));
+}
+
+/* The mock follows each invalid handshake response with a snapshot, and then rejects the last handshake. */
+static void fail_on_update(void *context, const struct gs_update *update) {
+    (void)context;
+    (void)update;
+    fail_msg("the client accepted an invalid Sec-WebSocket-Accept");
+}
+
+static void test_an_invalid_handshake_is_rejected(void **state) {
+    (void)state;
+    struct result result = {0};
+    client = gs_async_new(&(struct gs_async_options){.regions = mock, .streams = mock, .http_only = true});
+    const struct gs_watch_options watch = {
+        .aggregates = &(struct gs_selector){.type = "hero"}, .aggregate_count = 1, .update = fail_on_update};
+    finish(gs_async_watch(client, &watch, on_done, &result), &result);
+    assert_int_equal(result.status, 403);
+}
+
+static void test_shard_clients(void **state) {
+    (void)state;
+    struct result result = {0};
+    assert_null(gs_async_new(&(struct gs_async_options){.regions = regions, .shards = GS_CLIENT_SHARDS_MAX + 1}));
+    client = gs_async_new(&(struct gs_async_options){.regions = mock, .http_only = true, .shards = 3});
+    assert_null(gs_async_shard(client, 3));
+    gs_async_free(gs_async_shard(client, 1));
+    const char *const malformed[] = {"plain", "3:a", "1:a,", "1:", "-1:a"};
+    for (size_t i = 0; i < sizeof malformed / sizeof malformed[0]; i++) {
+        assert_int_equal(gs_async_add_causal_token(client, malformed[i]), GS_EINVAL);
+    }
+    assert_string_equal(gs_async_causal_token(client), "");
+    finish(gs_async_send(client, &(struct gs_request){.method = "GET", .path = "/state/hero"}, on_done, &result),
+           &result);
+    assert_string_equal(result.code, "shard_required");
+}
+
+/* The mock responds in shard 0 only after it has received a request for shard 1. */
+static void test_a_stalled_shard_leaves_connections_for_the_others(void **state) {
+    (void)state;
+    enum { STALLED = 200 };
+    struct result stalled = {0}, result = {0};
+    const char *headers[] = {"Wait: 10000", NULL};
+    const struct gs_request request = {.method = "GET", .path = "/stall", .headers = headers};
+    client =
+        gs_async_new(&(struct gs_async_options){.regions = mock, .timeout_ms = 120000, .http_only = true, .shards = 2});
+    int64_t last = 0;
+    for (int i = 0; i < STALLED; i++) {
+        last = gs_async_send(gs_async_shard(client, 0), &request, on_done, &stalled);
+    }
+    gs_async_cancel(client, last);
+    assert_int_equal(finish(last, &stalled), GS_ECANCELED);
+    assert_int_equal(finish(gs_async_send(gs_async_shard(client, 1), &request, on_done, &result), &result), 0);
+    assert_in_range(gs_json_find_integer(result.json, "/stalled", -1), 0, 64);
+    while (stalled.calls < STALLED - 1) {
+        frame();
+    }
+    assert_int_equal(stalled.error, 0);
+}
+
 int main(int count, char **arguments) {
-    if (count != 4) {
+    if (count != 7) {
         return 2;
     }
     regions[0] = arguments[1];
     streams[0] = arguments[2];
     token = arguments[3];
+    secure[0] = arguments[4];
+    ca_file = arguments[5];
+    mock[0] = arguments[6];
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_node_accepts_every_builder, open_client, close_client),
         cmocka_unit_test_setup_teardown(test_bad_input_is_reported, open_client, close_client),
@@ -291,6 +396,11 @@ int main(int count, char **arguments) {
         cmocka_unit_test_setup_teardown(test_a_worker_pauses_for_a_pending_event, open_client, close_client),
         cmocka_unit_test_teardown(test_requests_wait_for_a_promised_token, close_client),
         cmocka_unit_test_teardown(test_a_hanging_dns_lookup_blocks_neither_failover_nor_free, close_client),
+        cmocka_unit_test(test_https_and_wss),
+        cmocka_unit_test_teardown(test_an_untrusted_certificate_is_rejected, close_client),
+        cmocka_unit_test_teardown(test_an_invalid_handshake_is_rejected, close_client),
+        cmocka_unit_test_teardown(test_shard_clients, close_client),
+        cmocka_unit_test_teardown(test_a_stalled_shard_leaves_connections_for_the_others, close_client),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,13 @@
 /* The C client, moved by a test: it reads a command a line, and answers with a line.
  *
  *     METHOD PATH [BODY]     → ERROR STATUS CODE KEY JSON, with tabs between
+ *     CAUSAL [TOKEN]         → ERROR and the causal token, after setting it if one is given
  *     LISTEN [TYPE [SINCE]]  → each event as it comes, until stdin ends; then the cursor
+ *     FOLLOW [ID]            → the result of one poll for the changes of a player, or of all players
+ *     SHARD [I]              → nothing; later requests and FOLLOW use this shard client, or the client itself
  *     TAKE COUNT SINCE       → the cursor after so many events
  *
- * usage: client_shell TIMEOUT_MS REGION… (TOKEN in the environment) */
+ * usage: client_shell TIMEOUT_MS REGION… (TOKEN and optionally SHARDS in the environment) */
 #include <globalstate/client.h>
 
 #include <poll.h>
@@ -70,8 +73,12 @@ int main(int count, char **arguments) {
     const struct gs_client_options options = {.regions = (const char *const *)arguments + 2,
                                               .token = getenv("TOKEN"),
                                               .timeout_ms = (uint32_t)strtoul(arguments[1], NULL, 10)};
-    struct gs_client *client = count > 2 ? gs_client_new(&options) : NULL;
-    while (client != NULL && fgets(line, sizeof line, stdin) != NULL) {
+    const char *shards = getenv("SHARDS");
+    struct gs_client *client = count <= 2       ? NULL
+                               : shards != NULL ? gs_client_new_sharded(&options, (uint32_t)strtoul(shards, NULL, 10))
+                                                : gs_client_new(&options);
+    struct gs_client *target = client;
+    while (target != NULL && fgets(line, sizeof line, stdin) != NULL) {
         char *words[3] = {NULL};
         char *rest = line;
         line[strcspn(line, "\n")] = '\0';
@@ -90,7 +97,24 @@ int main(int count, char **arguments) {
             take(client, strtoul(words[1], NULL, 10), words[2]);
             break;
         }
-        send_request(client, words[0], words[1], words[2]);
+        if (strcmp(words[0], "CAUSAL") == 0) {
+            int error = words[1] != NULL ? gs_client_set_causal_token(client, words[1]) : 0;
+            printf("%d\t%s\n", error, gs_client_causal_token(client));
+            fflush(stdout);
+            continue;
+        }
+        if (strcmp(words[0], "FOLLOW") == 0) {
+            struct gs_live *live = gs_live_new("player", words[1], "c0");
+            printf("%d\n", live != NULL ? gs_live_listen(live, target, 0, show, NULL) : GS_ENOMEM);
+            fflush(stdout);
+            gs_live_free(live);
+            continue;
+        }
+        if (strcmp(words[0], "SHARD") == 0) {
+            target = words[1] != NULL ? gs_client_shard(client, (uint32_t)strtoul(words[1], NULL, 10)) : client;
+            continue;
+        }
+        send_request(target, words[0], words[1], words[2]);
     }
     gs_client_free(client);
     return client == NULL;

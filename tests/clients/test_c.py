@@ -2,7 +2,7 @@
 
 usage: test_c.py GLOBALSTATE SHELL EXAMPLE BUILD
 """
-import json, os, shutil, subprocess, sys, tempfile, unittest
+import json, os, shutil, subprocess, sys, tempfile, unittest, zlib
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "integration"))
@@ -20,8 +20,8 @@ UNCERTAIN, VERSION_CONFLICT, NO_ANSWER = -37, -23, -1001
 
 
 class Program:
-    def __init__(self, test, *command):
-        environment = {**os.environ, "TOKEN": token(), "no_proxy": "*"}
+    def __init__(self, test, *command, **settings):
+        environment = {**os.environ, "TOKEN": token(), "no_proxy": "*", **settings}
         self.process = subprocess.Popen(command, env=environment, text=True, stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.lines = []
@@ -46,14 +46,80 @@ class Program:
 
 
 class Client(Program):
-    def __init__(self, test, *regions, timeout_ms=30000):
-        super().__init__(test, SHELL, str(timeout_ms), *[getattr(region, "url", region) for region in regions])
+    def __init__(self, test, *regions, timeout_ms=30000, **settings):
+        super().__init__(test, SHELL, str(timeout_ms), *[getattr(region, "url", region) for region in regions],
+                         **settings)
 
     def send(self, method, path, body=""):
         """(error, status, code, key, document)"""
         self.say(f"{method} {path} {body}" if body else f"{method} {path}")
         error, status, code, key, text = self.until(lambda _: True).split("\t")
         return int(error), int(status), code, key, json.loads(text) if text else None
+
+
+class Sharded(unittest.TestCase):
+    """Most cases use 64 shards, so that a wrong rule rarely selects the right shard."""
+
+    def open(self, *regions):
+        return Client(self, *regions, SHARDS="64")
+
+    def shard(self, text):
+        return str(zlib.crc32(text.encode()) % 64)
+
+    def ask(self, client, line):
+        client.say(line)
+        return client.until(lambda _: True)
+
+    def test_requests_name_their_shard(self):
+        region = Region(self)
+        client = self.open(region)
+        change = '{"aggregateId":"realm\\u0037::ada"}'
+        requests = [("GET", "/state/player/realm7"), ("PATCH", "/state/player/realm7%3A%3aada?a=b", INCREMENT),
+                    ("GET", "/state/player/realm7::ada/entries"), ("GET", "/events/player/realm7?limit=1"),
+                    ("GET", "/public/player/realm7"), ("POST", "/state/player?a=b&prefix=realm7%3A%3A", "{}"),
+                    ("POST", "/events", '{"data":{"aggregateId":"other"},"changes":[%s]}' % change),
+                    ("POST", "/events?a=b", '{"events":[{"changes":[%s]}]}' % change),
+                    ("POST", "/state/read", '{"aggregates":[{"type":"player","id":"realm7::ada"}]}')]
+        self.assertEqual([client.send(*request)[0] for request in requests], [0] * len(requests))
+        self.assertEqual(region.sent("Shard"), [self.shard("realm7")] * len(requests))
+        keys = [client.send("POST", "/state/player", "{}")[3] for _ in range(3)]
+        self.assertEqual(region.sent("Shard")[-3:], list(map(self.shard, keys)))
+        self.assertEqual(len(set(region.sent("Shard")[-3:])), 3)
+
+    def test_other_calls_need_a_shard_client(self):
+        page = (200, {"events": [], "next": "c1"}, {})
+        region = Region(self, page, page)
+        client = self.open(region)
+        for path in ["/state/player?prefix=a/b", "/events", "/schema/player", "/subjects/ada/ban"]:
+            self.assertEqual(client.send("GET", path)[1:3], (400, "shard_required"))
+        self.assertNotEqual(self.ask(client, "FOLLOW"), "0")
+        self.assertEqual(self.ask(client, "FOLLOW realm7::ada"), "0")
+        client.say("SHARD 5")
+        self.assertEqual((self.ask(client, "FOLLOW"), client.send("GET", "/state/player")[0]), ("0", 0))
+        self.assertEqual(region.sent("Shard"), [self.shard("realm7"), "5", "5"])
+
+    def test_each_shard_has_its_own_causal_token_and_suspension(self):
+        near = Region(self, (200, {}, {"Causal-Token": "one"}), refusal(503, "overloaded", {"Retry-After": "3600"}))
+        far = Region(self, (200, {}, {"Causal-Token": "two"}))
+        client, ada, bob = self.open(near, far), self.shard("ada"), self.shard("bob")
+        self.assertEqual(self.ask(client, f"CAUSAL {bob}:given"), f"0\t{bob}:given")
+        self.assertNotEqual(self.ask(client, "CAUSAL 1:a,64:b").split("\t")[0], "0")
+        for name in ["ada", "ada", "bob"]:
+            self.assertEqual(client.send("GET", f"/state/player/{name}")[0], 0)
+        self.assertEqual((near.sent("Shard"), near.sent("Causal-Token")), ([ada, ada, bob], [None, None, "given"]))
+        self.assertEqual(far.sent("Causal-Token"), ["one"])
+        self.assertCountEqual(self.ask(client, "CAUSAL")[2:].split(","), [f"{ada}:two", f"{bob}:given"])
+
+    def test_a_read_detects_the_wrong_number_of_shards(self):
+        headers = [{"Shard": f"{self.shard('ada')}/{count}"} for count in (64, 63, 63)]
+        client = self.open(Region(self, *[(200, {}, each) for each in headers]))
+        results = [client.send(method, "/state/player/ada")[1:3] for method in ("GET", "DELETE", "GET")]
+        self.assertEqual(results, [(200, ""), (200, ""), (421, "wrong_shard")])
+
+    def test_a_client_without_shards_names_none(self):
+        region = Region(self, (200, {}, {"Shard": "1/3"}))
+        self.assertEqual(Client(self, region).send("GET", "/state/player")[0], 0)
+        self.assertEqual(region.sent("Shard"), [None])
 
 
 class Mocked(unittest.TestCase):

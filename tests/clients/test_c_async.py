@@ -2,12 +2,13 @@
 
 usage: test_c_async.py GLOBALSTATE ASYNC_CHECKS [Checks | Projects]
 """
-import glob, os, re, subprocess, sys, tempfile, unittest
+import glob, http.server, json, os, re, select, subprocess, sys, tempfile, threading, unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "integration"))
 from cluster import REGIONS, Cluster
 from http_client import token
+from tls_proxy import TlsProxy
 
 PROGRAM, CHECKS = map(os.path.abspath, sys.argv[1:3])
 del sys.argv[1:3]
@@ -20,6 +21,58 @@ add_executable(game game.cpp)
 target_compile_features(game PRIVATE cxx_std_17)
 target_link_libraries(game globalstate::client)
 """
+
+
+class MockHandler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        self.close_connection = True
+        if self.path == "/stall":
+            self.stall()
+        elif self.server.invalid_accepts:
+            snapshot = b'{"snapshot":{"id":"1","items":[],"cursor":"c"}}'
+            self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
+                             self.server.invalid_accepts.pop() + b"\r\n" + bytes([0x81, len(snapshot)]) + snapshot)
+        else:
+            self.respond(403, {"code": "forbidden"})
+
+    def stall(self):
+        """Responds to a request for shard 1 with the number of open requests for shard 0, and then to those."""
+        if self.headers["Shard"] == "0":
+            self.server.stalled.append(self.connection.dup())
+            self.server.released.wait()
+            self.respond(200, {})
+        else:
+            count = sum(not select.select([each], [], [], 0)[0] for each in list(self.server.stalled))
+            self.server.released.set()
+            self.respond(200, {"stalled": count})
+
+    def respond(self, status, document):
+        text = json.dumps(document).encode()
+        head = b"HTTP/1.1 %d -\r\nConnection: close\r\nContent-Length: %d\r\n\r\n" % (status, len(text))
+        self.wfile.write(head + text)
+
+    def log_message(self, *_):
+        pass
+
+
+class Mock(http.server.ThreadingHTTPServer):
+    request_queue_size = 256
+
+    def __init__(self, test):
+        super().__init__(("127.0.0.1", 0), MockHandler)
+        self.url, self.stalled, self.released = f"http://127.0.0.1:{self.server_port}", [], threading.Event()
+        self.invalid_accepts = [b"", b"Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"]
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+        test.addCleanup(self.close)
+
+    def close(self):
+        self.released.set()
+        self.shutdown()
+        self.server_close()
+        for connection in self.stalled:
+            connection.close()
 
 
 class WithNode(unittest.TestCase):
@@ -43,7 +96,8 @@ class Checks(WithNode):
                         ("PUT", "/subscriptions/jobs", {"types": ["job"], "ackSeconds": 600}),
                         *(("POST", "/events", job) for job in jobs)]:
             self.assertLess(self.node.call(*request).status, 300)
-        self.run_command(CHECKS, *self.urls, token())
+        proxy = TlsProxy(self, self.node)
+        self.run_command(CHECKS, *self.urls, token(), proxy.url, proxy.certificate, Mock(self).url)
 
 
 class Projects(WithNode):

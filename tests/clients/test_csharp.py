@@ -11,6 +11,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "integration"))
 from cluster import REGIONS, Cluster
 from http_client import token
+from tls_proxy import TlsProxy
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 PACKAGE = os.path.normpath(os.path.join(HERE, "..", "..", "clients", "csharp"))
@@ -38,7 +39,7 @@ class Mono(unittest.TestCase):
         cls.library = "-r:" + os.path.join(cls.out, "GlobalState.dll")
         cls.cases = cls.compile("Cases.exe", cls.library, os.path.join(HERE, "CsharpCases.cs"))
         cluster = cls.enterClassContext(Cluster(PROGRAM, regions=REGIONS[:1]))
-        node = cluster[REGIONS[0]]
+        node = cls.node = cluster[REGIONS[0]]
         cls.urls = f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.stream_port}/stream"
 
     @classmethod
@@ -75,6 +76,20 @@ class Mono(unittest.TestCase):
 
     def test_live_query_asks_for_a_new_token(self):
         self.case("renewal", SHORT_TOKEN=token(exp=int(time.time()) + 29))
+
+    def test_shard_clients(self):
+        self.case("shards")
+
+    def test_tls_through_the_shipped_proxy(self):
+        proxy = TlsProxy(self, self.node, GS_PROXY_TLS_MIN="TLSv1.2")  # Mono has no TLS 1.3.
+        settings = self.enterContext(tempfile.TemporaryDirectory())
+        self.case("untrusted", proxy.url, XDG_CONFIG_HOME=settings)
+        trusted = os.path.join(settings, ".mono", "new-certs", "Trust")
+        os.makedirs(trusted, exist_ok=True)
+        name = run("openssl", "x509", "-noout", "-subject_hash", "-in", proxy.certificate).strip()
+        shutil.copy(proxy.certificate, os.path.join(trusted, name + ".0"))
+        self.case("tls", proxy.url, XDG_CONFIG_HOME=settings)
+        self.assertEqual(self.node.call("GET", "/state/secret/leaked").status, 404)
 
     def test_writes_fail_over_after_a_closed_port_or_an_untrusted_certificate(self):
         pem = os.path.join(self.out, "untrusted.pem")

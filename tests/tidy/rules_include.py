@@ -17,7 +17,7 @@ ADAPTERS = {
     "civetweb.h": ("node/front/http/",),
     "curl/": ("clients/c/", "node/cli/", "node/runtime/jobs/purger.c", "node/runtime/jobs/key_source.c",
               "node/runtime/config/url.c"),
-    "openssl/": ("node/auth/verifier.c",),
+    "openssl/": ("node/auth/verifier.c", "clients/c/src/websocket.c"),
     "lua.h": ("node/script/",),
     "lauxlib.h": ("node/script/",),
     "lualib.h": ("node/script/",),

@@ -8,31 +8,64 @@
 
 enum { BUDGET_US = 250 };
 
-struct gs_async *gs_async_new(const struct gs_async_options *options) {
-    struct gs_async *client = calloc(1, sizeof *client);
-    if (client == NULL) {
-        return NULL;
-    }
-    client->renew_token = options->renew_token;
-    client->context = options->context;
-    client->http_only = options->http_only;
-    client->budget_us = options->poll_budget_us != 0 ? options->poll_budget_us : BUDGET_US;
-    bool ready = gs_policy_open(&client->policy, options->regions, options->timeout_ms) == 0;
-    client->links = ready ? calloc(client->policy.region_count, sizeof *client->links) : NULL;
-    ready = client->links != NULL && gs_async_set_token(client, options->token) == 0;
+static bool open_links(struct gs_async *client, const struct gs_async_options *options) {
+    client->links = calloc(client->policy.region_count, sizeof *client->links);
+    bool ready = client->links != NULL;
     for (size_t i = 0; ready && i < client->policy.region_count; i++) {
         const char *stream = options->streams != NULL ? options->streams[i] : NULL;
         client->links[i].region = &client->policy.regions[i];
         ready = gs_text_is_printable(options->regions[i]) && gs_text_is_printable(stream) &&
                 gs_text_set(&client->links[i].health.url, stream) == 0;
     }
-    client->io = ready ? gs_io_new(client->policy.region_count) : NULL;
-    if (client->io == NULL) {
-        gs_async_free(client);
+    return ready;
+}
+
+/* `root` is followed by the shard clients in one array. */
+static bool open_clients(struct gs_async *root, const struct gs_async_options *options) {
+    bool ready = true;
+    for (uint32_t i = 0; ready && i <= options->shards; i++) {
+        struct gs_async *client = &root[i];
+        client->loop = root->loop;
+        ready = gs_policy_open(&client->policy, options->regions, options->timeout_ms) == 0;
+        if (options->shards > 0) {
+            gs_policy_set_shard(&client->policy, i > 0 ? i - 1 : options->shards, options->shards);
+        }
+        ready = ready && (client->policy.routing.routes || open_links(client, options));
+    }
+    return ready;
+}
+
+struct gs_async *gs_async_new(const struct gs_async_options *options) {
+    struct gs_async *root = options->shards <= GS_CLIENT_SHARDS_MAX ? calloc(options->shards + 1, sizeof *root) : NULL;
+    struct gs_loop *loop = root != NULL ? calloc(1, sizeof *loop) : NULL;
+    if (loop == NULL) {
+        free(root);
         return NULL;
     }
-    client->due_ms = GS_NEVER;
-    return client;
+    root->loop = loop;
+    loop->root = root;
+    loop->shards = options->shards > 0 ? root + 1 : root;
+    loop->shard_count = options->shards > 0 ? options->shards : 1;
+    loop->renew_token = options->renew_token;
+    loop->context = options->context;
+    loop->http_only = options->http_only;
+    loop->budget_us = options->poll_budget_us != 0 ? options->poll_budget_us : BUDGET_US;
+    bool ready = open_clients(root, options) && gs_async_set_token(root, options->token) == 0;
+    loop->io = ready ? gs_io_new(root->policy.region_count, options->shards, options->ca_file) : NULL;
+    if (loop->io == NULL) {
+        gs_async_free(root);
+        return NULL;
+    }
+    loop->due_ms = GS_NEVER;
+    return root;
+}
+
+struct gs_async *gs_async_shard(struct gs_async *client, uint32_t shard) {
+    return shard < client->loop->shard_count ? &client->loop->shards[shard] : NULL;
+}
+
+uint32_t gs_async_shard_of(const struct gs_async *client, const char *id) {
+    return gs_route_id(id, client->policy.routing.count);
 }
 
 static void free_task(struct gs_task *task) {
@@ -40,52 +73,86 @@ static void free_task(struct gs_task *task) {
     free(task);
 }
 
-void gs_async_free(struct gs_async *client) {
-    if (client == NULL) {
-        return;
-    }
-    gs_io_free(client->io);
-    for (struct gs_task *task = client->first, *next = NULL; task != NULL; task = next) {
+/* Runs on the I/O thread if the client has one, because the duration grows with the number of tasks and states. */
+static void free_members(void *context) {
+    struct gs_loop *loop = context;
+    for (struct gs_task *task = loop->first, *next = NULL; task != NULL; task = next) {
         next = task->next;
         free_task(task);
     }
-    for (size_t i = 0; client->links != NULL && i < client->policy.region_count; i++) {
-        free(client->links[i].health.url.bytes);
-        gs_message_free(client->links[i].abort);
+    for (struct gs_async *client = loop->root; client < loop->shards + loop->shard_count; client++) {
+        for (size_t i = 0; client->links != NULL && i < client->policy.region_count; i++) {
+            free(client->links[i].health.url.bytes);
+            gs_message_free(client->links[i].abort);
+        }
+        free(client->links);
+        gs_causal_clear(&client->causal);
+        gs_policy_close(&client->policy);
     }
-    free(client->links);
-    gs_messages_clear(&client->inbox);
-    gs_causal_clear(&client->causal);
-    gs_policy_close(&client->policy);
-    free(client->token.bytes);
+    gs_messages_clear(&loop->inbox);
+    free(loop->token.bytes);
+    free(loop->causal_list.bytes);
+}
+
+static void stop(struct gs_loop *loop) {
+    if (!loop->stopping) {
+        loop->stopping = true;
+        gs_io_stop(loop->io, free_members, loop);
+    }
+}
+
+void gs_async_free(struct gs_async *client) {
+    if (client == NULL || client != client->loop->root) {
+        return;
+    }
+    struct gs_loop *loop = client->loop;
+    if (loop->io != NULL) {
+        stop(loop);
+        gs_io_free(loop->io);
+    } else {
+        free_members(loop);
+    }
+    free(loop);
     free(client);
+}
+
+bool gs_async_try_free(struct gs_async *client) {
+    if (client != NULL && client == client->loop->root) {
+        stop(client->loop);
+        if (!gs_io_has_stopped(client->loop->io)) {
+            return false;
+        }
+    }
+    gs_async_free(client);
+    return true;
 }
 
 int64_t gs_task_start(struct gs_async *client, struct gs_task *task, const struct gs_task_kind *kind, int error,
                       gs_done_callback *done, void *context) {
+    struct gs_loop *loop = client->loop;
     *task = (struct gs_task){
-        .previous = client->last, .due_ms = GS_NEVER, .kind = kind, .client = client, .done = done, .context = context};
-    if (error != 0 || client->task_count == GS_ASYNC_TASKS_MAX) {
+        .previous = loop->last, .due_ms = GS_NEVER, .kind = kind, .client = client, .done = done, .context = context};
+    if (error != 0 || loop->task_count == GS_ASYNC_TASKS_MAX) {
         free_task(task);
         return error != 0 ? error : GS_EBUSY;
     }
     do {
-        task->id = ++client->last_id;
-    } while (client->tasks[task->id % GS_ASYNC_TASKS_MAX] != NULL);
-    client->tasks[task->id % GS_ASYNC_TASKS_MAX] = task;
-    client->task_count++;
-    *(client->last != NULL ? &client->last->next : &client->first) = task;
-    client->last = task;
+        task->id = ++loop->last_id;
+    } while (loop->tasks[task->id % GS_ASYNC_TASKS_MAX] != NULL);
+    loop->tasks[task->id % GS_ASYNC_TASKS_MAX] = task;
+    loop->task_count++;
+    *(loop->last != NULL ? &loop->last->next : &loop->first) = task;
+    loop->last = task;
     return task->id;
 }
 
 struct gs_task *gs_task_find(const struct gs_async *client, int64_t id, const struct gs_task_kind *kind) {
-    struct gs_task *task = id > 0 ? client->tasks[id % GS_ASYNC_TASKS_MAX] : NULL;
+    struct gs_task *task = id > 0 ? client->loop->tasks[id % GS_ASYNC_TASKS_MAX] : NULL;
     return task != NULL && task->id == id && (kind == NULL || task->kind == kind) ? task : NULL;
 }
 
 void gs_async_schedule(struct gs_async *client, uint64_t due_ms) {
-    client->due_ms = due_ms < client->due_ms ? due_ms : client->due_ms;
+    client->loop->due_ms = due_ms < client->loop->due_ms ? due_ms : client->loop->due_ms;
 }
 
 void gs_task_schedule(struct gs_task *task, uint64_t due_ms) {
@@ -94,15 +161,15 @@ void gs_task_schedule(struct gs_task *task, uint64_t due_ms) {
 }
 
 void gs_task_end(struct gs_task *task, int error, const struct gs_reply *reply) {
-    struct gs_async *client = task->client;
+    struct gs_loop *loop = task->client->loop;
     if (reply == NULL) {
         gs_task_end_with(task, error, &(struct gs_answer){0}, "");
         return;
     }
-    *(task->previous != NULL ? &task->previous->next : &client->first) = task->next;
-    *(task->next != NULL ? &task->next->previous : &client->last) = task->previous;
-    client->tasks[task->id % GS_ASYNC_TASKS_MAX] = NULL;
-    client->task_count--;
+    *(task->previous != NULL ? &task->previous->next : &loop->first) = task->next;
+    *(task->next != NULL ? &task->next->previous : &loop->last) = task->previous;
+    loop->tasks[task->id % GS_ASYNC_TASKS_MAX] = NULL;
+    loop->task_count--;
     if (task->done != NULL) {
         task->done(task->context, error, reply);
     }
@@ -132,6 +199,36 @@ void gs_task_end_with(struct gs_task *task, int error, const struct gs_answer *a
     gs_task_end(task, error, &reply);
 }
 
+struct rejection {
+    struct gs_task task;
+    struct gs_answer answer;
+};
+
+static void step_rejection(struct gs_async *client, struct gs_task *task) {
+    (void)client;
+    gs_task_end_with(task, 0, &((struct rejection *)task)->answer, "");
+}
+
+static void close_rejection(struct gs_task *task) {
+    gs_answer_close(&((struct rejection *)task)->answer);
+}
+
+int64_t gs_task_reject(struct gs_async *client, enum gs_routing_problem problem, gs_done_callback *done,
+                       void *context) {
+    static const struct gs_task_kind kind = {step_rejection, close_rejection};
+    struct rejection *rejection = calloc(1, sizeof *rejection);
+    if (rejection == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_routing_reject(problem, &rejection->answer);
+    int64_t id = gs_task_start(client, &rejection->task, &kind, error, done, context);
+    struct gs_task *task = gs_task_find(client, id, &kind);
+    if (task != NULL) {
+        gs_task_schedule(task, 0);
+    }
+    return id;
+}
+
 void gs_async_cancel(struct gs_async *client, int64_t id) {
     struct gs_task *task = gs_task_find(client, id, NULL);
     if (task != NULL) {
@@ -151,104 +248,142 @@ void gs_task_disown(struct gs_async *client, int64_t id, bool cancels) {
 }
 
 static void run_tasks(struct gs_async *client, uint64_t now_ms) {
+    struct gs_loop *loop = client->loop;
     bool ran = false;
-    client->due_ms = GS_NEVER;
-    gs_links_step(client, now_ms);
-    for (struct gs_task *task = client->first, *next = NULL; task != NULL; task = next) {
+    loop->due_ms = GS_NEVER;
+    for (uint32_t i = 0; i < loop->shard_count; i++) {
+        gs_links_step(&loop->shards[i], now_ms);
+    }
+    for (struct gs_task *task = loop->first, *next = NULL; task != NULL; task = next) {
         next = task->next;
         if (task->due_ms > now_ms) {
             gs_async_schedule(client, task->due_ms);
-        } else if (ran && gs_system_us() >= client->budget_end_us) {
+        } else if (ran && gs_system_us() >= loop->budget_end_us) {
             gs_async_schedule(client, 0);
             return;
         } else {
             ran = true;
             task->due_ms = GS_NEVER;
-            task->kind->step(client, task);
+            task->kind->step(task->client, task);
         }
+    }
+}
+
+static void receive(struct gs_loop *loop, struct gs_message *message) {
+    if (message->kind == GS_MESSAGE_HTTP) {
+        gs_call_receive_http(loop->root, message);
+        return;
+    }
+    for (uint32_t i = 0; i < loop->shard_count && !gs_links_receive(&loop->shards[i], message); i++) {
     }
 }
 
 bool gs_async_poll(struct gs_async *client) {
-    if (client->polling) {
+    struct gs_loop *loop = client->loop;
+    if (loop->polling) {
         return false;
     }
-    client->polling = true;
+    loop->polling = true;
     uint64_t start_us = gs_system_us(), now_us = start_us;
-    client->budget_end_us = start_us + client->budget_us;
+    loop->budget_end_us = start_us + loop->budget_us;
     /* Timers fire only up to the arrival of the oldest unhandled message. Otherwise, a late poll would time out a
      * request whose response is waiting. */
-    uint64_t now_ms = client->inbox.first != NULL ? client->inbox.last->at_ms : start_us / 1000;
-    if (client->inbox.first == NULL) {
-        gs_io_receive(client->io, &client->inbox);
+    uint64_t now_ms = loop->inbox.first != NULL ? loop->inbox.last->at_ms : start_us / 1000;
+    if (loop->inbox.first == NULL) {
+        gs_io_receive(loop->io, &loop->inbox);
     }
     /* Messages get only half of the budget while a task is due. */
-    while (client->inbox.first != NULL && now_us - start_us <= client->budget_us / (client->due_ms <= now_ms ? 2 : 1)) {
-        struct gs_message *message = gs_messages_pop(&client->inbox);
-        if (message->kind == GS_MESSAGE_HTTP) {
-            gs_call_receive_http(client, message);
-        } else {
-            gs_links_receive(client, message);
-        }
+    while (loop->inbox.first != NULL && now_us - start_us <= loop->budget_us / (loop->due_ms <= now_ms ? 2 : 1)) {
+        struct gs_message *message = gs_messages_pop(&loop->inbox);
+        receive(loop, message);
         gs_message_free(message);
         now_us = gs_system_us();
     }
-    if (client->inbox.first == NULL) {
+    if (loop->inbox.first == NULL) {
         now_ms = now_us / 1000;
-        gs_io_receive(client->io, &client->inbox);
+        gs_io_receive(loop->io, &loop->inbox);
     }
-    now_ms = client->inbox.first != NULL ? client->inbox.first->at_ms : now_ms;
-    if (client->due_ms <= now_ms) {
+    now_ms = loop->inbox.first != NULL ? loop->inbox.first->at_ms : now_ms;
+    if (loop->due_ms <= now_ms) {
         run_tasks(client, now_ms);
     }
-    client->polling = false;
-    return client->inbox.first != NULL || client->due_ms <= now_ms;
+    loop->polling = false;
+    return loop->inbox.first != NULL || loop->due_ms <= now_ms;
 }
 
 void gs_async_wait(struct gs_async *client, uint32_t timeout_ms) {
+    struct gs_loop *loop = client->loop;
     uint64_t now = gs_system_ms();
-    if (client->inbox.first == NULL && client->due_ms > now) {
-        gs_io_wait(client->io, client->due_ms - now < timeout_ms ? (uint32_t)(client->due_ms - now) : timeout_ms);
+    if (loop->inbox.first == NULL && loop->due_ms > now) {
+        gs_io_wait(loop->io, loop->due_ms - now < timeout_ms ? (uint32_t)(loop->due_ms - now) : timeout_ms);
     }
 }
 
 int gs_async_set_token(struct gs_async *client, const char *token) {
+    struct gs_loop *loop = client->loop;
     if (!gs_text_is_printable(token)) {
         return GS_EINVAL;
     }
-    if (strcmp(token != NULL ? token : "", gs_text_or_empty(&client->token)) == 0) {
+    if (strcmp(token != NULL ? token : "", gs_text_or_empty(&loop->token)) == 0) {
         return 0;
     }
-    if (gs_text_set(&client->token, token) != 0) {
+    if (gs_text_set(&loop->token, token) != 0) {
         return GS_ENOMEM;
     }
-    client->token_serial++;
-    client->token_promised_until_ms = client->live_due_ms = 0;
+    loop->token_serial++;
+    loop->token_promised_until_ms = 0;
+    for (uint32_t i = 0; i < loop->shard_count; i++) {
+        loop->shards[i].live_due_ms = 0;
+    }
     gs_calls_wake(client);
     gs_async_schedule(client, 0);
     return 0;
 }
 
 bool gs_async_renew(struct gs_async *client, uint64_t token_serial) {
+    struct gs_loop *loop = client->loop;
     uint64_t now = gs_system_ms();
-    if (token_serial == client->token_serial && client->token_promised_until_ms <= now && client->renew_token != NULL &&
-        client->renew_token(client->context, client) && token_serial == client->token_serial) {
-        client->token_promised_until_ms = now + client->policy.timeout_ms;
+    if (token_serial == loop->token_serial && loop->token_promised_until_ms <= now && loop->renew_token != NULL &&
+        loop->renew_token(loop->context, loop->root) && token_serial == loop->token_serial) {
+        loop->token_promised_until_ms = now + client->policy.timeout_ms;
     }
-    return token_serial != client->token_serial || client->token_promised_until_ms > now;
+    return token_serial != loop->token_serial || loop->token_promised_until_ms > now;
+}
+
+static const char *newest_token(const struct gs_causal *causal) {
+    return causal->count > 0 ? causal->tokens[causal->count - 1].text : "";
 }
 
 const char *gs_async_causal_token(const struct gs_async *client) {
-    return client->causal.count > 0 ? client->causal.tokens[client->causal.count - 1].text : "";
+    struct gs_loop *loop = client->loop;
+    if (!client->policy.routing.routes) {
+        return newest_token(&client->causal);
+    }
+    gs_text_clear(&loop->causal_list);
+    for (uint32_t i = 0; i < loop->shard_count; i++) {
+        gs_routing_list_token(&loop->causal_list, i, newest_token(&loop->shards[i].causal));
+    }
+    return loop->causal_list.failed ? "" : gs_text_or_empty(&loop->causal_list);
+}
+
+static int add_causal_token(void *context, uint32_t shard, const char *token) {
+    struct gs_causal *causal = &((struct gs_loop *)context)->shards[shard].causal;
+    return causal->count < GS_ASYNC_TASKS_MAX ? gs_causal_add(causal, token, NULL) : GS_EBUSY;
 }
 
 int gs_async_add_causal_token(struct gs_async *client, const char *token) {
+    struct gs_loop *loop = client->loop;
+    const struct gs_routing *routing = &client->policy.routing;
     if (token == NULL || token[0] == '\0') {
-        gs_causal_clear(&client->causal);
+        for (uint32_t i = 0; i < loop->shard_count; i++) {
+            if (routing->routes || i == routing->index) {
+                gs_causal_clear(&loop->shards[i].causal);
+            }
+        }
         return 0;
     }
-    if (!gs_text_is_printable(token)) {
-        return GS_EINVAL;
+    if (routing->routes) {
+        return gs_routing_each_token(token, routing->count, add_causal_token, loop);
     }
-    return client->causal.count < GS_ASYNC_TASKS_MAX ? gs_causal_add(&client->causal, token, NULL) : GS_EBUSY;
+    return gs_text_is_printable(token) ? add_causal_token(loop, routing->index, token) : GS_EINVAL;
 }

@@ -1,6 +1,6 @@
 /* The internals of the asynchronous client. Everything declared here runs on the application's thread.
  *
- * A task is freed only by its own step, by a message that is addressed to it, or by gs_async_free. All other code, such
+ * A task is freed only by its own step, by a message that is addressed to it, or with the client. All other code, such
  * as gs_async_cancel, only schedules it. Callbacks can therefore use the client while the task list is traversed. */
 #ifndef GS_CLIENTS_C_ASYNC_H
 #define GS_CLIENTS_C_ASYNC_H
@@ -26,7 +26,7 @@ struct gs_task {
     struct gs_task *next, *previous;
     uint64_t due_ms;
     const struct gs_task_kind *kind;
-    struct gs_async *client;
+    struct gs_async *client; /* with shards, that of a call, live query or worker is a shard client */
     int64_t id;
     bool canceled;
     gs_done_callback *done;
@@ -48,28 +48,38 @@ struct gs_link {
     uint64_t received_ms, pinged_ms, received_count;
 };
 
-struct gs_async {
-    struct gs_policy policy;
-    struct gs_causal causal;
+/* The data that a client shares with its shard clients. */
+struct gs_loop {
+    struct gs_async *root;   /* the client that the application created */
+    struct gs_async *shards; /* the clients that have links: the shard clients, or else only `root` */
+    uint32_t shard_count;
     struct gs_io *io;
     struct gs_messages inbox;
-    struct gs_text token;
+    struct gs_text token, causal_list;
     uint64_t token_serial, token_promised_until_ms;
     bool (*renew_token)(void *context, struct gs_async *client);
     void *context;
     bool http_only, polling;
+    bool stopping; /* if true, the I/O thread owns the tasks, the texts and the shard clients' members */
     uint32_t budget_us;
     uint64_t budget_end_us;
     uint64_t due_ms; /* no task or link is due earlier */
-    struct gs_link *links;
     int64_t connections;
-    struct gs_link *live; /* carries the live queries, or NULL */
-    uint64_t live_due_ms;
-    uint32_t live_attempts, query_count;
     struct gs_task *first, *last;
     int64_t last_id;
     size_t task_count;
     struct gs_task *tasks[GS_ASYNC_TASKS_MAX]; /* indexed by id modulo the size */
+};
+
+/* A client or a shard client. If policy.routing.routes is true, it has no causal tokens, links or live queries. */
+struct gs_async {
+    struct gs_loop *loop;
+    struct gs_policy policy;
+    struct gs_causal causal;
+    struct gs_link *links;
+    struct gs_link *live; /* carries the live queries, or NULL */
+    uint64_t live_due_ms;
+    uint32_t live_attempts, query_count;
 };
 
 /* --- async.c --- */
@@ -84,6 +94,8 @@ void gs_task_schedule(struct gs_task *task, uint64_t due_ms);
 void gs_task_end(struct gs_task *task, int error, const struct gs_reply *reply);
 /* Ends the task with `error`. If `error` is 0, the answer's status and problem code determine the error. */
 void gs_task_end_with(struct gs_task *task, int error, const struct gs_answer *answer, const char *key);
+/* Starts a task that ends in the next poll with an error response that the client makes itself. */
+int64_t gs_task_reject(struct gs_async *client, enum gs_routing_problem problem, gs_done_callback *done, void *context);
 /* Removes the callback of a task that another task started, and optionally cancels it. */
 void gs_task_disown(struct gs_async *client, int64_t id, bool cancels);
 void gs_async_schedule(struct gs_async *client, uint64_t due_ms);
@@ -95,7 +107,7 @@ bool gs_async_renew(struct gs_async *client, uint64_t token_serial);
 /* Like gs_async_send. If `region` is not NULL, the call uses only that region. */
 int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context);
-void gs_call_receive_http(struct gs_async *client, struct gs_message *message);
+void gs_call_receive_http(struct gs_async *root, struct gs_message *message);
 void gs_call_receive_response(struct gs_async *client, struct gs_json_part response);
 /* Schedules the calls that wait for a WebSocket or a token, and those whose WebSocket has closed. */
 void gs_calls_wake(struct gs_async *client);
@@ -109,7 +121,8 @@ uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link);
 int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *text);
 /* `failed` suspends the WebSocket, and also the region if the WebSocket was open. */
 void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed);
-void gs_links_receive(struct gs_async *client, const struct gs_message *message);
+/* Returns false if the message does not belong to an open link of this client. */
+bool gs_links_receive(struct gs_async *client, const struct gs_message *message);
 void gs_links_step(struct gs_async *client, uint64_t now_ms);
 
 /* --- query.c --- */

@@ -77,13 +77,19 @@ static int send_on_link(struct gs_async *client, const struct call *call, const 
     return gs_link_send(client, call->link, &text);
 }
 
+static size_t lane_of(const struct gs_async *client, const struct call *call) {
+    return client->policy.routing.index * client->policy.region_count +
+           (size_t)(call->retry.region - client->policy.regions);
+}
+
 static int send_by_http(struct gs_async *client, const struct call *call, const struct gs_exchange *exchange) {
     struct gs_message *message = gs_message_new(GS_MESSAGE_HTTP, call->attempt_id);
     if (message == NULL || gs_transfer_prepare(&message->transfer, exchange) != 0) {
         gs_message_free(message);
         return GS_ENOMEM;
     }
-    gs_io_send(client->io, message);
+    message->lane = lane_of(client, call);
+    gs_io_send(client->loop->io, message);
     return 0;
 }
 
@@ -110,7 +116,7 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
             continue;
         }
         call->retry.preparing = true;
-        if (token->sent_to != region && client->task_count < GS_ASYNC_TASKS_MAX / 2) {
+        if (token->sent_to != region && client->loop->task_count < GS_ASYNC_TASKS_MAX / 2) {
             int64_t id = create(client, &empty_read, region, client->policy.timeout_ms, NULL, NULL);
             struct call *helper = (struct call *)gs_task_find(client, id, &call_kind);
             if (helper != NULL) {
@@ -138,12 +144,13 @@ static int attempt(struct gs_async *client, struct call *call) {
     const char *causal_token = choose_causal_token(client, call);
     const struct gs_exchange exchange = {.url = call->retry.region->url.bytes,
                                          .request = call->retry.preparing ? &empty_read : &call->request,
-                                         .token = gs_text_or_empty(&client->token),
+                                         .token = gs_text_or_empty(&client->loop->token),
                                          .causal_token = causal_token,
                                          .key = call->retry.preparing ? "" : gs_text_or_empty(&call->key),
+                                         .shard = client->policy.routing.name,
                                          .timeout_ms = timeout_ms};
     call->attempt_id = call->task.id * ATTEMPT_IDS + (call->attempt_id + 1) % ATTEMPT_IDS;
-    call->token_serial = client->token_serial;
+    call->token_serial = client->loop->token_serial;
     call->link = ready_ms == 0 ? link : NULL;
     call->connection = link->id;
     call->link_received = link->received_count;
@@ -175,12 +182,13 @@ static void evaluate(struct gs_async *client, struct call *call, enum gs_sent se
 /* Handles the response in call->answer. */
 static void handle_response(struct gs_async *client, struct call *call) {
     const struct gs_answer *answer = &call->answer;
-    if (gs_causal_record(&client->causal, call->retry.region, call->causal_serial, call->carried, answer) != 0) {
+    if ((call->retry.reads && gs_routing_check_read(&client->policy.routing, &call->answer) != 0) ||
+        gs_causal_record(&client->causal, call->retry.region, call->causal_serial, call->carried, answer) != 0) {
         evaluate(client, call, GS_SENT_MAYBE);
     } else if (answer->status == 401 && gs_async_renew(client, call->token_serial)) {
         /* The delay limits the request rate if every new token is invalid too. */
         uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, call->retry.attempts++);
-        call->state = call->token_serial != client->token_serial ? DELAYED : AWAITS_TOKEN;
+        call->state = call->token_serial != client->loop->token_serial ? DELAYED : AWAITS_TOKEN;
         gs_task_schedule(&call->task, call->state == DELAYED ? retry_ms : call->retry.end_ms);
     } else if (call->retry.preparing && answer->status < 400) {
         gs_answer_clear(&call->answer);
@@ -197,11 +205,12 @@ static struct call *find_attempt(struct gs_async *client, int64_t id) {
     return call != NULL && call->state == IN_FLIGHT && call->attempt_id == id && !call->task.canceled ? call : NULL;
 }
 
-void gs_call_receive_http(struct gs_async *client, struct gs_message *message) {
-    struct call *call = find_attempt(client, message->id);
+void gs_call_receive_http(struct gs_async *root, struct gs_message *message) {
+    struct call *call = find_attempt(root, message->id);
     if (call == NULL) {
         return;
     }
+    struct gs_async *client = call->task.client;
     struct gs_answer earlier = call->answer;
     call->answer = message->answer;
     message->answer = earlier;
@@ -214,7 +223,7 @@ void gs_call_receive_http(struct gs_async *client, struct gs_message *message) {
 
 void gs_call_receive_response(struct gs_async *client, struct gs_json_part response) {
     struct call *call = find_attempt(client, gs_json_integer(gs_json_at(response, "/id"), 0));
-    if (call == NULL) {
+    if (call == NULL || call->task.client != client) {
         return;
     }
     struct gs_answer *answer = &call->answer;
@@ -242,10 +251,11 @@ static bool lost_link(const struct call *call) {
 }
 
 void gs_calls_wake(struct gs_async *client) {
-    for (struct gs_task *task = client->first; task != NULL; task = task->next) {
+    for (struct gs_task *task = client->loop->first; task != NULL; task = task->next) {
         const struct call *call = (struct call *)task;
-        if (task->kind == &call_kind && (call->state == AWAITS_LINK || lost_link(call) ||
-                                         (call->state == AWAITS_TOKEN && call->token_serial != client->token_serial))) {
+        if (task->kind == &call_kind &&
+            (call->state == AWAITS_LINK || lost_link(call) ||
+             (call->state == AWAITS_TOKEN && call->token_serial != client->loop->token_serial))) {
             gs_task_schedule(task, 0);
         }
     }
@@ -271,7 +281,8 @@ static void step(struct gs_async *client, struct gs_task *task) {
     struct gs_message *abort =
         in_flight && call->link == NULL ? gs_message_new(GS_MESSAGE_ABORT, call->attempt_id) : NULL;
     if (abort != NULL) {
-        gs_io_send(client->io, abort);
+        abort->lane = lane_of(client, call);
+        gs_io_send(client->loop->io, abort);
     }
     if (task->canceled) {
         gs_retry_abandon(&client->policy, &call->retry, in_flight);
@@ -347,27 +358,35 @@ static int copy_request(struct call *call, const struct gs_request *request) {
 /* Adds a call that is not scheduled yet. */
 static int64_t create(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context) {
-    int error = client->task_count < GS_ASYNC_TASKS_MAX ? check(request) : GS_EBUSY;
-    struct call *call = error == 0 ? calloc(1, sizeof *call) : NULL;
+    struct call *call = calloc(1, sizeof *call);
     if (call == NULL) {
-        return error != 0 ? error : GS_ENOMEM;
+        return GS_ENOMEM;
     }
-    error = copy_request(call, request);
+    int error = copy_request(call, request);
     if (error == 0) {
         error =
             gs_retry_begin(&client->policy, &call->retry, request, gs_request_wait_ms(request), timeout_ms, &call->key);
     }
     call->retry.pinned = region != NULL ? region : call->retry.pinned;
-    call->fits_websocket = !client->http_only && fits_websocket(request);
+    call->fits_websocket = !client->loop->http_only && fits_websocket(request);
     return gs_task_start(client, &call->task, &call_kind, error, done, context);
 }
 
 int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context) {
+    int error = client->loop->task_count < GS_ASYNC_TASKS_MAX ? check(request) : GS_EBUSY;
+    if (error != 0) {
+        return error;
+    }
+    int shard = gs_route_request(&client->policy.routing, request);
+    if (shard < 0) {
+        return gs_task_reject(client, shard, done, context);
+    }
+    client = &client->loop->shards[shard];
     int64_t id = create(client, request, region, timeout_ms, done, context);
     struct gs_task *task = gs_task_find(client, id, &call_kind);
     /* The call starts now, unless it would overtake calls that are waiting for the next poll. */
-    if (task != NULL && (client->due_ms == 0 || attempt(client, (struct call *)task) != 0)) {
+    if (task != NULL && (client->loop->due_ms == 0 || attempt(client, (struct call *)task) != 0)) {
         gs_task_schedule(task, 0);
     }
     return id;

@@ -7,9 +7,30 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct gs_client *gs_client_new(const struct gs_client_options *options) {
-    struct gs_client *client = calloc(1, sizeof *client);
-    int error = client == NULL ? GS_ENOMEM : gs_policy_open(&client->policy, options->regions, options->timeout_ms);
+static uint32_t count_shard_clients(const struct gs_client *client) {
+    return client->shards != NULL ? client->policy.routing.count : 0;
+}
+
+static int open_shards(struct gs_client *client, const struct gs_client_options *options, uint32_t count) {
+    gs_policy_set_shard(&client->policy, count, count);
+    client->shards = calloc(count, sizeof *client->shards);
+    int error = client->shards == NULL ? GS_ENOMEM : 0;
+    for (uint32_t i = 0; i < count && error == 0; i++) {
+        client->shards[i].root = client;
+        error = gs_policy_open(&client->shards[i].policy, options->regions, options->timeout_ms);
+        gs_policy_set_shard(&client->shards[i].policy, i, count);
+    }
+    return error;
+}
+
+struct gs_client *gs_client_new_sharded(const struct gs_client_options *options, uint32_t shards) {
+    struct gs_client *client = shards <= GS_CLIENT_SHARDS_MAX ? calloc(1, sizeof *client) : NULL;
+    if (client == NULL) {
+        return NULL;
+    }
+    client->root = client;
+    int error = gs_policy_open(&client->policy, options->regions, options->timeout_ms);
+    error = error == 0 && shards > 0 ? open_shards(client, options, shards) : error;
     if (error == 0) {
         client->curl = curl_easy_init();
         error = client->curl == NULL ? GS_ENOMEM : 0;
@@ -21,10 +42,11 @@ struct gs_client *gs_client_new(const struct gs_client_options *options) {
     return client;
 }
 
-void gs_client_free(struct gs_client *client) {
-    if (client == NULL) {
-        return;
-    }
+struct gs_client *gs_client_new(const struct gs_client_options *options) {
+    return gs_client_new_sharded(options, 0);
+}
+
+static void close_client(struct gs_client *client) {
     gs_policy_close(&client->policy);
     if (client->curl != NULL) {
         curl_easy_cleanup(client->curl);
@@ -34,21 +56,66 @@ void gs_client_free(struct gs_client *client) {
     free(client->causal_token.bytes);
     free(client->key.bytes);
     free(client->detail.bytes);
+}
+
+void gs_client_free(struct gs_client *client) {
+    if (client == NULL || client != client->root) {
+        return;
+    }
+    for (uint32_t i = 0; i < count_shard_clients(client); i++) {
+        close_client(&client->shards[i]);
+    }
+    free(client->shards);
+    close_client(client);
     free(client);
 }
 
+struct gs_client *gs_client_shard(struct gs_client *client, uint32_t shard) {
+    struct gs_client *root = client->root;
+    if (root->shards == NULL) {
+        return shard == 0 ? root : NULL;
+    }
+    return shard < count_shard_clients(root) ? &root->shards[shard] : NULL;
+}
+
+uint32_t gs_client_shard_of(const struct gs_client *client, const char *id) {
+    return gs_route_id(id, client->policy.routing.count);
+}
+
 int gs_client_set_token(struct gs_client *client, const char *token) {
-    return gs_text_set(&client->token, token);
+    return gs_text_set(&client->root->token, token);
 }
 
 const char *gs_client_causal_token(const struct gs_client *client) {
-    return gs_text_or_empty(&client->causal_token);
+    if (client->shards == NULL) {
+        return gs_text_or_empty(&client->causal_token);
+    }
+    struct gs_text *list = &client->root->causal_token;
+    gs_text_clear(list);
+    for (uint32_t i = 0; i < count_shard_clients(client); i++) {
+        gs_routing_list_token(list, i, gs_text_or_empty(&client->shards[i].causal_token));
+    }
+    return list->failed ? "" : gs_text_or_empty(list);
 }
 
-int gs_client_set_causal_token(struct gs_client *client, const char *token) {
+static int set_causal_token(void *context, uint32_t shard, const char *token) {
+    struct gs_client *client = gs_client_shard(context, shard);
     int error = gs_text_set(&client->causal_token, token);
     client->causal_region = error == 0 ? NULL : client->causal_region;
     return error;
+}
+
+int gs_client_set_causal_token(struct gs_client *client, const char *token) {
+    if (client->shards == NULL) {
+        return set_causal_token(client, client->policy.routing.index, token);
+    }
+    if (token != NULL && token[0] != '\0') {
+        return gs_routing_each_token(token, count_shard_clients(client), set_causal_token, client);
+    }
+    for (uint32_t i = 0; i < count_shard_clients(client); i++) {
+        gs_text_clear(&client->shards[i].causal_token);
+    }
+    return 0;
 }
 
 /* What the region has answered stands for all that it had; also for what another one had, if it was told to wait. */
@@ -68,13 +135,17 @@ static int try_once(struct gs_client *client, const struct gs_request *request, 
     struct gs_exchange exchange = {
         .url = region->url.bytes,
         .request = request,
-        .token = gs_text_or_empty(&client->token),
+        .token = gs_text_or_empty(&client->root->token),
         .causal_token = client->causal_region != region ? gs_text_or_empty(&client->causal_token) : "",
         .key = gs_text_or_empty(&client->key),
+        .shard = client->policy.routing.name,
         .timeout_ms = timeout_ms,
     };
     enum gs_sent sent = GS_SENT_NOT;
-    int error = gs_exchange(client->curl, &exchange, &client->answer, &sent);
+    int error = gs_exchange(client->root->curl, &exchange, &client->answer, &sent);
+    if (error == 0 && sent == GS_SENT_ANSWERED && client->retry.reads) {
+        error = gs_routing_check_read(&client->policy.routing, &client->answer);
+    }
     if (error == 0 && sent == GS_SENT_ANSWERED) {
         error = note_causal_token(client, region);
     }
@@ -105,6 +176,13 @@ static int reply_with(struct gs_client *client, int error, struct gs_reply *ret_
         .key = gs_text_or_empty(&client->key),
     };
     return error;
+}
+
+int gs_client_reject(struct gs_client *client, enum gs_routing_problem problem, struct gs_reply *ret_reply) {
+    int error = gs_routing_reject(problem, &client->answer);
+    gs_json_find_text(gs_text_or_empty(&client->answer.body), "/code", client->retry.code, sizeof client->retry.code);
+    gs_text_clear(&client->key);
+    return reply_with(client, error, ret_reply);
 }
 
 int gs_client_send_for(struct gs_client *client, const struct gs_request *request, uint32_t wait_ms,

@@ -1,5 +1,6 @@
 #include "http.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +12,7 @@ void gs_answer_clear(struct gs_answer *answer) {
     gs_text_clear(&answer->causal_token);
     answer->status = 0;
     answer->retry_after_ms = 0;
-    answer->error[0] = '\0';
+    answer->shard[0] = answer->error[0] = '\0';
 }
 
 void gs_answer_close(struct gs_answer *answer) {
@@ -31,6 +32,9 @@ int gs_answer_add_header(struct gs_answer *answer, const char *name, size_t name
     }
     if (is_named(name, name_length, "Causal-Token")) {
         return gs_text_append(&answer->causal_token, value, length);
+    }
+    if (is_named(name, name_length, "Shard") && length > 0 && length < sizeof answer->shard) {
+        snprintf(answer->shard, sizeof answer->shard, "%.*s", (int)length, value);
     }
     if (is_named(name, name_length, "Retry-After") && length > 0) {
         unsigned long seconds = strtoul(value, NULL, 10);
@@ -81,6 +85,7 @@ int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *
     add_header(headers, "Authorization: Bearer ", exchange->token);
     add_header(headers, "Causal-Token: ", exchange->causal_token);
     add_header(headers, "Idempotency-Key: ", exchange->key);
+    add_header(headers, "Shard: ", exchange->shard);
     if (request->body != NULL) {
         gs_text_add(&transfer->body, request->body);
         add_header(headers, "Content-Type: ", "application/json");

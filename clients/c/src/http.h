@@ -12,6 +12,7 @@ struct gs_answer {
     long status; /* 0: none */
     uint32_t retry_after_ms;
     struct gs_text body, etag, causal_token;
+    char shard[16];              /* the Shard header, or "" */
     char error[CURL_ERROR_SIZE]; /* why there is none */
 };
 void gs_answer_clear(struct gs_answer *answer);
@@ -24,6 +25,7 @@ struct gs_exchange {
     const char *url; /* of the region */
     const struct gs_request *request;
     const char *token, *causal_token, *key; /* "": none */
+    const char *shard;                      /* the value of the Shard header, or "" */
     uint32_t timeout_ms;
 };
 

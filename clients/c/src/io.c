@@ -8,17 +8,28 @@
 
 enum { INBOX_MAX = 16 << 20, HOST_CONNECTIONS_MAX = 64, IDLE_MS = 1000, PAUSE_MS = 5 };
 
+/* libcurl limits connections by host, but a region's shards have the same host. Each lane therefore has its own limit,
+ * so that a shard that does not respond cannot occupy all connections. */
+struct lane {
+    size_t running;
+    struct gs_messages waiting;
+};
+
 struct gs_io {
     struct gs_thread thread;
     /* The lock protects these members. */
     CURLM *multi; /* NULL until the I/O thread has initialized libcurl */
     struct gs_messages outbox, inbox;
-    bool stopping;
+    void (*release)(void *context); /* if not NULL, the I/O thread stops */
+    void *context;
+    bool stopped;
     /* Only the I/O thread uses these members. */
     struct gs_message *transfers, *websockets; /* lists of those in progress */
     struct gs_messages results;
     struct curl_waitfd *waits;
-    size_t websockets_max;
+    struct lane *lanes;
+    size_t lane_count, shards;
+    struct gs_text ca_file;
 };
 
 /* Returns the list link that points to the message, or to NULL if there is none. */
@@ -34,6 +45,7 @@ static struct gs_message **find(struct gs_io *io, int64_t id) {
 static struct gs_message *detach(struct gs_io *io, struct gs_message **link) {
     struct gs_message *message = *link;
     *link = message->next;
+    io->lanes[message->lane].running -= message->kind == GS_MESSAGE_HTTP;
     gs_websocket_free(message->websocket);
     if (message->curl != NULL) {
         curl_multi_remove_handle(io->multi, message->curl);
@@ -52,6 +64,7 @@ static void start(struct gs_io *io, struct gs_message *message) {
     struct gs_message **list = message->id < 0 ? &io->websockets : &io->transfers;
     message->next = *list;
     *list = message;
+    io->lanes[message->lane].running += message->kind == GS_MESSAGE_HTTP;
     message->transfer.sent = GS_SENT_NOT;
     message->transfer.answer_max = GS_MESSAGE_MAX;
     CURL *curl = message->curl = curl_easy_init();
@@ -60,6 +73,10 @@ static void start(struct gs_io *io, struct gs_message *message) {
         return;
     }
     curl_easy_setopt(curl, CURLOPT_PRIVATE, message);
+    if (io->ca_file.length > 0) {
+        curl_easy_setopt(curl, CURLOPT_CAINFO, io->ca_file.bytes);
+        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    }
 #if LIBCURL_VERSION_NUM >= 0x075700
     curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L); /* otherwise libcurl waits for an abandoned DNS lookup */
 #endif
@@ -74,14 +91,27 @@ static void start(struct gs_io *io, struct gs_message *message) {
     }
 }
 
+static void start_waiting(struct gs_io *io) {
+    for (struct lane *lane = io->lanes; lane < io->lanes + io->lane_count; lane++) {
+        while (lane->waiting.first != NULL && lane->running < HOST_CONNECTIONS_MAX) {
+            start(io, gs_messages_pop(&lane->waiting));
+        }
+    }
+}
+
 static void obey(struct gs_io *io, struct gs_message *message) {
+    struct gs_messages *waiting = &io->lanes[message->lane].waiting;
+    if (message->kind == GS_MESSAGE_HTTP && io->shards > 0) {
+        gs_messages_push(waiting, message);
+        return;
+    }
     if (message->kind == GS_MESSAGE_HTTP || message->kind == GS_MESSAGE_OPEN) {
         start(io, message);
         return;
     }
     struct gs_message **link = find(io, message->id);
-    if (*link != NULL && message->kind == GS_MESSAGE_ABORT) {
-        gs_message_free(detach(io, link));
+    if (message->kind == GS_MESSAGE_ABORT) {
+        gs_message_free(*link != NULL ? detach(io, link) : gs_messages_remove(waiting, message->id));
     } else if (*link != NULL && !gs_websocket_send((*link)->websocket, &message->answer.body)) {
         finish(io, link);
     }
@@ -116,7 +146,7 @@ static unsigned run_websockets(struct gs_io *io, bool may_read, bool *ret_more) 
             finish(io, link);
             continue;
         }
-        if (wait.events != 0 && count < io->websockets_max) {
+        if (wait.events != 0 && count < io->lane_count) {
             io->waits[count++] = wait;
         }
         link = &(*link)->next;
@@ -140,11 +170,12 @@ static void deliver(struct gs_io *io) {
 static void *run(void *context) {
     struct gs_io *io = context;
     CURLM *multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
-    curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS, (long)HOST_CONNECTIONS_MAX);
-    curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->websockets_max));
+    curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS,
+                      (long)(io->shards > 0 ? (HOST_CONNECTIONS_MAX + 1) * io->shards : HOST_CONNECTIONS_MAX));
+    curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->lane_count));
     gs_thread_lock(&io->thread);
     io->multi = multi;
-    while (!io->stopping) {
+    while (io->release == NULL) {
         struct gs_messages commands = {0};
         gs_messages_move(&commands, &io->outbox);
         bool may_read = io->inbox.bytes < INBOX_MAX, more = false;
@@ -153,6 +184,7 @@ static void *run(void *context) {
             obey(io, gs_messages_pop(&commands));
         }
         run_transfers(io);
+        start_waiting(io); /* a new transfer ends the following wait at once */
         unsigned count = run_websockets(io, may_read, &more);
         deliver(io);
         if (curl_multi_poll(multi, io->waits, count, more ? 0 : may_read ? IDLE_MS : PAUSE_MS, NULL) != CURLM_OK) {
@@ -164,51 +196,73 @@ static void *run(void *context) {
     while (io->transfers != NULL || io->websockets != NULL) {
         gs_message_free(detach(io, io->transfers != NULL ? &io->transfers : &io->websockets));
     }
+    curl_multi_cleanup(multi);
+    for (size_t i = 0; i < io->lane_count; i++) {
+        gs_messages_clear(&io->lanes[i].waiting);
+    }
+    gs_messages_clear(&io->outbox);
+    gs_messages_clear(&io->inbox);
+    io->release(io->context);
+    gs_thread_lock(&io->thread);
+    io->stopped = true;
+    gs_thread_unlock(&io->thread);
     return NULL;
 }
 
-struct gs_io *gs_io_new(size_t websockets_max) {
+static void free_io(struct gs_io *io) {
+    free(io->ca_file.bytes);
+    free(io->lanes);
+    free(io->waits);
+    free(io);
+}
+
+struct gs_io *gs_io_new(size_t regions, size_t shards, const char *ca_file) {
     struct gs_io *io = calloc(1, sizeof *io);
     if (io == NULL) {
         return NULL;
     }
-    io->websockets_max = websockets_max;
-    io->waits = calloc(websockets_max, sizeof *io->waits);
-    if (io->waits == NULL || !gs_thread_start(&io->thread, run, io)) {
-        free(io->waits);
-        free(io);
+    io->shards = shards;
+    io->lane_count = regions * (shards > 0 ? shards : 1);
+    io->lanes = calloc(io->lane_count, sizeof *io->lanes);
+    io->waits = calloc(io->lane_count, sizeof *io->waits);
+    if (io->lanes == NULL || io->waits == NULL || gs_text_set(&io->ca_file, ca_file) != 0 ||
+        !gs_thread_start(&io->thread, run, io)) {
+        free_io(io);
         return NULL;
     }
     return io;
 }
 
-static void unlock_and_wake(struct gs_io *io, bool wakes) {
-    CURLM *multi = io->multi;
-    gs_thread_unlock(&io->thread);
-    if (wakes && multi != NULL) {
-        curl_multi_wakeup(multi);
+void gs_io_stop(struct gs_io *io, void (*release)(void *context), void *context) {
+    gs_thread_lock(&io->thread);
+    io->release = release;
+    io->context = context;
+    if (io->multi != NULL) {
+        curl_multi_wakeup(io->multi); /* the I/O thread may free the handle as soon as the lock is released */
     }
+    gs_thread_unlock(&io->thread);
+}
+
+bool gs_io_has_stopped(struct gs_io *io) {
+    gs_thread_lock(&io->thread);
+    bool stopped = io->stopped;
+    gs_thread_unlock(&io->thread);
+    return stopped;
 }
 
 void gs_io_free(struct gs_io *io) {
-    if (io != NULL) {
-        gs_thread_lock(&io->thread);
-        io->stopping = true;
-        unlock_and_wake(io, true);
-        gs_thread_join(&io->thread);
-        curl_multi_cleanup(io->multi);
-        gs_messages_clear(&io->outbox);
-        gs_messages_clear(&io->inbox);
-        free(io->waits);
-        free(io);
-    }
+    gs_thread_join(&io->thread);
+    free_io(io);
 }
 
 void gs_io_send(struct gs_io *io, struct gs_message *message) {
     gs_thread_lock(&io->thread);
-    bool was_empty = io->outbox.first == NULL;
+    CURLM *sleeping = io->outbox.first == NULL ? io->multi : NULL;
     gs_messages_push(&io->outbox, message);
-    unlock_and_wake(io, was_empty);
+    gs_thread_unlock(&io->thread);
+    if (sleeping != NULL) {
+        curl_multi_wakeup(sleeping);
+    }
 }
 
 void gs_io_receive(struct gs_io *io, struct gs_messages *queue) {

@@ -8,8 +8,14 @@
 
 struct gs_io;
 
-/* At most `websockets_max` WebSockets may be open at a time. Returns NULL if resources run out. */
-struct gs_io *gs_io_new(size_t websockets_max);
+/* A *lane* is one shard in one region, with the number shard * `regions` + region. Each lane may have one WebSocket.
+ * `shards` is 0 without shards. `ca_file` is copied, and may be NULL. Returns NULL if resources run out. */
+struct gs_io *gs_io_new(size_t regions, size_t shards, const char *ca_file);
+/* Makes the I/O thread close all connections, call `release` and exit. Does not wait. Only gs_io_has_stopped and
+ * gs_io_free may follow. */
+void gs_io_stop(struct gs_io *io, void (*release)(void *context), void *context);
+bool gs_io_has_stopped(struct gs_io *io);
+/* Waits for the I/O thread to exit. Call gs_io_stop first. */
 void gs_io_free(struct gs_io *io);
 
 /* Takes the message. The I/O thread handles messages in order. */

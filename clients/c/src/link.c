@@ -14,7 +14,7 @@ int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *
         return GS_ENOMEM;
     }
     message->answer.body = *text;
-    gs_io_send(client->io, message);
+    gs_io_send(client->loop->io, message);
     return 0;
 }
 
@@ -46,6 +46,10 @@ static bool write_handshake(const struct gs_async *client, const struct gs_link 
     struct gs_text *out = &transfer->body;
     gs_text_add(out, "GET ");
     gs_text_add(out, configured && *path != '\0' ? path : "/stream");
+    if (client->policy.routing.count > 0) {
+        gs_text_add(out, configured && strchr(path, '?') != NULL ? "&shard=" : "?shard=");
+        gs_text_add(out, client->policy.routing.name);
+    }
     gs_text_add(out, " HTTP/1.1\r\nHost: ");
     gs_text_add(out, transfer->url.bytes + authority);
     gs_text_add(out, "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13");
@@ -53,15 +57,15 @@ static bool write_handshake(const struct gs_async *client, const struct gs_link 
     for (size_t i = 0; i < sizeof random; i++) { /* 16 bytes in base64: the last digit has two significant bits */
         gs_text_append(out, &base64[random[i] & (i + 1 < sizeof random ? 0x3f : 0x30)], 1);
     }
-    gs_text_add(out, client->token.length > 0 ? "==\r\nAuthorization: Bearer " : "==");
-    gs_text_add(out, gs_text_or_empty(&client->token));
+    gs_text_add(out, client->loop->token.length > 0 ? "==\r\nAuthorization: Bearer " : "==");
+    gs_text_add(out, gs_text_or_empty(&client->loop->token));
     gs_text_add(out, "\r\n\r\n");
     return !out->failed;
 }
 
 /* Leaves the link closed if memory runs out. */
 static void open_link(struct gs_async *client, struct gs_link *link) {
-    int64_t id = -++client->connections;
+    int64_t id = -++client->loop->connections;
     struct gs_message *message = gs_message_new(GS_MESSAGE_OPEN, id);
     struct gs_message *abort = gs_message_new(GS_MESSAGE_ABORT, id);
     if (message == NULL || abort == NULL || !write_handshake(client, link, &message->transfer)) {
@@ -70,12 +74,12 @@ static void open_link(struct gs_async *client, struct gs_link *link) {
         gs_region_suspend(&link->health, 0);
         return;
     }
-    gs_io_send(client->io, message);
+    gs_io_send(client->loop->io, message);
     link->state = GS_LINK_OPENING;
     link->id = id;
     link->abort = abort;
     link->serves = link->renewing = false;
-    link->token_serial = client->token_serial;
+    link->token_serial = client->loop->token_serial;
     link->busy_since_ms = link->received_ms = gs_system_ms();
     link->pinged_ms = 0;
     gs_async_schedule(client, link->received_ms + OPEN_MS);
@@ -106,7 +110,7 @@ void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed) {
     if (failed && link->state == GS_LINK_OPEN) {
         gs_region_suspend(link->region, 0);
     }
-    gs_io_send(client->io, link->abort);
+    gs_io_send(client->loop->io, link->abort);
     link->abort = NULL;
     link->state = GS_LINK_CLOSED;
     link->id = 0;
@@ -123,11 +127,11 @@ void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed) {
 
 /* Requests wait until the node accepts the token, so that none runs with the old one. */
 static void send_token(struct gs_async *client, struct gs_link *link) {
-    if (link->state == GS_LINK_OPEN && !link->renewing && link->token_serial != client->token_serial) {
+    if (link->state == GS_LINK_OPEN && !link->renewing && link->token_serial != client->loop->token_serial) {
         struct gs_text text = {0};
-        gs_text_add_quoted(&text, "{\"token\":", gs_text_or_empty(&client->token));
+        gs_text_add_quoted(&text, "{\"token\":", gs_text_or_empty(&client->loop->token));
         gs_text_add(&text, "}");
-        link->token_serial = client->token_serial;
+        link->token_serial = client->loop->token_serial;
         link->renewing = true;
         link->busy_since_ms = gs_system_ms();
         send_or_close(client, link, &text);
@@ -136,7 +140,7 @@ static void send_token(struct gs_async *client, struct gs_link *link) {
 
 uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link) {
     if (link->state == GS_LINK_CLOSED &&
-        (link->health.suspended_until_ms <= gs_system_ms() || link->token_serial != client->token_serial)) {
+        (link->health.suspended_until_ms <= gs_system_ms() || link->token_serial != client->loop->token_serial)) {
         open_link(client, link);
     }
     send_token(client, link);
@@ -157,7 +161,7 @@ static void become_ready(struct gs_async *client, struct gs_link *link) {
 }
 
 static void handle_opened(struct gs_async *client, struct gs_link *link) {
-    if (client->http_only) {
+    if (client->loop->http_only) {
         become_ready(client, link);
         return;
     }
@@ -169,8 +173,14 @@ static void handle_opened(struct gs_async *client, struct gs_link *link) {
     send_or_close(client, link, &text);
 }
 
+static bool is_misrouted(const struct gs_answer *answer) {
+    struct gs_json_part code = gs_json_at(gs_json_whole(gs_text_or_empty(&answer->body)), "/code");
+    return gs_json_is_text(code, "wrong_shard") || gs_json_is_text(code, "shard_required");
+}
+
 static void handle_closed(struct gs_async *client, struct gs_link *link, const struct gs_answer *answer) {
-    bool was_live = client->live == link, denied = answer->status == 401 || answer->status == 403;
+    bool was_live = client->live == link;
+    bool denied = answer->status == 401 || answer->status == 403 || is_misrouted(answer);
     uint64_t serial = link->token_serial;
     bool other_port = link->other_port;
     gs_link_close(client, link, answer->status != TOKEN_ENDED);
@@ -182,7 +192,7 @@ static void handle_closed(struct gs_async *client, struct gs_link *link, const s
     } else if (denied && was_live) { /* the token was at fault, not the region */
         link->health.suspended_until_ms = 0;
         uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, client->live_attempts);
-        client->live_due_ms = serial != client->token_serial ? retry_ms : client->token_promised_until_ms;
+        client->live_due_ms = serial != client->loop->token_serial ? retry_ms : client->loop->token_promised_until_ms;
         gs_async_schedule(client, client->live_due_ms);
     }
 }
@@ -206,11 +216,11 @@ static void handle_text(struct gs_async *client, struct gs_link *link, struct gs
     }
 }
 
-void gs_links_receive(struct gs_async *client, const struct gs_message *message) {
+bool gs_links_receive(struct gs_async *client, const struct gs_message *message) {
     struct gs_link *link = client->links;
     while (link->id != message->id) {
         if (++link == client->links + client->policy.region_count) {
-            return;
+            return false;
         }
     }
     link->received_ms = message->at_ms;
@@ -226,6 +236,7 @@ void gs_links_receive(struct gs_async *client, const struct gs_message *message)
             handle_text(client, link, items.name, items.value);
         }
     }
+    return true;
 }
 
 static uint64_t timer_ms(const struct gs_link *link) {

@@ -15,6 +15,7 @@ enum {
 
 struct gs_live {
     struct gs_text query;        /* "&type=…&id=…" */
+    struct gs_text id;           /* of the only aggregate; `bytes` is NULL if there are several */
     struct gs_text cursor;       /* after the last event that was heard */
     struct gs_text page;         /* an answer of which not all was heard; else "" */
     uint32_t heard;              /* events of the page */
@@ -37,7 +38,8 @@ static int add_parameter(struct gs_text *query, const char *name, const char *va
 struct gs_live *gs_live_new(const char *type, const char *id, const char *since) {
     struct gs_live *live = calloc(1, sizeof *live);
     if (live == NULL || add_parameter(&live->query, "&type=", type) != 0 ||
-        add_parameter(&live->query, "&id=", id) != 0 || gs_text_set(&live->cursor, since) != 0) {
+        add_parameter(&live->query, "&id=", id) != 0 || gs_text_set(&live->cursor, since) != 0 ||
+        (id != NULL && gs_text_set(&live->id, id) != 0)) {
         gs_live_free(live);
         return NULL;
     }
@@ -47,6 +49,7 @@ struct gs_live *gs_live_new(const char *type, const char *id, const char *since)
 void gs_live_free(struct gs_live *live) {
     if (live != NULL) {
         free(live->query.bytes);
+        free(live->id.bytes);
         free(live->cursor.bytes);
         free(live->page.bytes);
         free(live);
@@ -154,6 +157,13 @@ static int hear(struct gs_live *live, int (*heard)(void *context, const char *ev
 
 int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait_ms,
                    int (*heard)(void *context, const char *event), void *context) {
+    if (client->shards != NULL) {
+        int shard = gs_route_selector(live->id.bytes, NULL, client->policy.routing.count);
+        if (shard < 0) {
+            return gs_client_reject(client, shard, &(struct gs_reply){0});
+        }
+        client = &client->shards[shard];
+    }
     int error = 0;
     if (live->cursor.length == 0) { /* nothing is missed from here on */
         error = fetch(live, client, "now", 0);

@@ -3,6 +3,7 @@ client_include = include_directories('../../../include')
 client_dependencies = [
   dependency('libcurl', version: '>=7.80'),
   meson.get_compiler('c').find_library('wslay', has_headers: 'wslay/wslay.h'),
+  dependency('libcrypto'),
   dependency('threads'),
 ]
 client_lib = static_library(
@@ -10,7 +11,7 @@ client_lib = static_library(
   files(
     'async.c', 'async_requests.c', 'call.c', 'causal.c', 'client.c', 'errors.c', 'http.c', 'io.c', 'json.c',
     'json_valid.c', 'link.c', 'live.c', 'message.c', 'patch.c', 'policy.c', 'presence.c', 'query.c', 'repeatable.c',
-    'requests.c', 'states.c', 'system.c', 'text.c', 'thread.c', 'websocket.c', 'worker.c',
+    'requests.c', 'routing.c', 'states.c', 'system.c', 'text.c', 'thread.c', 'websocket.c', 'worker.c',
   ),
   c_args: '-D_XOPEN_SOURCE=700',
   include_directories: client_include,

@@ -34,6 +34,20 @@ struct gs_message *gs_messages_pop(struct gs_messages *queue) {
     return message;
 }
 
+struct gs_message *gs_messages_remove(struct gs_messages *queue, int64_t id) {
+    struct gs_message *previous = NULL, *message = queue->first;
+    while (message != NULL && message->id != id) {
+        previous = message;
+        message = message->next;
+    }
+    if (message != NULL) {
+        *(previous != NULL ? &previous->next : &queue->first) = message->next;
+        queue->last = message == queue->last ? previous : queue->last;
+        queue->bytes -= sizeof *message + message->answer.body.capacity;
+    }
+    return message;
+}
+
 void gs_messages_move(struct gs_messages *queue, struct gs_messages *from) {
     if (from->first != NULL) {
         *(queue->first != NULL ? &queue->last->next : &queue->first) = from->first;

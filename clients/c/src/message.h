@@ -21,6 +21,7 @@ struct gs_message {
     enum gs_message_kind kind;
     int64_t id;     /* positive for a transfer, negative for a WebSocket */
     uint64_t at_ms; /* when the I/O thread delivered the message */
+    size_t lane;    /* of a transfer or its abort; see gs_io_new */
     struct gs_transfer transfer;
     struct gs_answer answer;
     CURL *curl;                     /* only the I/O thread uses this member and the next */
@@ -39,6 +40,8 @@ void gs_message_free(struct gs_message *message);
 void gs_messages_push(struct gs_messages *queue, struct gs_message *message);
 /* Returns NULL if the queue is empty. */
 struct gs_message *gs_messages_pop(struct gs_messages *queue);
+/* Returns NULL if the queue has no message with this id. */
+struct gs_message *gs_messages_remove(struct gs_messages *queue, int64_t id);
 /* Moves all messages to the end of `queue`. */
 void gs_messages_move(struct gs_messages *queue, struct gs_messages *from);
 void gs_messages_clear(struct gs_messages *queue);

@@ -47,6 +47,12 @@ int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t t
     return error;
 }
 
+void gs_policy_set_shard(struct gs_policy *policy, uint32_t index, uint32_t count) {
+    policy->routing = (struct gs_routing){
+        .index = index, .count = count, .routes = index == count, .turn = (uint32_t)(policy->random >> 32)};
+    snprintf(policy->routing.name, sizeof policy->routing.name, "%" PRIu32, index);
+}
+
 void gs_policy_close(struct gs_policy *policy) {
     for (size_t i = 0; i < policy->region_count; i++) {
         free(policy->regions[i].url.bytes);
@@ -144,8 +150,10 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
         retry->generated_key = retry->generated_key && policy->volatile_types[i] != retry->type_hash;
     }
     char generated[64] = "";
-    if (retry->generated_key) {
+    /* The key of a creation determines its shard, so that the application can resend an uncertain one. */
+    for (bool suits = !retry->generated_key; !suits;) {
         snprintf(generated, sizeof generated, "%s-%" PRIu64, policy->key_base, ++policy->keys);
+        suits = !creates || gs_route_key(generated, policy->routing.count) == policy->routing.index;
     }
     if (gs_text_set(key, request->key != NULL ? request->key : generated) != 0) {
         return GS_ENOMEM;

@@ -3,7 +3,7 @@
 #ifndef GS_CLIENTS_C_POLICY_H
 #define GS_CLIENTS_C_POLICY_H
 
-#include "http.h"
+#include "routing.h"
 
 enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 256, GS_RETRY = 1 };
 
@@ -16,6 +16,7 @@ struct gs_region {
 struct gs_policy {
     struct gs_region *regions;
     size_t region_count;
+    struct gs_routing routing;
     uint32_t timeout_ms;
     char key_base[33];
     uint64_t keys, random;
@@ -45,6 +46,9 @@ struct gs_retry {
 
 /* `policy` is zeroed. Close it after a failure too. */
 int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms);
+/* Makes the policy that of shard `index` of `count`, or, if `index` equals `count`, that of the client in front of the
+ * shard clients. */
+void gs_policy_set_shard(struct gs_policy *policy, uint32_t index, uint32_t count);
 void gs_policy_close(struct gs_policy *policy);
 
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);

@@ -283,7 +283,7 @@ void gs_query_receive(struct gs_async *client, struct gs_json_part kind, struct 
     int64_t number = id.length > 2 ? gs_json_integer((struct gs_json_part){id.at + 1, id.length - 2}, 0) : 0;
     struct query *query = (struct query *)gs_task_find(client, number, &query_kind);
     int error = 0;
-    if (query == NULL || query->task.canceled) {
+    if (query == NULL || query->task.canceled || query->task.client != client) {
         return;
     }
     client->live_attempts = 0;
@@ -302,18 +302,18 @@ void gs_query_receive(struct gs_async *client, struct gs_json_part kind, struct 
 }
 
 void gs_queries_wake(struct gs_async *client) {
-    for (struct gs_task *task = client->first; task != NULL && client->query_count > 0; task = task->next) {
-        if (task->kind == &query_kind) {
+    for (struct gs_task *task = client->loop->first; task != NULL && client->query_count > 0; task = task->next) {
+        if (task->kind == &query_kind && task->client == client) {
             gs_task_schedule(task, 0);
         }
     }
 }
 
 void gs_queries_reject(struct gs_async *client, const struct gs_answer *answer) {
-    int64_t last_id = client->last_id; /* queries that the callbacks start get their own attempt */
-    for (struct gs_task *task = client->first, *next = NULL; task != NULL && task->id <= last_id; task = next) {
+    int64_t last_id = client->loop->last_id; /* queries that the callbacks start get their own attempt */
+    for (struct gs_task *task = client->loop->first, *next = NULL; task != NULL && task->id <= last_id; task = next) {
         next = task->next;
-        if (task->kind == &query_kind && !task->canceled) {
+        if (task->kind == &query_kind && task->client == client && !task->canceled) {
             gs_task_end_with(task, 0, answer, "");
         }
     }
@@ -333,7 +333,7 @@ static void add_paths(struct gs_text *out, const char *before, const char *const
 }
 
 static int write_filter(struct gs_text *out, const struct gs_watch_options *options) {
-    if (options->aggregates == NULL || options->aggregate_count == 0 || !gs_text_is_printable(options->since)) {
+    if (!gs_text_is_printable(options->since)) {
         return GS_EINVAL;
     }
     for (size_t i = 0; i < options->aggregate_count && out->length <= SUBSCRIBE_MAX; i++) {
@@ -361,8 +361,29 @@ static int write_filter(struct gs_text *out, const struct gs_watch_options *opti
     return 0;
 }
 
+/* Returns the shard of all selectors, or a gs_routing_problem. */
+static int route(const struct gs_routing *routing, const struct gs_watch_options *options) {
+    int shard = (int)routing->index;
+    for (size_t i = 0; routing->routes && i < options->aggregate_count; i++) {
+        int own = gs_route_selector(options->aggregates[i].id, options->aggregates[i].prefix, routing->count);
+        if (own < 0) {
+            return own;
+        }
+        shard = i == 0 || own == shard ? own : GS_ROUTING_SEVERAL_SHARDS;
+    }
+    return shard;
+}
+
 int64_t gs_async_watch(struct gs_async *client, const struct gs_watch_options *options, gs_done_callback *done,
                        void *context) {
+    if (options->aggregates == NULL || options->aggregate_count == 0) {
+        return GS_EINVAL;
+    }
+    int shard = route(&client->policy.routing, options);
+    if (shard < 0) {
+        return gs_task_reject(client, shard, done, context);
+    }
+    client = &client->loop->shards[shard];
     struct query *query = calloc(1, sizeof *query);
     if (query == NULL) {
         return GS_ENOMEM;

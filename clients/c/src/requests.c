@@ -4,7 +4,12 @@
 #include <stdlib.h>
 
 int gs_client_send(struct gs_client *client, const struct gs_request *request, struct gs_reply *ret_reply) {
-    return gs_client_send_for(client, request, gs_request_wait_ms(request), client->policy.timeout_ms, ret_reply);
+    int shard = gs_route_request(&client->policy.routing, request);
+    if (shard < 0) {
+        return gs_client_reject(client, shard, ret_reply);
+    }
+    return gs_client_send_for(gs_client_shard(client, (uint32_t)shard), request, gs_request_wait_ms(request),
+                              client->policy.timeout_ms, ret_reply);
 }
 
 /* Types and ids have no character that has to be encoded; one that has is none, and the node says so. */

@@ -2,18 +2,21 @@
 
 #include "system.h"
 
+#include <openssl/evp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <wslay/wslay.h>
 
-enum { HANDSHAKE_MAX = 16384, READ_MAX = 1 << 18 };
+enum { HANDSHAKE_MAX = 16384, READ_MAX = 1 << 18, KEY_LENGTH = 24, ACCEPT_LENGTH = 28 };
 
 struct gs_websocket {
     struct gs_message *owner;
     struct gs_messages *received;
     wslay_event_context_ptr frames;
     bool upgraded, failed;
-    struct gs_text head; /* the handshake response, and the frames that arrived with it */
+    char accept[ACCEPT_LENGTH + 1]; /* the expected value of Sec-WebSocket-Accept */
+    struct gs_text head;            /* the handshake response, and the frames that arrived with it */
     size_t head_used;
     /* TLS requires a repeated write to use the same buffer, so new frames go to `queued` until `sending` is sent. */
     struct gs_text sending, queued;
@@ -87,13 +90,38 @@ static void on_message(wslay_event_context_ptr frames, const struct wslay_event_
     }
 }
 
+/* Returns the value of a header, which ends at a line break, or "". `name` includes the colon. */
+static const char *find_header(const char *head, const char *name) {
+    const char *end = strstr(head, "\r\n\r\n");
+    for (const char *line = strchr(head, '\n'); line != NULL && end != NULL && line < end;
+         line = strchr(line + 1, '\n')) {
+        if (curl_strnequal(line + 1, name, strlen(name))) {
+            const char *value = line + 1 + strlen(name);
+            return value + strspn(value, " \t");
+        }
+    }
+    return "";
+}
+
+/* Derives Sec-WebSocket-Accept from the key in the handshake request (RFC 6455, section 4.2.2). */
+static bool derive_accept(struct gs_websocket *socket, const char *request) {
+    char text[64];
+    unsigned char digest[EVP_MAX_MD_SIZE];
+    unsigned size = 0;
+    snprintf(text, sizeof text, "%.*s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", KEY_LENGTH,
+             find_header(request, "Sec-WebSocket-Key:"));
+    return EVP_Digest(text, strlen(text), digest, &size, EVP_sha1(), NULL) == 1 &&
+           EVP_EncodeBlock((unsigned char *)socket->accept, digest, (int)size) == ACCEPT_LENGTH;
+}
+
 struct gs_websocket *gs_websocket_new(struct gs_message *owner, struct gs_messages *received) {
     static const struct wslay_event_callbacks callbacks = {.recv_callback = on_read,
                                                            .send_callback = on_write,
                                                            .genmask_callback = on_mask,
                                                            .on_msg_recv_callback = on_message};
     struct gs_websocket *socket = calloc(1, sizeof *socket);
-    if (socket == NULL || wslay_event_context_client_init(&socket->frames, &callbacks, socket) != 0) {
+    if (socket == NULL || !derive_accept(socket, owner->transfer.body.bytes) ||
+        wslay_event_context_client_init(&socket->frames, &callbacks, socket) != 0) {
         free(socket);
         return NULL;
     }
@@ -142,13 +170,10 @@ static bool flush(struct gs_websocket *socket) {
     return true;
 }
 
-static size_t content_length(const char *head, const char *end) {
-    for (const char *line = strchr(head, '\n'); line != NULL && line < end; line = strchr(line + 1, '\n')) {
-        if (curl_strnequal(line + 1, "Content-Length:", 15)) {
-            return strtoul(line + 16, NULL, 10);
-        }
-    }
-    return 0;
+static bool is_accepted(const struct gs_websocket *socket) {
+    const char *value = find_header(socket->head.bytes, "Sec-WebSocket-Accept:");
+    return gs_text_starts_with(value, socket->accept) &&
+           value[ACCEPT_LENGTH + strspn(value + ACCEPT_LENGTH, " \t")] == '\r';
 }
 
 /* Reads the handshake response, with the problem document if the node rejects the handshake. */
@@ -170,13 +195,16 @@ static bool read_head(struct gs_websocket *socket) {
         size_t used = (size_t)(end - head) + 4;
         long status = gs_text_starts_with(head, "HTTP/1.") ? strtol(head + 8, NULL, 10) : 0;
         if (status == 101) {
+            if (!is_accepted(socket)) {
+                return false;
+            }
             socket->head_used = used;
             socket->upgraded = true;
             deliver(socket, GS_MESSAGE_OPENED, NULL, 0);
             return true;
         }
         answer->status = status;
-        if (socket->head.length - used >= content_length(head, end)) {
+        if (socket->head.length - used >= strtoul(find_header(head, "Content-Length:"), NULL, 10)) {
             gs_text_add(&answer->body, head + used);
             return false;
         }

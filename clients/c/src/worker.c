@@ -145,7 +145,7 @@ static void handle_events(struct gs_async *client, struct worker *worker) {
         if (result != GS_WORK_DONE) {
             fail_event(worker);
         }
-        if (gs_system_us() >= client->budget_end_us) {
+        if (gs_system_us() >= client->loop->budget_end_us) {
             gs_task_schedule(&worker->task, 0);
             return;
         }
@@ -179,6 +179,9 @@ int64_t gs_async_work(struct gs_async *client, const struct gs_work_options *opt
     if (options->subscription == NULL || options->subscription[0] == '\0' || options->handle == NULL ||
         options->limit > LIMIT_MAX || options->region >= client->policy.region_count) {
         return GS_EINVAL;
+    }
+    if (client->policy.routing.routes) {
+        return gs_task_reject(client, GS_ROUTING_NO_SHARD, done, context);
     }
     struct worker *worker = calloc(1, sizeof *worker);
     if (worker == NULL) {

@@ -59,6 +59,9 @@ namespace GlobalState
 
         public bool IsRepeatable { get; private set; }
 
+        /// <summary>True for POST /state/{type}, for which the node chooses the id.</summary>
+        public bool Creates { get; private set; }
+
         /// <summary>True for a subscription's take and done.</summary>
         public bool IsWorkerCall { get; private set; }
 
@@ -141,6 +144,7 @@ namespace GlobalState
             bool events = post && path == "/events";
             IsRead = Method == "GET" || Method == "HEAD" ||
                 (post && (path == "/state/read" || path == "/stream/ticket"));
+            Creates = post && state && parts.Length == 3 && !IsRead;
             IsWorkerCall = post && parts.Length == 4 && parts[1] == "subscriptions" &&
                 (parts[3] == "take" || parts[3] == "done");
             IsRepeatable = (events || (state && Method == "PATCH")) && IsRepeatableChange(body);

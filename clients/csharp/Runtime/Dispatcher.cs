@@ -7,7 +7,9 @@ using System.Threading.Tasks;
 
 namespace GlobalState
 {
-    /// <summary>Runs calls: keys, retries, failover and causal tokens (specification, sections 1 to 5).</summary>
+    /// <summary>
+    /// Runs the calls to one shard: keys, retries, failover and causal tokens (specification, sections 1 to 5).
+    /// </summary>
     internal sealed class Dispatcher : IDisposable
     {
         private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
@@ -17,18 +19,24 @@ namespace GlobalState
         private readonly HttpTransport http;
         private readonly TimeSpan timeout;
         private readonly bool useSockets;
+        private readonly Routing routing;
+        private readonly int shard;
         private long keys;
 
-        public Dispatcher(ClientOptions options)
+        public Dispatcher(ClientOptions options, AccessTokens tokens, Routing routing, int shard)
         {
             if (options.Regions.Count == 0)
                 throw new ArgumentException("Add a region: new Region(\"https://eu.example\").", nameof(options));
             if (options.Timeout <= TimeSpan.Zero)
                 throw new ArgumentException("Timeout must be positive, such as 30 seconds.", nameof(options));
             Lifetime = lifetime.Token;
-            Tokens = new AccessTokens(options);
-            Links = options.Regions.Select(region => new Link(region, Tokens, Lifetime)).ToArray();
-            http = new HttpTransport(options.Regions);
+            Tokens = tokens;
+            this.routing = routing;
+            this.shard = shard;
+            string name = routing.Count > 0 ? shard.ToString(CultureInfo.InvariantCulture) : null;
+            Links = options.Regions.Select(region => name == null ? region : new Region(region, name))
+                .Select(region => new Link(region, Tokens, Lifetime)).ToArray();
+            http = new HttpTransport(options.Regions, name, routing.Count);
             timeout = options.Timeout;
             useSockets = options.WebSocketRequests;
         }
@@ -58,10 +66,13 @@ namespace GlobalState
             if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Link earlier)
                 progress.MarkUncertain(earlier);
             if (call.NeedsGeneratedKey && (call.Type == null || volatileTypes.Find(call.Type) == null))
-                call.Key = keyPrefix + Interlocked.Increment(ref keys).ToString(CultureInfo.InvariantCulture);
+                call.Key = GenerateKey(call);
             try
             {
-                return await RetryAsync(call, progress, cancel).ConfigureAwait(false);
+                Response response = await RetryAsync(call, progress, cancel).ConfigureAwait(false);
+                if (call.IsRead && routing.Count > 0)
+                    CheckShard(response.Header("Shard"));
+                return response;
             }
             finally
             {
@@ -69,6 +80,27 @@ namespace GlobalState
                     uncertainKeys.Set(call.Key, progress.Pinned);
                 else if (call.Key != null && progress.Pinned != null)
                     uncertainKeys.Remove(call.Key);
+            }
+        }
+
+        // The key of a creation determines its shard, so that the application can resend an uncertain one.
+        private string GenerateKey(Call call)
+        {
+            while (true)
+            {
+                string key = keyPrefix + Interlocked.Increment(ref keys).ToString(CultureInfo.InvariantCulture);
+                if (!call.Creates || routing.OfKey(key) == shard)
+                    return key;
+            }
+        }
+
+        private void CheckShard(string header)
+        {
+            string own = FormattableString.Invariant($"{shard}/{routing.Count}");
+            if (header != null && header != own)
+            {
+                throw Routing.Problem(421, "wrong_shard",
+                    $"the response is from shard {header}, not {own}: check the client's number of shards");
             }
         }
 

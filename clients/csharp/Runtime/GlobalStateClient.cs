@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -6,31 +7,84 @@ using System.Threading.Tasks;
 namespace GlobalState
 {
     /// <summary>
-    /// A thread-safe client for one cluster. Calls retry and fail over without applying a write twice. A call that
+    /// A thread-safe client for a deployment. Calls retry and fail over without applying a write twice. A call that
     /// fails throws ProblemException, NotSentException or UncertainException. A canceled write may still be applied.
     /// </summary>
     public sealed class GlobalStateClient : IDisposable
     {
-        private readonly Dispatcher dispatcher;
+        private readonly Routing routing;
+        private readonly GlobalStateClient[] shards; // Without shards, the client itself is the only element.
+        private readonly Dispatcher own; // Null if this client passes its calls to shard clients.
 
-        public GlobalStateClient(ClientOptions options) =>
-            dispatcher = new Dispatcher(options ?? throw new ArgumentNullException(nameof(options)));
+        public GlobalStateClient(ClientOptions options)
+        {
+            int count = (options ?? throw new ArgumentNullException(nameof(options))).Shards;
+            if (count < 0 || count > Routing.MaxShards)
+                throw new ArgumentException("Shards must be from 1 to 64, or 0 for no shards.", nameof(options));
+            var tokens = new AccessTokens(options);
+            routing = new Routing(count);
+            shards = count == 0 ? new[] { this } : new GlobalStateClient[count];
+            own = count == 0 ? new Dispatcher(options, tokens, routing, 0) : null;
+            for (int i = 0; i < count; i++)
+                shards[i] = new GlobalStateClient(this, new Dispatcher(options, tokens, routing, i));
+        }
 
-        /// <summary>The newest causal token, or null. Another client can add it to read this client's writes.</summary>
-        public string CausalToken => dispatcher.Causal.Newest;
+        private GlobalStateClient(GlobalStateClient parent, Dispatcher dispatcher)
+        {
+            routing = parent.routing;
+            shards = parent.shards;
+            own = dispatcher;
+        }
+
+        /// <summary>
+        /// The newest causal token, or null. Another client can add it to read this client's writes. With shards, it
+        /// lists a token for each shard that the client has used.
+        /// </summary>
+        public string CausalToken
+        {
+            get
+            {
+                if (own != null)
+                    return own.Causal.Newest;
+                string list = string.Join(",", shards.Select((shard, i) => shard.CausalToken is string token
+                    ? FormattableString.Invariant($"{i}:{token}") : null).Where(item => item != null));
+                return list.Length > 0 ? list : null;
+            }
+        }
+
+        private IEnumerable<Dispatcher> Dispatchers => own != null ? new[] { own } : shards.Select(shard => shard.own);
+
+        /// <summary>
+        /// Returns the client that sends all calls to one shard, such as lists, schemas, workers and live queries of a
+        /// whole type. It shares this client's access token and lifetime. Without shards, shard 0 is this client.
+        /// </summary>
+        public GlobalStateClient Shard(int index) => index >= 0 && index < shards.Length ? shards[index]
+            : throw new ArgumentOutOfRangeException(nameof(index), $"The shards are 0 to {shards.Length - 1}.");
+
+        /// <summary>Returns the shard of the aggregates with this id, or 0 without shards.</summary>
+        public int ShardOf(string id) => routing.OfId(id ?? throw new ArgumentNullException(nameof(id)));
 
         /// <summary>Makes later calls wait until their region has the writes that the token covers.</summary>
         public void AddCausalToken(string token)
         {
-            if (!string.IsNullOrEmpty(token))
-                dispatcher.Causal.Add(Call.HeaderText(token, nameof(token)));
+            if (string.IsNullOrEmpty(token))
+                return;
+            Call.HeaderText(token, nameof(token));
+            if (own != null)
+                own.Causal.Add(token);
+            else
+                routing.ParseTokens(token).ForEach(item => shards[item.Key].own.Causal.Add(item.Value));
         }
 
         /// <summary>Stops waiting for earlier writes, for example for those of a destroyed region.</summary>
-        public void ClearCausalTokens() => dispatcher.Causal.Clear();
+        public void ClearCausalTokens()
+        {
+            foreach (Dispatcher dispatcher in Dispatchers)
+                dispatcher.Causal.Clear();
+        }
 
         /// <summary>Replaces the access token, or the AccessTokenProvider.</summary>
-        public void SetAccessToken(string token) => dispatcher.Tokens.Set(token);
+        public void SetAccessToken(string token) => shards[0].own.Tokens.Set(token);
 
         /// <summary>Returns the state, or null if the aggregate does not exist.</summary>
         public async Task<State> GetStateAsync(
@@ -86,7 +140,14 @@ namespace GlobalState
 
         /// <summary>Calls any route, such as PUT /schema/player, with the same retry rules.</summary>
         public Task<Response> SendAsync(string method, string path, Json body = null, CallOptions options = null,
-            CancellationToken cancel = default) => dispatcher.RunAsync(new Call(method, path, body, options), cancel);
+            CancellationToken cancel = default)
+        {
+            var call = new Call(method, path, body, options);
+            if (routing.Count > 0 && call.Headers?.ContainsKey("Shard") == true)
+                throw new ArgumentException("Use client.Shard(0) instead of the header Shard.", nameof(options));
+            Dispatcher dispatcher = own ?? (routing.OfCall(call, body) is int shard ? shards[shard].own : null);
+            return dispatcher?.RunAsync(call, cancel) ?? Task.FromException<Response>(Routing.ShardRequired());
+        }
 
         /// <summary>
         /// Runs a live query, and resumes it after every disconnect. The task ends when it is canceled, when the node
@@ -96,6 +157,7 @@ namespace GlobalState
         {
             if ((query ?? throw new ArgumentNullException(nameof(query))).IsRunning)
                 throw new InvalidOperationException("This live query is already running.");
+            Dispatcher dispatcher = own ?? shards[routing.OfSelectors(query.Selectors)].own;
             query.IsRunning = true;
             try
             {
@@ -116,13 +178,22 @@ namespace GlobalState
         public async Task WorkAsync(string subscription, Func<Json, CancellationToken, Task> handler,
             WorkerOptions options = null, CancellationToken cancel = default)
         {
+            Dispatcher dispatcher = own ?? throw Routing.ShardRequired();
             var worker = new Worker(dispatcher, subscription, handler, options ?? new WorkerOptions());
             using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, dispatcher.Lifetime))
                 await worker.RunAsync(stop.Token).ConfigureAwait(false);
         }
 
-        /// <summary>Closes all connections, and cancels all calls, live queries and workers.</summary>
-        public void Dispose() => dispatcher.Dispose();
+        /// <summary>
+        /// Closes all connections, and cancels all calls, live queries and workers. Does nothing for a shard client.
+        /// </summary>
+        public void Dispose()
+        {
+            if (routing.Count > 0 && own != null)
+                return;
+            foreach (Dispatcher dispatcher in Dispatchers)
+                dispatcher.Dispose();
+        }
 
         private static string Path(string type, string id) => "/state" + Call.Segment(type) + Call.Segment(id);
 

@@ -22,6 +22,7 @@ namespace GlobalState
         /// <summary>Tries each address for 5 s. Throws ProblemException if the server rejects the handshake.</summary>
         public static async Task<Wire> OpenAsync(Region region, string token, CancellationToken cancel)
         {
+            Exception first = null;
             for (int i = 0; ; i++)
             {
                 Uri uri = region.Streams[i];
@@ -40,14 +41,22 @@ namespace GlobalState
                 catch (Exception error)
                 {
                     tcp?.Dispose();
-                    if (i + 1 == region.Streams.Length || IsDenial(error) || cancel.IsCancellationRequested)
+                    if (region.Streams.Length == 1 || IsDenial(error) || IsMisrouted(error) ||
+                        cancel.IsCancellationRequested)
                         throw;
+                    // The second address is usually closed, and its error must not hide a rejected certificate.
+                    if (i + 1 == region.Streams.Length)
+                        throw new AggregateException($"No stream address of {region} works.", first, error);
+                    first = error;
                 }
             }
         }
 
         public static bool IsDenial(Exception error) =>
             error is ProblemException problem && (problem.Status == 401 || problem.Status == 403);
+
+        public static bool IsMisrouted(Exception error) =>
+            error is ProblemException problem && (problem.Code == "wrong_shard" || problem.Code == "shard_required");
 
         private static async Task<Stream> UpgradeAsync(TcpClient tcp, Uri uri, string token)
         {

@@ -17,7 +17,8 @@ namespace GlobalState
         private const int MaxConnections = 256;
         private readonly HttpClient http;
 
-        public HttpTransport(IEnumerable<Region> regions)
+        /// <summary>`shard` is the value of the Shard header, or null without shards.</summary>
+        public HttpTransport(IEnumerable<Region> regions, string shard, int shards)
         {
             http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false, UseCookies = false })
             {
@@ -25,11 +26,13 @@ namespace GlobalState
                 MaxResponseContentBufferSize = Wire.MaxMessageBytes,
             };
             http.DefaultRequestHeaders.ExpectContinue = false;
+            if (shard != null)
+                http.DefaultRequestHeaders.Add("Shard", shard);
             foreach (Region region in regions)
             {
                 // Mono's default is two connections, which two waiting requests would occupy.
                 ServicePoint point = ServicePointManager.FindServicePoint(new Uri(region.Origin));
-                point.ConnectionLimit = Math.Max(point.ConnectionLimit, MaxConnections);
+                point.ConnectionLimit = Math.Max(point.ConnectionLimit, MaxConnections * Math.Max(shards, 1));
                 point.UseNagleAlgorithm = false;
             }
         }

@@ -74,7 +74,7 @@ namespace GlobalState
                     throw;
                 return denial;
             }
-            catch (Exception error)
+            catch (Exception error) when (credential == null || !Handshake.IsMisrouted(error))
             {
                 if (credential != null && !cancel.IsCancellationRequested)
                     link.LiveQueries.Begin();

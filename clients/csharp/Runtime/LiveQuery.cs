@@ -71,6 +71,8 @@ namespace GlobalState
 
         internal bool IsRunning { get; set; }
 
+        internal Json Selectors => selectors;
+
         /// <summary>Selects one aggregate, or by default all aggregates of the type.</summary>
         public LiveQuery Follow(string type, string id = "*")
         {

@@ -22,6 +22,14 @@ namespace GlobalState
                 : new[] { usual };
         }
 
+        /// <summary>Copies a region, and adds the parameter shard to its stream addresses.</summary>
+        internal Region(Region router, string shard)
+        {
+            Origin = router.Origin;
+            Streams = Array.ConvertAll(router.Streams, uri =>
+                new Uri(uri.GetLeftPart(UriPartial.Query) + (uri.Query.Length > 0 ? "&" : "?") + "shard=" + shard));
+        }
+
         internal string Origin { get; }
 
         internal Uri[] Streams { get; }
@@ -39,6 +47,9 @@ namespace GlobalState
     {
         /// <summary>The regions, nearest first.</summary>
         public IList<Region> Regions { get; } = new List<Region>();
+
+        /// <summary>The deployment's number of shards, up to 64, or 0. The regions are then the routers.</summary>
+        public int Shards { get; set; }
 
         public string AccessToken { get; set; }
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { TEXT_MAX = 8192, NAME_MAX_LENGTH = 256, REGIONS_MAX = 8, INPUT_MAX = 1 << 16 };
+enum { TEXT_MAX = 8192, NAME_MAX_LENGTH = 256, REGIONS_MAX = 8, SELECTORS_MAX = 64, INPUT_MAX = 1 << 16 };
 
 /* A command in progress. */
 struct command {
@@ -52,11 +52,45 @@ static void print_value(const char *json) {
     }
 }
 
+/* Returns the client, or the shard client that the command names. */
+static struct gs_async *client_of(const char *line) {
+    int64_t shard = gs_json_find_integer(line, "/shard", -1);
+    return shard >= 0 ? gs_async_shard(client, (uint32_t)shard) : client;
+}
+
+/* Returns an element of the command's `aggregates`, or NULL. */
+static const char *aggregate_at(const char *line, size_t index) {
+    char pointer[40];
+    snprintf(pointer, sizeof pointer, "/aggregates/%zu", index);
+    return text_of(line, pointer);
+}
+
+static void print_values(const char *json) {
+    printf(",\"values\":[");
+    for (int i = 0;; i++) {
+        char pointer[40];
+        size_t length = 0;
+        snprintf(pointer, sizeof pointer, "/items/%d", i);
+        const char *item = gs_json_find(json, pointer, &length);
+        if (item == NULL) {
+            break;
+        }
+        printf(i > 0 ? "," : "");
+        print_value(item);
+    }
+    printf("]");
+}
+
 static void print_result(const struct command *command, int error, const struct gs_reply *reply) {
     printf("{\"id\":%" PRId64 ",\"outcome\":", command->id);
     if (error == 0 || (error == GS_ENOTFOUND && is(command->line, "/do", "get"))) {
         printf("\"ok\",\"value\":");
         print_value(reply->json);
+        if (is(command->line, "/do", "create")) {
+            printf(",\"aggregate\":\"%s\"", text_of(reply->json, "/aggregateId"));
+        } else if (is(command->line, "/do", "read")) {
+            print_values(reply->json);
+        }
     } else if (error == GS_EUNCERTAIN) {
         printf("\"uncertain\",\"key\":\"%s\"", reply->key);
     } else if (error == GS_ENOANSWER || error == GS_ECANCELED) {
@@ -105,7 +139,8 @@ static void open_client(const char *line) {
                                              .streams = urls[1],
                                              .token = text_of(line, "/token"),
                                              .timeout_ms = (uint32_t)gs_json_find_integer(line, "/timeoutMs", 0),
-                                             .http_only = websocket != NULL && *websocket == 'f'};
+                                             .http_only = websocket != NULL && *websocket == 'f',
+                                             .shards = (uint32_t)gs_json_find_integer(line, "/shards", 0)};
     client = gs_async_new(&options);
     check(client != NULL ? 0 : GS_EINVAL);
 }
@@ -123,8 +158,48 @@ static int64_t write_field(struct command *command) {
     }
     snprintf(path, sizeof path, "/state/%s/%s", text_of(line, "/type"), text_of(line, "/aggregate"));
     const struct gs_request request = {"PATCH", path, gs_patch_json(patch), text_of(line, "/key"), NULL};
-    int64_t task = gs_async_send(client, &request, on_done, command);
+    int64_t task = gs_async_send(client_of(line), &request, on_done, command);
     gs_patch_free(patch);
+    return task;
+}
+
+static int64_t create(struct command *command) {
+    const char *line = command->line, *prefix = text_of(line, "/prefix");
+    char path[2 * TEXT_MAX + 16], state[40];
+    snprintf(path, sizeof path, "/state/%s%s%s", text_of(line, "/type"), prefix != NULL ? "?prefix=" : "",
+             prefix != NULL ? prefix : "");
+    snprintf(state, sizeof state, "{\"n\":%" PRId64 "}", decimal_of(line, "/value"));
+    const struct gs_request request = {"POST", path, state, text_of(line, "/key"), NULL};
+    return gs_async_send(client_of(line), &request, on_done, command);
+}
+
+/* Runs `read` or `event`. */
+static int64_t send_several(struct command *command) {
+    const char *line = command->line;
+    size_t size = 0;
+    const char *batch = gs_json_find(line, "/batch", &size);
+    bool reads = is(line, "/do", "read"), is_batch = batch != NULL && *batch == 't';
+    char *body = NULL;
+    FILE *out = open_memstream(&body, &size);
+    check(out != NULL ? 0 : GS_ENOMEM);
+    fputs(reads ? "{\"aggregates\":[" : is_batch ? "{\"events\":[" : "{\"eventType\":\"test\",\"changes\":[", out);
+    for (size_t i = 0; aggregate_at(line, i) != NULL; i++) {
+        fputs(i > 0 ? ",{" : "{", out);
+        fputs(is_batch ? "\"eventType\":\"test\"," : "", out);
+        fprintf(out, reads ? "\"type\":\"%s\",\"id\":\"%s\"" : "\"aggregateType\":\"%s\",\"aggregateId\":\"%s\"",
+                text_of(line, "/type"), aggregate_at(line, i));
+        if (!reads) {
+            fprintf(out, ",\"ops\":[{\"op\":\"increment\",\"path\":\"/n\",\"by\":%" PRId64 "}]",
+                    decimal_of(line, "/by"));
+        }
+        fputs("}", out);
+    }
+    fputs("]}", out);
+    fclose(out);
+    const struct gs_request read = {.method = "POST", .path = "/state/read", .body = body};
+    int64_t task =
+        reads ? gs_async_send(client, &read, on_done, command) : gs_async_post_events(client, body, on_done, command);
+    free(body);
     return task;
 }
 
@@ -204,6 +279,27 @@ static void on_update(void *context, const struct gs_update *update) {
     }
 }
 
+static int64_t watch(struct command *command) {
+    static char ids[SELECTORS_MAX][NAME_MAX_LENGTH];
+    const char *line = command->line;
+    struct gs_selector selectors[SELECTORS_MAX] = {{0}};
+    size_t count = 0;
+    for (; count < SELECTORS_MAX && aggregate_at(line, count) != NULL; count++) {
+        snprintf(ids[count], sizeof ids[count], "%s", aggregate_at(line, count));
+        selectors[count].id = ids[count];
+    }
+    const char *type = text_of(line, "/type");
+    for (size_t i = 0; i < SELECTORS_MAX; i++) {
+        selectors[i].type = type;
+    }
+    const struct gs_watch_options options = {.aggregates = selectors,
+                                             .aggregate_count = count > 0 ? count : 1,
+                                             .content = text_of(line, "/content"),
+                                             .since = text_of(line, "/since"),
+                                             .update = on_update};
+    return gs_async_watch(client_of(line), &options, on_done, command);
+}
+
 static enum gs_work_result handle(void *context, const char *event) {
     struct command *command = context;
     const char *before = command->failed_events != NULL ? command->failed_events : "";
@@ -238,13 +334,17 @@ static bool run_immediate(const char *line) {
                 gs_async_cancel(client, command->task);
             }
         }
+    } else if (is(line, "/do", "shardOf")) {
+        printf("{\"id\":%" PRId64 ",\"outcome\":\"ok\",\"shard\":%" PRIu32 "}\n", gs_json_find_integer(line, "/id", 0),
+               gs_async_shard_of(client, text_of(line, "/aggregate")));
+        return true;
     } else if (!is(line, "/do", "causal")) {
         return false;
     } else if (text_of(line, "/token") != NULL) {
-        check(gs_async_add_causal_token(client, text_of(line, "/token")));
+        check(gs_async_add_causal_token(client_of(line), text_of(line, "/token")));
     }
     printf("{\"id\":%" PRId64 ",\"outcome\":\"ok\",\"token\":\"%s\"}\n", gs_json_find_integer(line, "/id", 0),
-           gs_async_causal_token(client));
+           gs_async_causal_token(client_of(line)));
     return true;
 }
 
@@ -258,19 +358,17 @@ static void start(const char *line) {
     commands = command;
     if (is(line, "/do", "get") || is(line, "/do", "copy")) {
         gs_done_callback *done = is(line, "/do", "get") ? on_done : on_read_for_copy;
-        command->task =
-            check(gs_async_get_state(client, text_of(line, "/type"), text_of(line, "/aggregate"), done, command));
+        command->task = check(
+            gs_async_get_state(client_of(line), text_of(line, "/type"), text_of(line, "/aggregate"), done, command));
     } else if (is(line, "/do", "listen")) {
-        const struct gs_selector all = {.type = text_of(line, "/type")};
-        const struct gs_watch_options options = {.aggregates = &all,
-                                                 .aggregate_count = 1,
-                                                 .content = text_of(line, "/content"),
-                                                 .since = text_of(line, "/since"),
-                                                 .update = on_update};
-        command->task = check(gs_async_watch(client, &options, on_done, command));
+        command->task = check(watch(command));
+    } else if (is(line, "/do", "create")) {
+        command->task = check(create(command));
+    } else if (is(line, "/do", "read") || is(line, "/do", "event")) {
+        command->task = check(send_several(command));
     } else if (is(line, "/do", "work")) {
         const struct gs_work_options options = {.subscription = text_of(line, "/subscription"), .handle = handle};
-        command->task = check(gs_async_work(client, &options, on_done, command));
+        command->task = check(gs_async_work(client_of(line), &options, on_done, command));
     } else if (is(line, "/do", "load")) {
         while (command->started < gs_json_find_integer(line, "/concurrency", 1) &&
                command->started < gs_json_find_integer(line, "/count", 0)) {

@@ -52,6 +52,7 @@ static class Driver
     static async Task Run(Json command, Json result, CancellationToken cancel)
     {
         string type = Text(command["type"]), id = Text(command["aggregate"]), token = Text(command["token"]);
+        GlobalStateClient target = command["shard"].IsNull ? client : client.Shard((int)command["shard"].AsInt64());
         switch (command["do"].AsString())
         {
             case "open":
@@ -60,34 +61,53 @@ static class Driver
             case "increment":
                 Op increment = Op.Increment("/n", long.Parse(command["by"].AsString()), Text(command["once"]));
                 var options = new CallOptions { IdempotencyKey = Text(command["key"]) };
-                result["value"] = ValueOf(await client.PatchStateAsync(type, id, increment, options, cancel));
+                result["value"] = ValueOf(await target.PatchStateAsync(type, id, increment, options, cancel));
                 break;
             case "set":
                 Op set = Op.Set("/n", long.Parse(command["value"].AsString()));
-                result["value"] = ValueOf(await client.PatchStateAsync(type, id, set));
+                result["value"] = ValueOf(await target.PatchStateAsync(type, id, set));
                 break;
             case "get":
-                result["value"] = ValueOf(await client.GetStateAsync(type, id, null, cancel));
+                result["value"] = ValueOf(await target.GetStateAsync(type, id, null, cancel));
                 break;
             case "copy":
-                State original = await client.GetStateAsync(type, id);
-                await client.PutStateAsync(type, command["to"].AsString(), original.Value);
+                State original = await target.GetStateAsync(type, id);
+                await target.PutStateAsync(type, command["to"].AsString(), original.Value);
+                break;
+            case "create":
+                var creation = new CallOptions { IdempotencyKey = Text(command["key"]) };
+                if (!command["prefix"].IsNull)
+                    creation.Query("prefix", command["prefix"]);
+                Json state = Json.Map().With("n", long.Parse(command["value"].AsString()));
+                result["aggregate"] = (await target.CreateStateAsync(type, state, creation)).Id;
+                break;
+            case "read":
+                Json keys = Json.List(command["aggregates"].Items.Select(
+                    aggregate => Json.Map().With("type", type).With("id", aggregate)));
+                Response read = await target.SendAsync("POST", "/state/read", Json.Map().With("aggregates", keys));
+                result["values"] = Json.List(read.Body["items"].Items.Select(item => (Json)ValueOf(item["state"])));
+                break;
+            case "event":
+                await target.PostEventsAsync(EventBody(command));
+                break;
+            case "shardOf":
+                result["shard"] = target.ShardOf(id);
                 break;
             case "token":
-                client.SetAccessToken(token);
+                target.SetAccessToken(token);
                 break;
             case "causal":
                 if (token == "")
-                    client.ClearCausalTokens();
+                    target.ClearCausalTokens();
                 else
-                    client.AddCausalToken(token);
-                result["token"] = client.CausalToken ?? "";
+                    target.AddCausalToken(token);
+                result["token"] = target.CausalToken ?? "";
                 break;
             case "listen":
-                await Listen(command, cancel);
+                await Listen(target, command, cancel);
                 break;
             case "work":
-                await Work(command, cancel);
+                await Work(target, command, cancel);
                 break;
             case "cancel":
                 if (Running.TryGetValue(command["call"].AsInt64(), out CancellationTokenSource call))
@@ -103,8 +123,18 @@ static class Driver
 
     static string Text(Json value) => value.IsNull ? null : value.AsString();
 
-    static string ValueOf(State state) =>
-        state == null || state.Value["n"].IsNull ? null : state.Value["n"].AsInt64().ToString();
+    static string ValueOf(State state) => state == null ? null : ValueOf(state.Value);
+
+    static string ValueOf(Json fields) => fields["n"].IsNull ? null : fields["n"].AsInt64().ToString();
+
+    static Json EventBody(Json command)
+    {
+        var patch = new Patch(Op.Increment("/n", long.Parse(command["by"].AsString())));
+        var changes = command["aggregates"].Items.Select(id => patch.For(command["type"].AsString(), id.AsString()));
+        return command["batch"].AsBoolean()
+            ? Json.Map().With("events", Json.List(changes.Select(change => change.With("eventType", "test"))))
+            : Json.Map().With("eventType", "test").With("changes", Json.List(changes));
+    }
 
     static Json Event(Json command, string name) => Json.Map().With("id", command["id"]).With("event", name);
 
@@ -113,6 +143,7 @@ static class Driver
         var options = new ClientOptions
         {
             AccessToken = Text(command["token"]),
+            Shards = command["shards"].IsNull ? 0 : (int)command["shards"].AsInt64(),
             Timeout = TimeSpan.FromMilliseconds(command["timeoutMs"].AsInt64()),
             WebSocketRequests = command["webSocket"].IsNull || command["webSocket"].AsBoolean(),
         };
@@ -121,9 +152,11 @@ static class Driver
         client = new GlobalStateClient(options);
     }
 
-    static Task Listen(Json command, CancellationToken cancel)
+    static Task Listen(GlobalStateClient target, Json command, CancellationToken cancel)
     {
-        LiveQuery query = new LiveQuery().Follow(command["type"].AsString());
+        var query = new LiveQuery();
+        foreach (Json id in command["aggregates"].Items.DefaultIfEmpty("*"))
+            query.Follow(command["type"].AsString(), id.AsString());
         query.Content = (LiveContent)Enum.Parse(typeof(LiveContent), command["content"].AsString(), true);
         query.Cursor = Text(command["since"]);
         query.OnSnapshot = states =>
@@ -137,13 +170,13 @@ static class Driver
             .With("value", ValueOf(change)).With("eventIds", Json.List(change.Events.Select(item => item["eventId"])))
             .With("merged", change.Merged).With("cursor", change.Cursor));
         query.OnReset = reason => Console.WriteLine(Event(command, "reset"));
-        return client.ListenAsync(query, cancel);
+        return target.ListenAsync(query, cancel);
     }
 
-    static Task Work(Json command, CancellationToken cancel)
+    static Task Work(GlobalStateClient target, Json command, CancellationToken cancel)
     {
         var seen = new HashSet<string>();
-        return client.WorkAsync(command["subscription"].AsString(), (item, _) =>
+        return target.WorkAsync(command["subscription"].AsString(), (item, _) =>
         {
             bool fails = item["eventType"].AsString() == "fail" && seen.Add(item["eventId"].AsString());
             Console.WriteLine(Event(command, "handled").With("eventId", item["eventId"]).With("failed", fails));

@@ -1,0 +1,211 @@
+#include "routing.h"
+
+#include "json.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { ID_MAX = 512 }; /* the node rejects a longer id, in whichever shard */
+
+/* Ids are short, so this CRC-32 needs no table, and users of the blocking client need not link zlib. */
+static uint32_t shard_of(const char *bytes, size_t length, uint32_t count) {
+    uint32_t crc = UINT32_MAX;
+    for (size_t i = 0; i < length; i++) {
+        crc ^= (uint8_t)bytes[i];
+        for (int bit = 0; bit < 8; bit++) {
+            crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0xedb88320 : 0);
+        }
+    }
+    return count > 0 ? ~crc % count : 0;
+}
+
+uint32_t gs_route_id(const char *id, uint32_t count) {
+    const char *separator = strstr(id, "::");
+    return shard_of(id, separator != NULL ? (size_t)(separator - id) : strlen(id), count);
+}
+
+uint32_t gs_route_key(const char *key, uint32_t count) {
+    return shard_of(key, strlen(key), count);
+}
+
+int gs_route_selector(const char *id, const char *prefix, uint32_t count) {
+    if (id != NULL && strcmp(id, "*") != 0) {
+        return (int)gs_route_id(id, count);
+    }
+    return prefix != NULL && strstr(prefix, "::") != NULL ? (int)gs_route_id(prefix, count) : GS_ROUTING_NO_SHARD;
+}
+
+/* Percent-decodes a part of a URL that ends before one of the characters in `ends`. */
+static void decode(const char *text, const char *ends, char ret_text[ID_MAX]) {
+    size_t length = 0;
+    for (; strchr(ends, *text) == NULL && length + 1 < ID_MAX; text++) {
+        if (*text == '%' && isxdigit((unsigned char)text[1]) && isxdigit((unsigned char)text[2])) {
+            ret_text[length++] = (char)strtol((char[]){text[1], text[2], '\0'}, NULL, 16);
+            text += 2;
+        } else {
+            ret_text[length++] = *text;
+        }
+    }
+    ret_text[length] = '\0';
+}
+
+/* Finds the first id in an event, a batch or a read of several aggregates. `depth` limits the recursion. */
+static bool find_id(struct gs_json_part json, const char *pointer, int depth, struct gs_json_part *ret_id) {
+    static const char *const lists[][2] = {
+        {"/changes", "/aggregateId"}, {"/events", "/aggregateId"}, {"/aggregates", "/id"}};
+    struct gs_json_part id = gs_json_at(json, pointer);
+    if (id.at != NULL && *id.at == '"') {
+        *ret_id = id;
+        return true;
+    }
+    for (size_t i = 0; depth > 0 && i < sizeof lists / sizeof lists[0]; i++) {
+        for (struct gs_json_items items = gs_json_items(gs_json_at(json, lists[i][0])); gs_json_next(&items);) {
+            if (find_id(items.value, lists[i][1], depth - 1, ret_id)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static int shard_of_body(const char *body, uint32_t count) {
+    struct gs_json_part found = {0};
+    char quoted[ID_MAX] = "", id[ID_MAX] = "";
+    if (body != NULL && find_id(gs_json_whole(body), "/aggregateId", 2, &found) && found.length < sizeof quoted) {
+        memcpy(quoted, found.at, found.length);
+        gs_json_find_text(quoted, "", id, sizeof id);
+    }
+    return (int)gs_route_id(id, count);
+}
+
+/* Returns the value of a header of the request, or NULL. `name` includes the colon. */
+static const char *header_of(const struct gs_request *request, const char *name) {
+    for (const char *const *line = request->headers; line != NULL && *line != NULL; line++) {
+        if (curl_strnequal(*line, name, strlen(name))) {
+            return *line + strlen(name) + strspn(*line + strlen(name), " ");
+        }
+    }
+    return NULL;
+}
+
+/* A resent request must reach the shard that has its idempotency key. Without a key of the application, any shard
+ * will do, because gs_retry_begin then generates a key that belongs to that shard. */
+static int shard_of_creation(struct gs_routing *routing, const struct gs_request *request) {
+    char prefix[ID_MAX] = "";
+    for (const char *at = strchr(request->path, '?'); at != NULL; at = strchr(at + 1, '&')) {
+        if (gs_text_starts_with(at + 1, "prefix=")) {
+            decode(at + 8, "&", prefix);
+        }
+    }
+    int shard = gs_route_selector(NULL, prefix, routing->count);
+    bool has_key = request->key != NULL && request->key[0] != '\0';
+    const char *key = has_key ? request->key : header_of(request, "Idempotency-Key:");
+    return shard >= 0    ? shard
+           : key != NULL ? (int)gs_route_key(key, routing->count)
+                         : (int)(routing->turn++ % routing->count);
+}
+
+static bool has_path(const struct gs_request *request, const char *path) {
+    return strcspn(request->path, "?") == strlen(path) && gs_text_starts_with(request->path, path);
+}
+
+int gs_route_request(struct gs_routing *routing, const struct gs_request *request) {
+    if (routing->count > 0 && header_of(request, "Shard:") != NULL) {
+        return GS_ROUTING_OWN_HEADER;
+    }
+    if (routing->count == 0 || !routing->routes) {
+        return (int)routing->index;
+    }
+    const char *path = request->path;
+    bool posts = strcmp(request->method, "POST") == 0, is_state = gs_text_starts_with(path, "/state/");
+    if (posts && (has_path(request, "/events") || has_path(request, "/state/read"))) {
+        return shard_of_body(request->body, routing->count);
+    }
+    if (!is_state && !gs_text_starts_with(path, "/events/") && !gs_text_starts_with(path, "/public/")) {
+        return GS_ROUTING_NO_SHARD;
+    }
+    const char *type = path + strcspn(path + 1, "/") + 2;
+    const char *after = type + strcspn(type, "/?");
+    if (*after != '/') {
+        return posts && is_state ? shard_of_creation(routing, request) : GS_ROUTING_NO_SHARD;
+    }
+    char id[ID_MAX];
+    decode(after + 1, "/?", id);
+    return (int)gs_route_id(id, routing->count);
+}
+
+static int set_problem(struct gs_answer *answer, int status, const char *code, const char *detail) {
+    gs_answer_clear(answer);
+    answer->status = status;
+    gs_text_add(&answer->body, "{\"status\":");
+    gs_text_add_integer(&answer->body, status);
+    gs_text_add_quoted(&answer->body, ",\"code\":", code);
+    gs_text_add_quoted(&answer->body, ",\"detail\":", detail);
+    gs_text_add(&answer->body, "}");
+    return answer->body.failed ? GS_ENOMEM : 0;
+}
+
+int gs_routing_reject(enum gs_routing_problem problem, struct gs_answer *answer) {
+    if (problem == GS_ROUTING_SEVERAL_SHARDS) {
+        return set_problem(answer, 422, "cross_shard",
+                           "the live query selects aggregates of several shards: start one query for each shard");
+    }
+    return set_problem(answer, 400, "shard_required",
+                       problem == GS_ROUTING_OWN_HEADER
+                           ? "the client sets the Shard header: use gs_async_shard(client, 0) or "
+                             "gs_client_shard(client, 0) instead"
+                           : "no aggregate id determines the shard of this call: make the call with a shard client, "
+                             "such as gs_async_shard(client, 0) or gs_client_shard(client, 0)");
+}
+
+int gs_routing_check_read(const struct gs_routing *routing, struct gs_answer *answer) {
+    if (routing->count == 0 || answer->status >= 400 || answer->shard[0] == '\0') {
+        return 0;
+    }
+    char own[24], detail[160];
+    snprintf(own, sizeof own, "%" PRIu32 "/%" PRIu32, routing->index, routing->count);
+    if (strcmp(own, answer->shard) == 0) {
+        return 0;
+    }
+    snprintf(detail, sizeof detail, "the response is from shard %s, not %s: check the client's number of shards",
+             answer->shard, own);
+    return set_problem(answer, 421, "wrong_shard", detail);
+}
+
+void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token) {
+    if (token[0] != '\0') {
+        gs_text_add(list, list->length > 0 ? "," : "");
+        gs_text_add_integer(list, shard);
+        gs_text_add(list, ":");
+        gs_text_add(list, token);
+    }
+}
+
+/* With a NULL `add`, only validates the list. */
+static int read_tokens(const char *list, uint32_t count, int (*add)(void *context, uint32_t shard, const char *token),
+                       void *context) {
+    struct gs_text token = {0};
+    int error = 0;
+    for (const char *at = list; at != NULL && error == 0;) {
+        size_t digits = strspn(at, "0123456789"), length = strcspn(at, ",");
+        unsigned long shard = strtoul(at, NULL, 10);
+        error = digits == 0 || at[digits] != ':' || length == digits + 1 || shard >= count ? GS_EINVAL : 0;
+        if (error == 0 && add != NULL) {
+            gs_text_clear(&token);
+            error = gs_text_append(&token, at + digits + 1, length - digits - 1);
+            error = error == 0 ? add(context, (uint32_t)shard, token.bytes) : error;
+        }
+        at = at[length] == ',' ? at + length + 1 : NULL;
+    }
+    free(token.bytes);
+    return error;
+}
+
+int gs_routing_each_token(const char *list, uint32_t count,
+                          int (*add)(void *context, uint32_t shard, const char *token), void *context) {
+    int error = gs_text_is_printable(list) ? read_tokens(list, count, NULL, NULL) : GS_EINVAL;
+    return error == 0 ? read_tokens(list, count, add, context) : error;
+}

@@ -1,0 +1,41 @@
+/* The rules for shards (clients/SPECIFICATION.md, section 10), for the blocking and the asynchronous client. This
+ * module does no I/O. */
+#ifndef GS_CLIENTS_C_ROUTING_H
+#define GS_CLIENTS_C_ROUTING_H
+
+#include "http.h"
+
+/* The shard to which a client sends its requests. Zeroed, it means a deployment without shards. */
+struct gs_routing {
+    uint32_t index, count;
+    bool routes;   /* the client only passes calls to its shard clients, and `index` is unused */
+    char name[12]; /* `index` as a text; "" without shards */
+    uint32_t turn; /* spreads the aggregates whose ids the node chooses */
+};
+
+/* The reasons why the client rejects a call without sending it. */
+enum gs_routing_problem { GS_ROUTING_NO_SHARD = -1, GS_ROUTING_SEVERAL_SHARDS = -2, GS_ROUTING_OWN_HEADER = -3 };
+
+/* These return 0 if `count` is 0. */
+uint32_t gs_route_id(const char *id, uint32_t count);
+uint32_t gs_route_key(const char *key, uint32_t count);
+
+/* Returns the shard that gets the request, or a gs_routing_problem. */
+int gs_route_request(struct gs_routing *routing, const struct gs_request *request);
+/* Returns the shard of the aggregates with this id or else this prefix, or GS_ROUTING_NO_SHARD. Both may be NULL. */
+int gs_route_selector(const char *id, const char *prefix, uint32_t count);
+
+/* Replaces the answer with an error response. Error: GS_ENOMEM. */
+int gs_routing_reject(enum gs_routing_problem problem, struct gs_answer *answer);
+/* Replaces a successful response to a read with 421 `wrong_shard` if it comes from another shard, or from a deployment
+ * with another number of shards. Error: GS_ENOMEM. */
+int gs_routing_check_read(const struct gs_routing *routing, struct gs_answer *answer);
+
+/* Appends a shard's causal token to a list of the form "0:TOKEN,2:TOKEN", unless the token is "". */
+void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token);
+/* Calls `add` for each token of such a list, until one call fails. Calls nothing if the list is malformed. Errors:
+ * GS_EINVAL, GS_ENOMEM, and those of `add`. */
+int gs_routing_each_token(const char *list, uint32_t count,
+                          int (*add)(void *context, uint32_t shard, const char *token), void *context);
+
+#endif

@@ -1,0 +1,99 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+using System.Text;
+using System.Threading;
+
+namespace GlobalState
+{
+    /// <summary>Determines the shard of a call or live query (specification, section 10).</summary>
+    internal sealed class Routing
+    {
+        public const int MaxShards = 64;
+        private int turn = Guid.NewGuid().GetHashCode();
+
+        /// <summary>The count is 0 without shards.</summary>
+        public Routing(int count) => Count = count;
+
+        public int Count { get; }
+
+        public static ProblemException Problem(int status, string code, string detail) =>
+            new ProblemException(status, Json.Map().With("status", status).With("code", code).With("detail", detail));
+
+        public static ProblemException ShardRequired() => Problem(400, "shard_required",
+            "no aggregate id determines the shard of this call: make it with a shard client, such as client.Shard(0)");
+
+        public int OfId(string id)
+        {
+            int separator = id.IndexOf("::", StringComparison.Ordinal);
+            return OfKey(separator < 0 ? id : id.Substring(0, separator));
+        }
+
+        /// <summary>Returns the CRC-32 of the whole text, modulo the count. .NET Standard has no CRC-32.</summary>
+        public int OfKey(string text)
+        {
+            uint crc = uint.MaxValue;
+            foreach (byte next in Encoding.UTF8.GetBytes(text))
+            {
+                crc ^= next;
+                for (int bit = 0; bit < 8; bit++)
+                    crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0xedb88320 : 0);
+            }
+            return Count == 0 ? 0 : (int)(~crc % (uint)Count);
+        }
+
+        /// <summary>Returns null if the call names no aggregate.</summary>
+        public int? OfCall(Call call, Json body)
+        {
+            string[] target = call.Target.Split('?', 2), parts = target[0].Split('/');
+            if (call.Method == "POST" && (target[0] == "/events" || target[0] == "/state/read"))
+                return OfId(IdsIn(body ?? Json.Null).FirstOrDefault(id => id != null) ?? "");
+            if (parts.Length > 3 && (parts[1] == "state" || parts[1] == "events" || parts[1] == "public"))
+                return OfId(Uri.UnescapeDataString(parts[3]));
+            if (!call.Creates)
+                return null;
+            string prefix = target.Skip(1).SelectMany(query => query.Split('&'))
+                .LastOrDefault(parameter => parameter.StartsWith("prefix=", StringComparison.Ordinal));
+            // Without a key of the application, any shard will do: its dispatcher generates a key that belongs to it.
+            return OfPrefix(prefix == null ? null : Uri.UnescapeDataString(prefix.Substring("prefix=".Length))) ??
+                (call.Key != null ? OfKey(call.Key) : (Interlocked.Increment(ref turn) & int.MaxValue) % Count);
+        }
+
+        /// <summary>Throws ProblemException unless the selectors determine exactly one shard.</summary>
+        public int OfSelectors(Json selectors)
+        {
+            var shards = new HashSet<int?>(selectors.Items.Select(selector =>
+                selector["id"].Text is string id && id != "*" ? OfId(id) : OfPrefix(selector["prefix"].Text)));
+            if (shards.Count == 0 || shards.Contains(null))
+                throw ShardRequired();
+            return shards.Count == 1 ? shards.First().Value : throw Problem(422, "cross_shard",
+                "the live query selects aggregates of several shards: start one query for each shard");
+        }
+
+        /// <summary>Parses a causal token of the form "0:TOKEN,2:TOKEN".</summary>
+        public List<KeyValuePair<int, string>> ParseTokens(string token)
+        {
+            var tokens = new List<KeyValuePair<int, string>>();
+            foreach (string[] item in token.Split(',').Select(text => text.Split(':', 2)))
+            {
+                if (item.Length != 2 || item[1].Length == 0 ||
+                    !int.TryParse(item[0], NumberStyles.None, CultureInfo.InvariantCulture, out int shard) ||
+                    shard >= Count)
+                {
+                    throw new ArgumentException($"A client with {Count} shards needs a causal token such as " +
+                        "\"0:TOKEN,1:TOKEN\". Add a plain token to its shard client.", nameof(token));
+                }
+                tokens.Add(new KeyValuePair<int, string>(shard, item[1]));
+            }
+            return tokens;
+        }
+
+        private static IEnumerable<string> IdsIn(Json body) =>
+            body["aggregates"].Items.Select(aggregate => aggregate["id"].Text).Prepend(body["aggregateId"].Text)
+                .Concat(body["changes"].Items.Concat(body["events"].Items).SelectMany(IdsIn));
+
+        private int? OfPrefix(string prefix) =>
+            prefix != null && prefix.Contains("::", StringComparison.Ordinal) ? OfId(prefix) : (int?)null;
+    }
+}
