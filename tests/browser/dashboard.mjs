@@ -1,6 +1,6 @@
 // The scenarios of an operator on a live cluster, and the order in which all scenarios run.
 import assert from "node:assert/strict";
-import { MARKUP, axe, browser, confirm, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit } from "./harness.mjs";
+import { MARKUP, axe, browser, confirm, eventually, fail, go, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit, withSlowNode } from "./harness.mjs";
 import { presentation } from "./presentation.mjs";
 import { support } from "./support.mjs";
 
@@ -36,7 +36,7 @@ async function firstSight() {
 async function home(page) {
   const decides = async () => (await request("GET", "/state/sword/excalibur/home")).region;
   const panel = page.getByRole("region", { name: "Home" }), dialog = page.getByRole("dialog");
-  await page.goto(`${node}/#/state/sword/excalibur`);
+  await go(page, "/state/sword/excalibur");
   await panel.getByText(/^Home \(owner region\): us-east since \d/).waitFor();
   await panel.getByLabel("New home").selectOption("ap-south");
   await panel.getByLabel("New home").focus();
@@ -58,10 +58,10 @@ async function homeAway() {
   for (const [width, colorScheme] of [[1280, "light"], [390, "dark"]]) {
     const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: 844 }, colorScheme, bypassCSP: true, reducedMotion: "reduce" });
     await page.addScriptTag({ content: axe });
-    await page.goto(`${node}/#/state/shield/aegis`);
+    await go(page, "/state/shield/aegis");
     await see(page, "ap-south has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it");
     await look(page, "home-missing", width, colorScheme);
-    await page.goto(`${node}/#/state/sword/excalibur`);
+    await go(page, "/state/sword/excalibur");
     await see(page, /^ap-south is unavailable/);
     await page.getByRole("slider", { name: "Version" }).focus();
     await page.keyboard.press("ArrowLeft");
@@ -74,7 +74,7 @@ async function homeAway() {
 }
 
 async function cutAndHeal(page) {
-  await page.goto(`${node}/#/`);
+  await go(page, "/");
   await tell("cut");
   await heading(page, "ap-south is unreachable");
   await homeAway();
@@ -88,7 +88,7 @@ async function cutAndHeal(page) {
 
 /** Both regions wrote the motto while they were apart: both values are there, and the other one can be chosen. */
 async function settle(page) {
-  await page.goto(`${node}/#/troubles`);
+  await go(page, "/troubles");
   const card = page.locator("article", { hasText: "guild red" }).first();
   await page.getByRole("searchbox", { name: "Aggregate type" }).fill("guild"); // the battles have conflicts, too
   await page.getByRole("searchbox", { name: "Actor" }).fill("tester");
@@ -116,7 +116,7 @@ async function settle(page) {
 
 /** Each region put a gem into a bag that has room for one. */
 async function brokenRule(page) {
-  await page.goto(`${node}/#/troubles`);
+  await go(page, "/troubles");
   await page.locator("article", { hasText: "bag ada" }).getByRole("button", { name: "Roll back" }).click();
   await page.getByRole("dialog").waitFor();
   await page.screenshot({ path: `${shots}/violation.png` });
@@ -138,7 +138,7 @@ async function inTrouble() {
     const importer = page.getByLabel("Region that applied the other branch"); // unless the node has learned that
     if (await importer.count() > 0) await importer.selectOption("ap-south");
     await confirm(page, sure);
-    await page.goto(`${there}/#/state/player/ada`);
+    await go(page, "/state/player/ada");
     await page.getByRole("cell", { name: gold, exact: true }).waitFor();
     await leave(page);
     await tell("over");
@@ -211,8 +211,9 @@ async function byTheStream() {
     const page = await visit(`${open}/health/live`);
     if (streams) await page.addInitScript(() => { const set = setTimeout; globalThis.setTimeout = (call, ms) => set(call, [2000, 30_000].includes(ms) ? 1e9 : ms); });
     else await page.routeWebSocket(/stream/, (socket) => socket.close());
+    await page.goto(`${open}/#/state/item/i0000001`);
     for (const path of streams ? ["state/item/i0000001", "state/item", "events"] : ["state/item/i0000001"]) {
-      await page.goto(`${open}/#/${path}`);
+      await go(page, `/${path}`);
       await page.getByText(streams ? "live" : "polling", { exact: true }).waitFor();
       const value = `seen ${path.length} ${streams}`;
       await request("PATCH", "/state/item/i0000001", { ops: [{ op: "set", path: "/level", value }] }, open);
@@ -227,8 +228,9 @@ async function byTheStream() {
 
 async function whyAndBack(page) {
   const events = (count) => page.getByRole("heading", { name: `${count} events`, exact: true }).waitFor();
-  await page.goto(`${node}/#/state`);
+  await go(page, "/state");
   await page.getByRole("link", { name: "hero" }).click();
+  await page.getByRole("link", { name: "hero" }).and(page.locator("[aria-current]")).waitFor();
   await page.getByRole("searchbox").fill("e");
   await page.getByRole("link", { name: "eve", exact: true }).click();
   await see(page, "live");
@@ -261,7 +263,7 @@ async function whyAndBack(page) {
 /** A rule is tried on the past, put in force, and taken away. */
 async function rule(page) {
   const chest = { ops: [{ op: "increment", path: "/gold", by: 1000 }], eventType: "chest.opened" };
-  await page.goto(`${node}/#/rules/hero`);
+  await go(page, "/rules/hero");
   const fields = page.getByRole("textbox", { name: /^Schema/ });
   await fields.fill('{"fields":{"/gold":{"type":"cuonter"}}}');
   await page.getByRole("button", { name: "Backtest" }).click();
@@ -285,21 +287,21 @@ async function rule(page) {
 /** Aggregates by what they hold, and events by who wrote them. */
 async function find(page) {
   const items = page.locator("table.list tbody th");
-  await page.goto(`${node}/#/state/offer`);
+  await go(page, "/state/offer");
   await page.getByRole("button", { name: "Filter" }).click();
   await page.getByRole("combobox", { name: "Field" }).selectOption("price");
-  await page.getByLabel("Operator").selectOption("is at most");
-  await page.getByRole("searchbox", { name: "Value" }).fill("30");
-  await page.getByLabel("Sort by").selectOption("price, descending");
-  await page.waitForFunction(() => document.querySelector("table.list tbody th")?.textContent === "o3");
-  assert.deepEqual(await items.allTextContents(), ["o3", "o2", "o1"]);
+  await withSlowNode(page, async () => { // no change may undo the previous one
+    await page.getByLabel("Operator").selectOption("is at most");
+    await page.getByRole("searchbox", { name: "Value" }).fill("30");
+    await page.getByLabel("Sort by").selectOption("price, descending");
+  });
+  await eventually(() => items.allTextContents(), ["o3", "o2", "o1"]);
   await page.getByRole("button", { name: "Add filter" }).click();
   await page.getByRole("combobox", { name: "And field" }).selectOption("tags");
   await page.getByRole("searchbox", { name: "Value" }).nth(1).fill("rare");
-  await page.waitForFunction(() => document.querySelectorAll("table.list tbody th").length === 1);
-  assert.deepEqual(await items.allTextContents(), ["o2"]);
+  await eventually(() => items.allTextContents(), ["o2"]);
   await page.screenshot({ path: `${shots}/found.png`, fullPage: true });
-  await page.goto(`${node}/#/events`);
+  await go(page, "/events");
   await page.getByRole("searchbox", { name: "Event type" }).fill("shop.bought");
   await page.waitForFunction(() => document.querySelectorAll("table.lines tbody tr").length === 1);
   assert.match(await page.locator("table.lines tbody tr").textContent(), /hero eve/);
@@ -314,7 +316,7 @@ async function everybody() {
     const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: width > 400 ? 900 : 844 }, colorScheme, bypassCSP: true, reducedMotion: "reduce" });
     await page.addScriptTag({ content: axe });
     for (const [path, text] of Object.entries(PAGES)) {
-      await page.evaluate((hash) => location.hash === hash || new Promise((resolve) => { addEventListener("hashchange", () => resolve()); location.hash = hash; }), `#/${path}`);
+      await go(page, `/${path}`);
       await see(page.getByRole("main"), text);
       await look(page, path.replaceAll("/", "-") || "world", width, colorScheme);
       if (path !== "state/combat/battle-0000") continue;
@@ -330,13 +332,13 @@ async function fewerRights() {
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Aggregates" }).click();
   const links = await page.getByRole("navigation", { name: "Pages" }).getByRole("link").allTextContents();
   assert.deepEqual(links, ["Node", "Aggregates", "Conflicts"]);
-  await page.goto(`${node}/#/state/hero/eve`);
+  await go(page, "/state/hero/eve");
   await see(page, "The history requires a token with the scope events:read.");
   assert.equal(await page.getByRole("button", { name: /Roll back/ }).count(), 0);
   await leave(page);
   const watcher = await visit(`${node}/#token=${watcherToken}`);
   await heading(watcher, "3 regions are up to date");
-  await watcher.goto(`${node}/#/state/sword/excalibur`);
+  await go(watcher, "/state/sword/excalibur");
   await see(watcher, /^Home \(owner region\): ap-south/);
   assert.equal(await watcher.getByLabel("New home").count(), 0);
   await leave(watcher);
@@ -358,7 +360,7 @@ async function operator() {
 }
 
 for (const group of [support, presentation, operator, large, longList, byTheStream, inTrouble, standby]) {
-  if (only.length === 0 || only.includes(group.name)) await group();
+  if (only.length === 0 || only.includes(group.name)) await group().catch(fail);
 }
 await browser.close();
 process.exit(0);

@@ -1,6 +1,6 @@
 // What the pages display without being asked, what they leave out, and whether it fits.
 import assert from "node:assert/strict";
-import { confirm, eventually, leave, look, request, see, settings, visit } from "./harness.mjs";
+import { confirm, eventually, go, leave, look, request, see, settings, visit } from "./harness.mjs";
 
 const { node, regions, operator } = settings;
 const ORIGIN = /[0-9a-f]{12}/;
@@ -28,7 +28,7 @@ async function rightsAndInternalEvents(page) {
   await eventually(() => gain(path, -10, regions["us-east"]).then((one) => one.state.gold), 80);
   await eventually(async () => (await request("GET", path)).state.gold, 80);
   const held = (await request("GET", path)).rights["/gold"].regions, table = page.getByRole("region", { name: "Bounded counters" });
-  await page.goto(`${node}/#${path}`);
+  await go(page, path);
   await eventually(() => table.locator("th, td").allTextContents(), ["Counter", "Minimum", "eu-west", "us-east", "gold", "0", String(held["eu-west"]), String(held["us-east"])]);
 
   await page.getByRole("button", { name: "gold", exact: true }).click();
@@ -38,7 +38,7 @@ async function rightsAndInternalEvents(page) {
   await see(page, "gs.rights.transfer by the node");
   await look(page, "rights");
 
-  await page.goto(`${node}/#/events`);
+  await go(page, "/events");
   await page.getByLabel("Aggregate type").fill("vault");
   await eventually(() => rows.locator("td:nth-child(3)").allTextContents(), ["gold.changed", "vault.opened"]);
   await page.getByLabel("Show internal events").check();
@@ -49,7 +49,7 @@ async function rightsAndInternalEvents(page) {
 /** The example is copied with the clipboard, and then judges writes and a delete. */
 async function luaExample(page) {
   await gain("/state/purse/p1", 5);
-  await page.goto(`${node}/#/rules/purse`);
+  await go(page, "/rules/purse");
   await page.locator(".example pre").selectText();
   await page.keyboard.press("Control+C");
   await page.getByRole("textbox", { name: /^Check function/ }).press("Control+V");
@@ -62,6 +62,27 @@ async function luaExample(page) {
   await request("DELETE", "/state/purse/p1");
 }
 
+/** A health condition that ends while the user types does not take the focus away. */
+async function focusStays(page) {
+  const actor = page.getByRole("searchbox", { name: "Actor" }), conditions = page.getByRole("region", { name: "Health conditions" });
+  await page.evaluate(() => {
+    const send = fetch;
+    globalThis.problems = [{ code: "held", region: null, since: new Date().toISOString(), detail: "events are quarantined", remedy: "wait" }];
+    globalThis.fetch = async (path, options) => {
+      const response = await send(path, options);
+      return path === "/health" ? Response.json({ ...await response.json(), problems: globalThis.problems }) : response;
+    };
+  });
+  await go(page, "/troubles");
+  await conditions.waitFor();
+  await actor.focus();
+  await page.evaluate(() => { globalThis.problems = []; });
+  await page.keyboard.type("a");
+  await conditions.waitFor({ state: "detached" });
+  await page.keyboard.type("da");
+  assert.equal(await actor.inputValue(), "ada");
+}
+
 async function analytics(page) {
   const at = (step) => new Date(Date.now() + 5000 * step).toISOString();
   await page.route("**/analytics/state?window=1m*", async (route) => { // a real forecast needs two minutes of history
@@ -69,7 +90,7 @@ async function analytics(page) {
     json.forecast.changesPerSecond = [1, 2, 3].map((step) => ({ at: at(step), expected: 0, low: 0, high: 4 * step }));
     await route.fulfill({ json });
   });
-  await page.goto(`${node}/#/analytics`);
+  await go(page, "/analytics");
   await see(page, "forecast 0/s (0/s to 12/s)");
   assert.ok(await page.locator(".chart .line.hue-0:not(.end)").evaluate((line) => line.getBBox().width) > 500, "the past is drawn at once");
   const cards = page.getByRole("region", { name: "Anomalies" }).locator(".cards > li");
@@ -95,6 +116,6 @@ async function charts() {
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, luaExample, analytics, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, luaExample, analytics, focusStays, charts]) await scenario(page);
   await leave(page);
 }

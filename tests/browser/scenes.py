@@ -27,16 +27,20 @@ def gain(by: int) -> dict[str, Any]:
     return {"op": "increment", "path": "/gold", "by": by}
 
 
-def post(node: Node, events: list[dict[str, Any]], subject: str = "tester") -> None:
-    """A node that is too busy is asked again."""
+def send(node: Node, method: str, path: str, body: dict[str, Any], status: int, subject: str = "tester") -> None:
+    """Sends a write, and repeats it while the node is too busy."""
     client, key = node.client(token(subject), timeout=SECONDS), {"Idempotency-Key": os.urandom(8).hex()}
 
     def taken() -> bool:
-        answer = client.call("POST", "/events", {"events": events}, key)
-        assert answer.status in (201, 503), answer
-        return bool(answer.status == 201)
-    wait_for("the events are taken", taken, SECONDS)
+        answer = client.call(method, path, body, key)
+        assert answer.status in (status, 503), answer
+        return bool(answer.status == status)
+    wait_for(f"{method} {path} succeeds", taken, SECONDS)
     client.close()
+
+
+def post(node: Node, events: list[dict[str, Any]], subject: str = "tester") -> None:
+    send(node, "POST", "/events", {"events": events}, 201, subject)
 
 
 def battles(cluster: Cluster, over: threading.Event) -> None:

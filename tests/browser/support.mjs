@@ -1,7 +1,7 @@
 // The scenarios of support staff on a player's page: edit, grant, ban and delete, each with a reason.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { MARKUP, confirm, eventually, leave, look, reasonsOf, request, see, settings, submit, visit } from "./harness.mjs";
+import { MARKUP, confirm, eventually, go, leave, look, reasonsOf, request, see, settings, submit, visit } from "./harness.mjs";
 
 const { node, regions, token, reader, agent, player, shots } = settings;
 const ZOE = "/state/account/zoe";
@@ -166,7 +166,7 @@ async function permissions() {
   for (const [bearer, expected] of [[reader, []], [agent, ["Grant …", ...last]], [token, ["Grant …", "Ban …", ...last]]]) {
     const page = await visit(`${node}/#token=${bearer}`);
     await page.getByRole("navigation", { name: "Pages" }).waitFor();
-    await page.goto(`${node}/#${ZOE}`);
+    await go(page, ZOE);
     await see(page, "distinct count");
     await eventually(() => actions(page).getByRole("button").allTextContents(), expected);
     assert.equal(await page.getByRole("button", { name: "Edit name" }).count(), bearer === reader ? 0 : 1);
@@ -182,9 +182,9 @@ async function permissions() {
 async function deletePlayer(page) {
   const late = await visit(`${node}/#token=${token}`);
   await late.getByRole("navigation", { name: "Pages" }).waitFor();
-  await late.goto(`${node}/#${ZOE}`);
+  await go(late, ZOE);
   await fillGrant(late, "5");
-  await page.goto(`${node}/#${ZOE}`);
+  await go(page, ZOE);
   await actions(page).getByRole("button", { name: "Delete" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete zoe" }).click(); // without a reason
   assert.equal(await statusOf(node + ZOE), 200);
@@ -201,7 +201,7 @@ async function deletePlayer(page) {
 async function editVolatile(page) {
   await request("PUT", "/schema/presence", { fields: {}, lifetime: { kind: "volatile", ttlSeconds: 600 } });
   await patch("/state/presence/zoe", [{ op: "set", path: "/zone", value: "cave" }]);
-  await page.goto(`${node}/#/state/presence/zoe`);
+  await go(page, "/state/presence/zoe");
   await fillEdit(page, "zone", null, { "New value": "town" });
   await confirm(page, "Apply", "stuck in a wall");
   assert.equal((await request("GET", "/state/presence/zoe")).state.zone, "town");
@@ -211,7 +211,7 @@ async function editVolatile(page) {
 async function exportAndErase(page) {
   const path = "/state/account/eve";
   await patch(path, [{ op: "set", path: "/name", value: "Evelyn" }]);
-  await page.goto(`${node}/#${path}`);
+  await go(page, path);
   await actions(page).getByRole("button", { name: "Export" }).click();
   const [file] = await Promise.all([page.waitForEvent("download"), confirm(page, "Download", "access request")]);
   assert.deepEqual(JSON.parse(await readFile(await file.path(), "utf8")).state, { name: "Evelyn" });
@@ -232,7 +232,7 @@ export async function support() {
   await createPlayer();
   const page = await visit(`${node}/#token=${token}`);
   await page.getByRole("navigation", { name: "Pages" }).waitFor();
-  await page.goto(`${node}/#${ZOE}`);
+  await go(page, ZOE);
   for (const scenario of [editEachType, exactIntegers, noLostUpdate, clearErrors, grantOnce, banAndUnban, auditLog, permissions, deletePlayer, editVolatile, exportAndErase]) await scenario(page);
   await leave(page);
 }

@@ -27,8 +27,7 @@ def check_sources():
 
 
 def write(node, aggregate, *ops, kind="quest.done"):
-    answer = node.call("PATCH", "/state/" + aggregate, {"ops": list(ops), "eventType": kind})
-    assert answer.status == 200, answer
+    scenes.send(node, "PATCH", "/state/" + aggregate, {"ops": list(ops), "eventType": kind}, 200)
 
 
 def play(cluster, over):

@@ -52,6 +52,12 @@ export async function aggregates(root, signal, parts) {
     if (error) draw();
     else load(true);
   };
+  /** Draws at once, because each control's handler has the filters of the last drawing. @param {typeof filters} next @param {string} by */
+  const change = (next, by) => {
+    [filters, order] = [next, by];
+    draw();
+    load(true);
+  };
   /** @param {SubmitEvent} event */
   const open = (event) => {
     event.preventDefault();
@@ -70,7 +76,7 @@ export async function aggregates(root, signal, parts) {
         h("form", { class: "search", role: "search", onsubmit: open },
           h("label", null, "ID or ID prefix", h("input", { type: "search", name: "id", oninput: search, placeholder: items[0]?.aggregateId, autocomplete: "off", spellcheck: "false" })),
           h("button", { class: "main" }, "Open")),
-        indexed(schema).length > 0 && find(schema, filters, order, (next, by) => { [filters, order] = [next, by]; load(true); }),
+        indexed(schema).length > 0 && find(schema, filters, order, change),
         error && h("p", { class: "error", role: "alert", "data-key": "error" }, error),
         first > 0 && h("button", { "data-key": "back", onclick: () => pages.turn(false) }, "Load previous"),
         h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Aggregates", "data-key": "list" }, h("table", { class: "list" },

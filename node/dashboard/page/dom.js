@@ -78,9 +78,17 @@ function morphChildren(from, to) {
     if (key !== null && !wanted.has(key)) child.remove();
     else if (key !== null) keyed.set(key, /** @type {Element} */ (child));
   }
-  let at = from.firstChild;
+  const plain = (/** @type {Node} */ parent) => [...parent.childNodes].filter((child) => keyOf(child) === null).length;
+  let at = from.firstChild, surplus = plain(from) - plain(to);
   for (const next of [...to.childNodes]) {
     const key = keyOf(next);
+    // Surplus nodes without a key are removed here, because otherwise their later siblings would be replaced or moved.
+    while (at && surplus > 0 && keyOf(at) === null && (key !== null ? keyed.has(key) : at.nodeName !== next.nodeName)) {
+      const gone = at;
+      at = at.nextSibling;
+      gone.remove();
+      surplus--;
+    }
     const match = key !== null ? keyed.get(key) : keyOf(at) === null ? at : null;
     if (match && match.nodeName === next.nodeName) {
       if (match === at) at = at.nextSibling;
@@ -88,6 +96,7 @@ function morphChildren(from, to) {
       morph(match, next);
     } else {
       from.insertBefore(next, at);
+      if (key === null) surplus++;
     }
   }
   while (at) {

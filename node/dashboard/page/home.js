@@ -47,12 +47,14 @@ export function homeOf(type, id, path, signal, draw) {
   let home = null;
   /** @type {Cluster | null} */
   let cluster = null;
-  let moved = "";
+  let moved = "", transfers = 0;
 
   /** Types without homes are asked about once. */
   async function look() {
     try {
-      home = await get(`${path}/home`, signal);
+      const before = transfers, found = await get(`${path}/home`, signal);
+      if (before !== transfers) return; // the response may be older than the transfer
+      home = found;
       if (may("sync:read")) cluster = await readCluster(signal);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
@@ -67,7 +69,7 @@ export function homeOf(type, id, path, signal, draw) {
     const done = await ask({ title: `Make ${region} the home of ${type} ${id}?`, button: "Transfer ownership",
       text: [h("p", null, "Ownership moves from ", named(home?.region ?? "the current home"), " to ", named(region), ". The state does not change."),
         h("p", { class: "quiet" }, "The next write in another region transfers ownership to that region.")],
-      act: async ({ options }) => { home = await call("POST", `${path}/home`, { region }, options); } });
+      act: async ({ options }) => { home = await call("POST", `${path}/home`, { region }, options); transfers++; } });
     if (done) moved = region;
     draw();
   };

@@ -38,6 +38,6 @@ export function choosePair(look, compare) {
   return names.length > 1 && h("span", { class: "buttons", "data-key": "pair" },
     h("button", { "aria-pressed": String(regions !== null), onclick: () => compare(regions ? null : names.slice(0, 2)) }, "Compare regions"),
     regions?.map((region, side) => h("select", { "aria-label": side === 0 ? "First region" : "Second region",
-      onchange: (/** @type {Event} */ event) => compare(regions.with(side, /** @type {HTMLSelectElement} */ (event.target).value)) },
+      onchange: (/** @type {Event} */ event) => compare((look.regions ?? regions).with(side, /** @type {HTMLSelectElement} */ (event.target).value)) },
     names.map((name) => h("option", { value: name, selected: name === region, "data-key": name }, name)))));
 }
