@@ -21,8 +21,8 @@ static void on_tick(uv_timer_t *timer) {
     loop->last_ms = now_ms;
 }
 
-static uint64_t turned_ms(const uv_loop_t *uv) {
-    return ((const struct loop *)uv)->turned_ms;
+uint64_t turned_ms(const uv_loop_t *loop) {
+    return ((const struct loop *)loop)->turned_ms;
 }
 
 uv_loop_t *loop_new(void) {
@@ -45,13 +45,17 @@ void loop_end(uv_loop_t *uv) {
 }
 
 struct client client_open(uv_loop_t *loop, const char *url, const char *region) {
-    struct client client = {.loop = loop};
+    return client_open_timed(loop, url, region, TIMEOUT_MS);
+}
+
+struct client client_open_timed(uv_loop_t *loop, const char *url, const char *region, uint32_t timeout_ms) {
+    struct client client = {.loop = loop, .timeout_ms = timeout_ms};
     struct gs_problem problem = {0};
     struct gs_redis_config config = {.loop = loop,
                                      .url = url,
                                      .cluster = gs_cluster_from_name("test"),
                                      .region = region,
-                                     .timeout_ms = TIMEOUT_MS,
+                                     .timeout_ms = timeout_ms,
                                      .breaker_threshold = THRESHOLD,
                                      .expiry_s = 600};
     if (gs_redis_open(&config, &client.redis, &problem) != 0) {
@@ -114,7 +118,7 @@ enum gs_redis_outcome outcome_of(struct client *client, const char *key, const c
     struct asked asked;
     ask(client, &asked, key, remembered);
     TURN_UNTIL(client, asked.answers > 0);
-    assert_in_range(asked.took_ms, 0, TIMEOUT_MS + SLACK_MS);
+    assert_in_range(asked.took_ms, 0, client->timeout_ms + SLACK_MS);
     assert_int_equal(asked.length, asked.outcome == GS_REDIS_HIT ? strlen(remembered) : 0);
     assert_memory_equal(asked.text, remembered, asked.length);
     return asked.outcome;

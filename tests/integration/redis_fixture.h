@@ -21,6 +21,7 @@ enum {
 struct client {
     uv_loop_t *loop;
     struct gs_redis *redis;
+    uint32_t timeout_ms;
     bool closed;
 };
 
@@ -50,8 +51,12 @@ struct asked {
 /* A loop that turns although nothing happens; at its end nothing may be left on it. */
 uv_loop_t *loop_new(void);
 void loop_end(uv_loop_t *loop);
+/* Monotonic time, without the time for which a busy machine has stalled the loop. */
+uint64_t turned_ms(const uv_loop_t *loop);
 
 struct client client_open(uv_loop_t *loop, const char *url, const char *region);
+/* With another timeout than TIMEOUT_MS. */
+struct client client_open_timed(uv_loop_t *loop, const char *url, const char *region, uint32_t timeout_ms);
 /* `closed` is set later. */
 void client_begin_close(struct client *client);
 void client_close(struct client *client);

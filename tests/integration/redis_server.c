@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -35,8 +36,35 @@ int set_up(void **state) {
     (void)snprintf(world->socket, sizeof world->socket, "%s/socket", world->folder);
     (void)snprintf(world->url, sizeof world->url, "unix://%s", world->socket);
     world->loop = loop_new();
+    uv_prepare_init(world->loop, &world->before_poll);
+    world->before_poll.data = world;
     *state = world;
     return 0;
+}
+
+static bool is_working(pid_t process) {
+    char path[32];
+    char line[128] = "";
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)process);
+    FILE *file = fopen(path, "r");
+    assert_non_null(file);
+    assert_non_null(fgets(line, sizeof line, file));
+    (void)fclose(file);
+    return strstr(line, ") R ") != NULL || strstr(line, ") D ") != NULL;
+}
+
+static void wait_for_server(uv_prepare_t *handle) {
+    const struct world *world = handle->data;
+    uint64_t end_ms = gs_mono_ms() + TURN_MS;
+    while (world->process > 0 && is_working(world->process) && gs_mono_ms() < end_ms) {
+        uv_sleep(1);
+    }
+}
+
+int set_up_in_step(void **state) {
+    set_up(state);
+    struct world *world = *state;
+    return uv_prepare_start(&world->before_poll, wait_for_server);
 }
 
 int tear_down(void **state) {
@@ -48,6 +76,7 @@ int tear_down(void **state) {
             client_close(clients[i]);
         }
     }
+    uv_close((uv_handle_t *)&world->before_poll, NULL);
     loop_end(world->loop);
     server_end(world);
     (void)snprintf(path, sizeof path, "%s/log", world->folder);

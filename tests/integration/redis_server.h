@@ -11,6 +11,7 @@ struct world {
     struct client client, other;
     char folder[64], socket[96], url[128];
     pid_t process;
+    uv_prepare_t before_poll;
 };
 
 /* `memory`: as Redis' maxmemory, "0" is no limit. `password`: "" is none. It ends with this process at the latest. */
@@ -20,6 +21,9 @@ void server_end(struct world *world);
 
 /* For cmocka. No server runs yet, and no client is open; both are ended. */
 int set_up(void **state);
+/* The same, but the loop polls only while the server sleeps or is stopped. The client polls once more before it counts
+ * a timeout, so a server that waits for a processor causes none. */
+int set_up_in_step(void **state);
 int tear_down(void **state);
 
 #endif

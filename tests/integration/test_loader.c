@@ -192,9 +192,9 @@ static void test_a_silent_store(void **state) {
 int main(void) {
     signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_core_gives_up_between_answers, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_redis_answers_the_core_before, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_silent_store, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_core_gives_up_between_answers, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_redis_answers_the_core_before, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_silent_store, set_up_in_step, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

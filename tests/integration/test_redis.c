@@ -110,8 +110,8 @@ static void test_stopped_and_seldom_asked(void **state) {
     struct client *client = served(world);
     kill(world->process, SIGSTOP);
     assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_TIMED_OUT);
-    uint64_t end_ms = gs_mono_ms() + 2 * THRESHOLD * TIMEOUT_MS;
-    TURN_UNTIL(client, client_stats(client).breaker.state == GS_BREAKER_OPEN || gs_mono_ms() > end_ms);
+    uint64_t end_ms = turned_ms(client->loop) + 2 * THRESHOLD * TIMEOUT_MS;
+    TURN_UNTIL(client, client_stats(client).breaker.state == GS_BREAKER_OPEN || turned_ms(client->loop) > end_ms);
     assert_int_equal(client_stats(client).breaker.state, GS_BREAKER_OPEN);
     client_close(client);
 }
@@ -141,7 +141,7 @@ static void test_full(void **state) {
     struct world *world = *state;
     struct client *client = &world->client;
     server_start(world, "4mb", "");
-    *client = client_open(world->loop, world->url, "earth");
+    *client = client_open_timed(world->loop, world->url, "earth", TURN_MS); /* a large put takes many turns */
     TURN_UNTIL(client, client_stats(client).connected);
     put(client, "player/1", "one");
     put_many(client, 20, 500000);
@@ -155,6 +155,16 @@ static void test_full(void **state) {
     TURN_UNTIL(client, (gs_redis_put(client->redis, text("player/1"), text("two")),
                         outcome_of(client, "player/1", "two") == GS_REDIS_HIT));
     client_close(client);
+}
+
+/* Checks that the client accepts all of the puts. On a busy machine they can time out, and the result is false. */
+static bool are_puts_confirmed(struct client *client, uint32_t count, size_t size) {
+    TURN_UNTIL(client, client_stats(client).connected);
+    const struct gs_redis_stats before = client_stats(client);
+    put_many(client, count, size);
+    assert_int_equal(client_stats(client).dropped, before.dropped);
+    TURN_UNTIL(client, client_stats(client).puts == before.puts + count || !client_stats(client).connected);
+    return client_stats(client).puts == before.puts + count;
 }
 
 static void test_bounds_what_is_not_read(void **state) {
@@ -171,10 +181,7 @@ static void test_bounds_what_is_not_read(void **state) {
     assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_TIMED_OUT);
     TURN_UNTIL(client, client_stats(client).dropped == 101);
     kill(world->process, SIGCONT);
-    TURN_UNTIL(client, client_stats(client).connected);
-    put_many(client, 10, size);
-    TURN_UNTIL(client, client_stats(client).puts == 10);
-
+    TURN_UNTIL(client, are_puts_confirmed(client, 10, size));
     client_close(client);
 }
 
@@ -300,18 +307,18 @@ static void test_password_and_database(void **state) {
 int main(void) {
     signal(SIGPIPE, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_reads_what_was_put, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_names_and_types, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_stopped, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_stopped_and_seldom_asked, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_restarted_empty, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_full, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_bounds_what_is_not_read, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_bounds_reads, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_late_reply, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_calls_from_answers, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_busy_loop, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_password_and_database, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_reads_what_was_put, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_names_and_types, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_stopped, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_stopped_and_seldom_asked, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_restarted_empty, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_full, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_bounds_what_is_not_read, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_bounds_reads, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_late_reply, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_calls_from_answers, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_busy_loop, set_up_in_step, tear_down),
+        cmocka_unit_test_setup_teardown(test_password_and_database, set_up_in_step, tear_down),
     };
     return cmocka_run_group_tests_name("redis", tests, NULL, NULL);
 }

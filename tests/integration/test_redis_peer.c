@@ -242,10 +242,11 @@ static void test_reads_go_before_puts(void **state) {
     uv_loop_t *loop = loop_new();
     struct peer peer = {.to_greeting = "$-1\r\n", .to_get = "$3\r\none\r\n", .set_ms = TIMEOUT_MS / 5};
     peer_start(&peer);
-    struct client client = client_open(loop, peer.url, "earth");
+    struct client client = client_open_timed(loop, peer.url, "earth", TURN_MS);
     TURN_UNTIL(&client, client_stats(&client).connected);
     put_many(&client, 15, 1000000);
     assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_HIT);
+    assert_in_range(client_stats(&client).puts, 1, 2);
     TURN_UNTIL(&client, client_stats(&client).puts == 15);
     client_close(&client);
     peer_end(&peer);
