@@ -253,9 +253,9 @@ class Run:
         if test.result == "failed":
             test.may_repeat = test.suite in WAITING and status == 1 and not was_stopped \
                 and only_waits_expired(test.output)
-            ended = f"stopped after {test.seconds:.0f} s" if was_stopped else f"status {status}"
-            test.output += f"\n{ended}"
-            self.row(test.title, f"FAILED: {ended}", test.cpu_s)
+            test.ending = f"stopped after {test.seconds:.0f} s" if was_stopped else f"status {status}"
+            test.output += f"\n{test.ending}"
+            self.row(test.title, f"FAILED: {test.ending}", test.cpu_s)
 
     def repeat(self) -> None:
         """Gives a second try, on a quiet machine, to cluster tests that failed only because a wait ran out."""

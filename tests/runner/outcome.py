@@ -13,6 +13,10 @@ OTHER_FAILURE = re.compile(r"^\[  (ERROR|FAILED) +\]|^--- \S+ ended with |^UNEXP
 EXCEPTION = re.compile(r"Traceback \(most recent call last\):\n(?:[ \t].*\n)*([\w.]*)")
 # WaitExpired is raised by tests/support/waits.py, TimeoutError by sockets, TimeoutExpired by subprocess.
 WAIT_EXCEPTIONS = {"WaitExpired", "TimeoutError", "TimeoutExpired"}
+# The name of a failed unittest case, and its report.
+UNITTEST_FAILURE = re.compile(r"^={70}\n(?:FAIL|ERROR): (\w+).*?\n-{70}\n(.*?)(?=^={70}|^-{70}|\Z)",
+                              re.MULTILINE | re.DOTALL)
+CASE_WIDTH_MIN = 120
 # A test that runs other tests (tests/mutants) reports each second try in a line that begins with this.
 SECOND_TRY = "second try: "
 
@@ -57,12 +61,27 @@ REASONS = (
 )
 
 
-def why(output: str) -> str:
+def why(output: str, width: int = 400) -> str:
     """The line of a failed test that says most."""
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     for pattern in REASONS:
         for at, line in enumerate(lines):
             if re.search(pattern, line):
                 more = lines[at + 1] if at + 1 < len(lines) and lines[at + 1].startswith("[   LINE") else ""
-                return f"{line} {more}".strip()[:400]
-    return lines[-1][:400] if lines else "it said nothing"
+                return f"{line} {more}".strip()[:width]
+    return lines[-1][:width] if lines else "it said nothing"
+
+
+def failed_cases(output: str, width: int) -> str:
+    """One line of at most `width` characters that names the failed cases, each with its place and reason."""
+    cases = []
+    for name, report in UNITTEST_FAILURE.findall(output):
+        places = re.findall(rf'([^/"]+)", line (\d+), in {name}$', report, re.MULTILINE)
+        place = " at " + ":".join(places[0]) if places else ""
+        cases.append(f"{name}{place}: {why(report, width)}")
+    if not cases or SANITIZER_REPORT.search(output):
+        names = ", ".join(dict.fromkeys(re.findall(r"^\[  FAILED  \] (\w+)$", output, re.MULTILINE)))
+        cases.insert(0, f"{names}: {why(output, width)}" if names else why(output, width))
+    shown = cases[:max(1, width // CASE_WIDTH_MIN)]
+    more = f" | and {len(cases) - len(shown)} more" if len(cases) > len(shown) else ""
+    return " | ".join(case[:(width - len(more)) // len(shown) - len(" | ")] for case in shown) + more

@@ -20,6 +20,7 @@ class Test:
         self.directory: str = entry["workdir"] or folder
         self.result = NOT_STARTED  # or "passed", "skipped", "failed"
         self.seconds, self.cpu_s, self.output = 0.0, 0.0, ""
+        self.ending = "no exit status"  # of its last failed try
         self.may_repeat = False
         self.first_output = ""  # of the first try, if there was a second
 

@@ -3,11 +3,13 @@ import collections
 import textwrap
 from typing import Iterable, List
 
-from .outcome import inner_second_tries, skipped_cases, why
+from .outcome import CASE_WIDTH_MIN, failed_cases, inner_second_tries, skipped_cases, why
 from .record import NOT_STARTED, Test
 
 SLOWEST = 10
 TAIL_LINES = 30
+# CI services may retain only the last 4 KB of the output, so the failed tests share this many characters.
+FAILED_WIDTH, LINE_WIDTH_MIN, LINE_WIDTH_MAX = 3000, 150, 1000
 
 
 def counted(tests: List[Test]) -> str:
@@ -28,6 +30,14 @@ def print_section(title: str, lines: List[str]) -> None:
 
 def wrapped(names: Iterable[str]) -> List[str]:
     return textwrap.wrap(", ".join(sorted(names)), 116, break_on_hyphens=False)
+
+
+def failure_lines(tests: List[Test], problems: List[str]) -> List[str]:
+    """One line for each failed test and each problem. The first line of a problem is its name."""
+    failed = [(f"{test.title} ({test.ending})", test.output) for test in tests if test.result == "failed"]
+    failed += [(name.lstrip("- "), text) for name, _, text in (problem.partition("\n") for problem in problems)]
+    width = max(LINE_WIDTH_MIN, min(LINE_WIDTH_MAX, FAILED_WIDTH // max(1, len(failed))))
+    return [f"{title}: {failed_cases(output, max(CASE_WIDTH_MIN, width - len(title)))}" for title, output in failed]
 
 
 def print_summary(tests: List[Test], problems: List[str], left_out: Iterable[str], footer: str) -> int:
@@ -54,7 +64,7 @@ def print_summary(tests: List[Test], problems: List[str], left_out: Iterable[str
     print_section("Skipped", [f"{test.title}: {why(test.output)}" for test in tests if test.result == "skipped"])
     print_section("Not started", wrapped(test.title for test in tests if test.result == NOT_STARTED))
     print_section("Tried a second time after a wait ran out", retried)
-    print_section("Failed", [test.title for test in tests if test.result == "failed"])
+    print_section("Failed", failure_lines(tests, problems))
     results = collections.Counter(test.result for test in tests)
     results["failed"] += len(problems)
     results["retried"] = len(retried)

@@ -126,6 +126,23 @@ class Runner(unittest.TestCase):
                      "plain integration cmocka: test_full_disk", "share:\n  integration elsewhere\n"):
             self.assertIn(line, self.output)
 
+    def test_the_end_of_the_output_names_failed_cases_and_their_reasons(self):
+        tests = [self.program("two", "pass", "'''A title.'''\nself.assertEqual(1, 2)", "raise KeyError('gold')"),
+                 self.program("many", *["self.fail('x' * 5000)"] * 30),
+                 self.program("cmocka", "print('\\n[  ERROR   ] --- 3 != 0\\n[   LINE   ] --- a.c:7\\n'\n"
+                                        "      '[  FAILED  ] test_full', flush=True); os._exit(1)"),
+                 self.program("script", "print('\\nTypeError: x\\nFAILED: find: no row', flush=True); os._exit(1)")]
+        self.run_.problems.append("--- asan build\nninja\na.c:1: error: no such member")
+        self.assertEqual(self.play(*tests), (1, "1 passed, 5 failed"))
+        two, many, *others = self.output[-3500:].partition("\nFailed:\n")[2].splitlines()[:5]
+        self.assertRegex(two, r"two \(status 1\): test_2 at two.py:\d+: KeyError: 'gold' \| "
+                              r"test_1 at two.py:\d+: AssertionError: 1 != 2$")
+        self.assertRegex(many, r"test_0 at many.py:\d+: AssertionError: x+ .* and 26 more$")
+        self.assertEqual(others, [
+            "  plain integration cmocka (status 1): test_full: [  ERROR   ] --- 3 != 0 [   LINE   ] --- a.c:7",
+            "  plain integration script (status 1): FAILED: find: no row",
+            "  asan build: a.c:1: error: no such member"])
+
     def test_second_tries_within_a_test_are_counted(self):
         test = self.program("mutants", "print('\\nsecond try: script a.py')")
         self.assertEqual(self.play(test), (0, "2 passed, 0 failed, 1 retried"))

@@ -4,12 +4,15 @@ from __future__ import annotations
 import fcntl
 import filecmp
 import os
+import re
 import shutil
 import subprocess
 import sys
 
 # What this machine trusts; node by itself knows only the authorities that came with it.
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
+# Of Node.js, of tsc and eslint, and of Playwright.
+ERROR_LINE = r"^\w*Error\b| error |Timeout \d+ms exceeded|- waiting for"
 
 
 def run(folder: str, *command: str) -> None:
@@ -19,7 +22,10 @@ def run(folder: str, *command: str) -> None:
     if done.returncode != 0:
         said = [line for line in done.stdout.splitlines() if not line.startswith(("npm WARN", "npm notice"))]
         reasons = [line for line in said if "reason:" in line][:1]
-        sys.exit("\n".join([*said[-40:], f"FAILED: {' '.join(command)} ended with {done.returncode}", *reasons]))
+        errors = [line.strip() for line in said if re.search(ERROR_LINE, line)][:3]
+        places = dict.fromkeys(re.findall(r"[\w.-]+\.mjs:\d+", done.stdout))
+        failure = [f"FAILED: {' '.join(command)[:60]} ended with {done.returncode}", *list(places)[:4], *errors]
+        sys.exit("\n".join([*said[-40:], "; ".join(failure), *reasons]))
 
 
 def is_copy(original: str, copy: str) -> bool:
