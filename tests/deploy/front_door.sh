@@ -58,6 +58,23 @@ count_running() {
     running | wc -l
 }
 
+# crash PID_FILE: kills a node, and waits until it has ended, which takes a while on a busy machine.
+crash() {
+    local process
+    process=$(<"$1")
+    kill -KILL "$process"
+    while grep -qs '^State:.[^Z]' "/proc/$process/task/"*/status; do sleep 0.1; done
+}
+
+# soon COMMAND…: repeats the command until it succeeds, for up to a minute. Variables that it sets are lost.
+soon() {
+    local deadline=$((SECONDS + 60))
+    until ("$@") 2>/dev/null; do
+        ((SECONDS < deadline)) || { "$@"; return; }
+        sleep 0.2
+    done
+}
+
 copy_sources() {
     local -a files=()
     cd "$source"
@@ -96,9 +113,10 @@ check_busy_port() {
     local port=$((UP_FIRST_PORT + 12))
     python3 -c 'import socket, sys, time
 s = socket.create_server(("127.0.0.1", int(sys.argv[1])))
-time.sleep(600)' "$port" &
+print("listening", flush=True)
+time.sleep(600)' "$port" >"$home/squatter" &
     squatter=$!
-    while python3 "$copy/deploy/port.py" "$port" >/dev/null; do sleep 0.1; done
+    soon test -s "$home/squatter" || fail "the port $port could not be occupied"
     expect 1 "$copy/deploy/up.sh" --no-demo
     [[ $complained == *"port $port is in use by "*"(process $squatter)"* && $complained != *$'\n'* ]] ||
         fail "busy port: $complained"
@@ -163,7 +181,7 @@ check_again() {
     secrets=$(cat "$cluster"/{jwt-secret,trust,*/key} | sha256sum)
     expect 0 "$copy/deploy/up.sh" --no-demo
     [[ $(running) == "$before" ]] || fail "a second run touched running nodes"
-    kill -KILL "$(<"$cluster/us-east/pid")"
+    crash "$cluster/us-east/pid"
     expect 0 "$copy/deploy/up.sh" --no-demo
     (($(count_running) == 3)) || fail "the killed node did not come back"
     [[ $(cat "$cluster"/{jwt-secret,trust,*/key} | sha256sum) == "$secrets" ]] || fail "a secret changed"
@@ -213,8 +231,8 @@ check_tls() {
     expect 0 "$copy/deploy/up.sh" --no-demo --tls
     [[ $(<"$cluster/eu-west/proxy.pid") == "$before" ]] || fail "the proxy was not reloaded but replaced"
     [[ $(openssl x509 -noout -serial -in "$cluster/tls/certificate.pem") != "$serial" ]] || fail "no new certificate"
-    fetch 200 "$url/health" # with the new one
-    kill -KILL "$(<"$cluster/eu-west/pid")"
+    soon fetch 200 "$url/health" # with the new one, once the former worker has stopped accepting connections
+    crash "$cluster/eu-west/pid"
     sleep 2
     fetch 503 -H 'X-Request-Id: away' -D "$home/head" "$url/health"
     [[ $(<"$home/body") == *'"code":"shutting_down"'*'"requestId":"away"}' ]] || fail "away: $(<"$home/body")"
@@ -264,6 +282,10 @@ check_postgres() {
     ((count == 1)) || fail "the data did not survive"
 }
 
+uses_redis() {
+    curl -fsS --noproxy '*' "http://127.0.0.1:$1/health" | grep -q '"cache":{"status":"ok","redis":{"breaker":"closed"'
+}
+
 # Each region with a Redis of its own, which goes with its node and comes again with it.
 check_redis() {
     local try port process servers
@@ -273,8 +295,7 @@ check_redis() {
         expect 0 "$copy/deploy/up.sh" --no-demo $try
         [[ $said == *"eu-west: Redis (process "* && $said == *CONVERGED* ]] || fail "up $try: $said"
         for port in "$UP_FIRST_PORT" $((UP_FIRST_PORT + 10)) $((UP_FIRST_PORT + 20)); do
-            curl -fsS --noproxy '*' "http://127.0.0.1:$port/health" |
-                grep -q '"cache":{"status":"ok","redis":{"breaker":"closed"' || fail "the node on $port has no Redis"
+            soon uses_redis "$port" || fail "the node on $port has no Redis"
         done
         servers=$(cat "$cluster"/*/redis.pid)
         (($(wc -w <<<"$servers") == 3)) || fail "not three servers: $servers"
@@ -319,7 +340,7 @@ check_standby() {
     [[ $said == *'"code":"unauthorized"'* ]] || fail "the stream port does not reach the node: $said"
     active_of eu-west "$UP_FIRST_PORT"
     killed=$active proxy=$(<"$cluster/eu-west/proxy.pid")
-    kill -KILL "$(<"$cluster/eu-west/$killed/pid")"
+    crash "$cluster/eu-west/$killed/pid"
     while [[ $active == "$killed" ]]; do active_of eu-west "$UP_FIRST_PORT"; done
     said=$(curl -s --noproxy '*' -H "Authorization: Bearer $(<"$cluster/token")" \
         "http://127.0.0.1:$UP_FIRST_PORT/state/player/me")

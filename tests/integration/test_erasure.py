@@ -129,7 +129,7 @@ class Erasure(unittest.TestCase):
     def test_every_region_hides_it(self):
         self.play()
         self.ok(self.eu, "PUT", "/subscriptions/work", {"from": "start"})
-        self.assertIn(MARK, json.dumps(self.ok(self.eu, "POST", "/subscriptions/work/take", {})))
+        self.assertIn(MARK, json.dumps(self.ok(self.eu, "POST", "/subscriptions/work/take", {"waitMs": 10000})))
         self.assertIn(MARK, json.dumps(self.ok(self.eu, "GET", "/conflicts")))
         self.assertIn("maxSize", json.dumps(self.ok(self.eu, "GET", "/state/gs.violation")))
         self.assertEqual(self.eu.call("GET", ADA + "/erase").status, 404)
@@ -152,7 +152,7 @@ class Erasure(unittest.TestCase):
             self.assertEqual(self.progress(node),
                              {**decision, "region": node.region, "status": "completed", "eventsLeftOnDisk": 5})
         self.ok(self.us, "PUT", "/subscriptions/later", {"from": "start"})
-        taken = self.ok(self.us, "POST", "/subscriptions/later/take", {})
+        taken = self.ok(self.us, "POST", "/subscriptions/later/take", {"waitMs": 10000})
         self.assertIn('"erased": true', json.dumps(taken))
         self.assertNotIn(MARK, json.dumps(taken))
         backtest = self.ok(self.us, "POST", "/rules/check", {"type": "hero", "schema": {"closed": True}})
@@ -199,12 +199,15 @@ class Erasure(unittest.TestCase):
             socket.subscribe("s", "hero/ada", **options)
             return socket
 
-        self.write(self.eu, put("/level", 1))
-        self.cluster.wait_converged()
-        before = self.ok(self.us, "GET", "/events?limit=1000")["next"]
-        self.write(self.eu, put("/name", MARK))
-        self.cluster.wait_converged()
-        now = self.ok(self.us, "GET", "/events?limit=1000")["next"]
+        def cursor_after(op):
+            def read():
+                page = self.ok(self.us, "GET", "/events?limit=1000")
+                return any(event.get("ops") == [op] for event in page["events"]) and page["next"]
+            self.write(self.eu, op)
+            self.cluster.wait_converged()
+            return wait_for("the event is in the feed", read)
+
+        before, now = cursor_after(put("/level", 1)), cursor_after(put("/name", MARK))
         kinds = ({"content": "state"}, {"content": "changes"}, {"content": "versions"},
                  {"content": "changes", "fields": ["/level"]})
         self.assertIn(MARK, json.dumps(listen(content="changes", since=before).receive()))

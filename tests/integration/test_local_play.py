@@ -86,6 +86,13 @@ class Outages(unittest.TestCase):
     def patch(self, region, player, *ops, headers=None):
         return self.cluster[region].call("PATCH", "/state/player/" + player, {"ops": list(ops)}, headers)
 
+    def patch_when_reachable(self, region, player, *ops):
+        """A loaded machine can make a linked region look unreachable."""
+        def attempt():
+            answer = self.patch(region, player, *ops, headers=PATIENT)
+            return answer.json.get("reason") != "unreachable" and answer
+        return wait_for("the other regions are reachable", attempt, 60)
+
     def test_a_game_goes_on_while_all_other_regions_are_down(self):
         game = GameServer(self.eu)
         self.addCleanup(game.close)
@@ -114,7 +121,7 @@ class Outages(unittest.TestCase):
         self.cluster.wait_converged()
         for number, player in enumerate(players):
             earning = [gold(1)] if number % 2 else []
-            self.assertEqual(self.patch(EU, player, *earning, gold(-1), headers=PATIENT).status, 200)
+            self.assertEqual(self.patch_when_reachable(EU, player, *earning, gold(-1)).status, 200)
         for player in players:
             wait_decides(self.eu, "player/" + player)
         self.network.cut_all()

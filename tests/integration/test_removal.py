@@ -106,9 +106,9 @@ class Case(unittest.TestCase):
             return {}
 
     def wait_completed(self, node, hero="gone"):
-        wait_for(lambda: f"{node.region} has removed {hero}: {self.status(node, hero)} {node.log()[-2000:]}",
-                 lambda: self.status(node, hero).get("status") == "completed", PATIENCE)
-        self.assertEqual(self.status(node, hero)["eventsLeftOnDisk"], 0)
+        status = wait_for(lambda: f"{node.region} has removed {hero}: {self.status(node, hero)} {node.log()[-2000:]}",
+                          lambda: (found := self.status(node, hero)).get("status") == "completed" and found, PATIENCE)
+        self.assertEqual(status["eventsLeftOnDisk"], 0)
 
     def assert_removed(self, found):
         self.assertIn("stays", found)
@@ -237,7 +237,7 @@ class Regions(Case):
             installed = ap.log().count("a snapshot was installed")
             ap.start()
             self.wait_completed(ap)
-            self.assertGreater(ap.log().count("a snapshot was installed"), installed)
+            wait_for("the snapshot is logged", lambda: ap.log().count("a snapshot was installed") > installed)
             self.assert_removed(marks_in_files(ap))
             for node in (us, ap):
                 self.assert_verifies(cluster, node)
