@@ -83,6 +83,23 @@ async function focusStays(page) {
   assert.equal(await actor.inputValue(), "ada");
 }
 
+/** The longest status of a peer does not widen the page on a phone. */
+async function mapFits() {
+  const page = await visit(`${node}/#token=${operator}`, { viewport: { width: 390, height: 844 }, reducedMotion: "reduce" });
+  await page.evaluate(() => {
+    const send = fetch;
+    globalThis.fetch = async (path, options) => {
+      const response = await send(path, options);
+      if (path !== "/cluster" || !response.ok) return response;
+      const cluster = await response.json();
+      return Response.json({ ...cluster, peers: cluster.peers.map((peer) => ({ ...peer, reach: "indirect", via: "ap-south" })) });
+    };
+  });
+  await see(page.locator(".map li").filter({ has: page.getByText("ap-south", { exact: true }) }), "reachable through ap-south");
+  await look(page, "indirect", 390);
+  await leave(page);
+}
+
 async function analytics(page) {
   const at = (step) => new Date(Date.now() + 5000 * step).toISOString();
   await page.route("**/analytics/state?window=1m*", async (route) => { // a real forecast needs two minutes of history
@@ -116,6 +133,6 @@ async function charts() {
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, luaExample, analytics, focusStays, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, luaExample, analytics, focusStays, mapFits, charts]) await scenario(page);
   await leave(page);
 }

@@ -1,6 +1,6 @@
 // The dashboard behind a router. test_dashboard_shards.py stops shard 1 at the word "stop", and starts it at "start".
 import assert from "node:assert/strict";
-import { browser, confirm, eventually, heading, leave, look, request, see, settings, submit, tell, visit } from "./harness.mjs";
+import { browser, confirm, eventually, fail, heading, leave, look, request, see, settings, submit, tell, visit } from "./harness.mjs";
 
 const { node, single, ids, token } = settings;
 const statuses = (path) => Promise.all([0, 1, 2].map(async (shard) =>
@@ -73,8 +73,8 @@ async function withoutTheRouter() {
 for (const shard of [0, 1, 2]) await name(shard, `Ada of ${shard}`);
 const page = await visit(`${node}/?shard=0#token=${token}`);
 await selected(page, 0);
-for (const scenario of [browse, banWhileOneIsDown, applySchema, overviewWhileTheSelectedOneIsDown]) await scenario(page);
+for (const scenario of [browse, banWhileOneIsDown, applySchema, overviewWhileTheSelectedOneIsDown]) await scenario(page).catch(fail);
 await leave(page);
-await withoutTheRouter();
+await withoutTheRouter().catch(fail);
 await browser.close();
 process.exit(0);
