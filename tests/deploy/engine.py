@@ -22,8 +22,9 @@ class Engine:
         (HOME / "shm").chmod(0o1777)
         (HOME / "hosts").write_text("127.0.0.1 localhost\n")
         (root / "etc/hosts").touch()
-        tool("ip", "-batch", "-", text=f"link set lo up\nlink add name switch type bridge\nlink set switch up\n"
-                                       f"address add {HOST}/24 dev switch\n")
+        # Without a fixed MAC address, the bridge adopts that of a new port, and running containers cannot reach it.
+        tool("ip", "-batch", "-", text="link set lo up\nlink add name switch address 02:00:00:00:00:01 type bridge\n"
+                                       f"link set switch up\naddress add {HOST}/24 dev switch\n")
 
     def name(self, name, address):
         """Makes a host name resolve in all containers."""
