@@ -140,9 +140,7 @@ int gs_cli_drain(int argc, char **argv) {
     while (status == 0 && gs_shards_next(&shards)) {
         gs_shards_record(&shards, ask(url, shards.token, shards.current, name, ends));
     }
-    const char *advice = ends ? GS_SHARDS_REPEAT
-                              : "do not stop the region yet; drain each failed shard with --shard and the URL of its "
-                                "node, because the router does not forward to a node that is draining";
+    const char *advice = ends ? GS_SHARDS_REPEAT : "do not stop the region yet; " GS_SHARDS_REPEAT;
     status = status != 0 ? status : gs_shards_finish(&shards, advice);
     gs_buffer_close(&token);
     return status;

@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 enum { CONNECTIONS_MAX = 256, BATCH_MAX = 1000 };
@@ -290,7 +291,11 @@ static int replay_trace(struct replay *replay, const struct wanted *wanted) {
                                .url = replay->urls[0],
                                .token = (const char *)replay->token.bytes,
                                .option = wanted->shard};
+    struct stat file;
     int status = gs_shards_select_all(&shards);
+    if (status == 0 && gs_shards_are_several(&shards) && stat(wanted->path, &file) == 0 && !S_ISREG(file.st_mode)) {
+        return gs_cli_usage("replay", "%s is read once for each shard, so it must be a regular file", wanted->path);
+    }
     while (status == 0 && gs_shards_next(&shards)) {
         replay->shard = shards.current;
         gs_shards_record(&shards, replay_shard(replay, wanted));

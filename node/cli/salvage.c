@@ -6,6 +6,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/model/shard_cluster.h"
+#include "node/runtime/recovery/recovery.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -50,12 +51,25 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
     return 0;
 }
 
+/* With the wrong shard, every record would count as damaged. The log's cluster id replaces a lost or damaged row. */
+static int find_shard(const struct task *task, struct gs_store *store, struct gs_shard *shard) {
+    gs_cluster logged;
+    int error = store->methods->read_shard != NULL ? store->methods->read_shard(store, shard) : 0;
+    if (error != GS_ENOTFOUND && error != GS_ECORRUPT) {
+        return error;
+    }
+    if (gs_recover_cluster(store, &logged) == 0) {
+        (void)gs_shard_of_cluster(task->cluster, &logged, shard);
+    }
+    return 0;
+}
+
 static int salvage_store(const struct task *task, struct gs_store *store) {
     struct gs_shard shard = {0};
     struct gs_salvage salvage = {0};
-    int error = store->methods->read_shard != NULL ? store->methods->read_shard(store, &shard) : 0;
+    int error = find_shard(task, store, &shard);
     const gs_cluster cluster = gs_shard_cluster(task->cluster, shard);
-    error = error != 0 && error != GS_ENOTFOUND ? error : gs_salvage_look(store, &cluster, &task->trust, &salvage);
+    error = error != 0 ? error : gs_salvage_look(store, &cluster, &task->trust, &salvage);
     if (error != 0) {
         return gs_cli_fail("salvage", "cannot scan the log: %s", gs_error_message(error));
     }

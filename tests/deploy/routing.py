@@ -25,7 +25,8 @@ class Echo(http.server.BaseHTTPRequestHandler):
             body += self.rfile.read(size + 2)[:size]
             if size == 0:
                 break
-        text = json.dumps({"status": "ok", "mock": self.server, "crc": zlib.crc32(body)}, separators=(",", ":"))
+        role = {"role": "standby"} if self.server == STANDBY else {}
+        text = json.dumps({"status": "ok", "mock": self.server, "crc": zlib.crc32(body), **role}, separators=(",", ":"))
         self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
 
     do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = respond
@@ -51,6 +52,7 @@ def start_mocks(count):
 
 MOCKS = start_mocks(65)
 STREAM = 64  # the mock that is every shard's stream port
+STANDBY = 63  # the mock whose health document has the role of a standby
 
 
 def line(shard):
@@ -200,6 +202,13 @@ class Configurations(unittest.TestCase):
             self.assertIn("Shard", response.headers["access-control-expose-headers"])
             wait_for("the router responds to the preflight",
                      lambda: router.call("OPTIONS", f"/events?shard={shard}", None, PREFLIGHT).status == 204)
+
+    def test_a_drain_goes_to_the_active_process(self):
+        router = self.enterContext(Router([f"{line(STANDBY)} {line(0)}", f"{line(1)} {line(STANDBY)}"]))
+        for shard, standby in enumerate("ab"):
+            router.wait_logged(f"drain_{shard}/{standby} is DOWN")
+            for method in ("POST", "DELETE"):
+                self.assertEqual(outcome(router, method, f"/cluster/drain?shard={shard}"), shard)
 
     def test_the_log_has_the_shard_and_a_valid_traceparent(self):
         router, trace = self.enterContext(Router([unused(), unused()])), f"00-{'a' * 32}-{'b' * 16}-01"

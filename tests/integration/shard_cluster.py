@@ -30,10 +30,11 @@ def addresses_of(*nodes):
 
 
 class Router:
-    """HAProxy with the generated configuration. `addresses` has one text for each shard; `settings` are variables."""
+    """HAProxy with the generated configuration. `addresses` has one text for each shard; `settings` are variables.
+    With `is_patient`, a node without a standby does not count as down when a busy machine delays its health check."""
 
-    def __init__(self, addresses, options=(), **settings):
-        self.port, self.options = free_port(), options
+    def __init__(self, addresses, options=(), is_patient=False, **settings):
+        self.port, self.options, self.is_patient = free_port(), options, is_patient
         self.url = f"http://127.0.0.1:{self.port}"
         self.directory = tempfile.TemporaryDirectory(prefix="gs-router-")
         self.configuration = pathlib.Path(self.directory.name, "haproxy.cfg")
@@ -52,7 +53,10 @@ class Router:
 
     def configure(self, addresses):
         lines = "".join(f"{shard} {line}\n" for shard, line in enumerate(addresses))
-        self.configuration.write_bytes(subprocess.check_output([GENERATOR, *self.options], input=lines.encode()))
+        text = subprocess.check_output([GENERATOR, *self.options], input=lines, encoding="utf-8")
+        if self.is_patient:
+            text = text.replace("\ndefaults\n", f"\ndefaults\n    timeout check {PATIENCE}s\n")
+        self.configuration.write_text(text, encoding="utf-8")
 
     def reload(self, addresses):
         """Returns when the process with the previous configuration has exited."""
@@ -105,7 +109,7 @@ class ShardCluster:
                            for shard in range(shards)]
             self.routers = {
                 region: stack.enter_context(Router([addresses_of(shard[region]) for shard in self.shards],
-                                                   **(router_settings or {})))
+                                                   is_patient=True, **(router_settings or {})))
                 for region in regions}
             for router, shard in itertools.product(self.routers.values(), range(shards)):
                 router.wait_serves(shard)

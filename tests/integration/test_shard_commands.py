@@ -52,10 +52,12 @@ class Case(unittest.TestCase):
 
     @contextlib.contextmanager
     def without(self, shard):
+        start = len(self.router.log())
         self.node(shard).stop()
         try:
             yield
-        finally:
+        finally:  # a failed health check must not take effect after the restart
+            self.router.wait_logged(f"node_{shard}/node is DOWN", start)
             self.node(shard).start()
             self.router.wait_serves(shard)
 
@@ -220,6 +222,7 @@ class TwoRegions(Case):
             {"aggregateType": "player", "aggregateId": id_in(number % 3, 3), "eventType": "played",
              "region": number % 2, "ops": [{"op": "increment", "path": "/gold", "by": 1}]}) + "\n"
             for number in range(13)))
+        self.assertIn("must be a regular file", self.command("replay", "/dev/null", status=2).stderr)
         results = self.lines("replay", trace, "--url", other, "--batch", 10, "--json")
         self.assertEqual([(one["shard"], one["sent"], one["converged"]) for one in results],
                          [(0, 5, True), (1, 4, True), (2, 4, True)])
@@ -235,6 +238,12 @@ class TwoRegions(Case):
                          [f"shard {shard}: us-east is drained" for shard in SHARDS])
         for shard in SHARDS:
             self.assertEqual(self.node(shard, US).call("GET", "/cluster").json["drains"][0]["region"], US)
+        wait_for("the router rejects ordinary requests to the drained nodes", lambda: all(
+            self.sharded.routers[US].call("GET", f"/cluster?shard={shard}").status == 503 for shard in SHARDS),
+            PATIENCE)
+        self.assertEqual(self.command("drain", url=other).stdout, drained)
+        self.command("drain", "--end", "--shard", 0, url=other)
+        self.sharded.routers[US].wait_serves(0)
 
         self.command("retire", US, "--shard", 1)
         wait_for("shard 1 has retired the region",
