@@ -410,6 +410,11 @@ class Stores(Case):
         self.assertEqual(late.wait(120), 1)
         self.assertIn("belongs to shard 1/3", late.log())
 
+        # A log in the schema of an earlier release has no shards, and a misconfigured standby must not migrate it.
+        server.query("DROP TABLE global_state.shard; DELETE FROM global_state.schema_migrations WHERE version >= 10")
+        self.assert_refused(standby, "1/3", "without GS_SHARD")
+        self.assertEqual(server.query("SELECT max(version) FROM global_state.schema_migrations"), [["9"]])
+
 
 if __name__ == "__main__":
     unittest.main()

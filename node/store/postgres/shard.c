@@ -12,9 +12,12 @@ int gs_pg_query_shard(struct gs_pg_link *link, uint64_t schema_version, struct g
     if (schema_version == 0) {
         return GS_ENOTFOUND;
     }
-    /* A log in an older schema was written by a program that has no shards. */
-    const char *sql = schema_version >= FIRST_VERSION ? "SELECT shard_index, shard_count FROM shard"
-                                                      : "SELECT 0, 0 FROM delta_log LIMIT 1";
+    /* A log in an older schema was written by a program that has no shards. The query repeats the comparison with
+     * FIRST_VERSION, because another process may have migrated a new database and written to it in the meantime. */
+    const char *sql = schema_version >= FIRST_VERSION
+                          ? "SELECT shard_index, shard_count FROM shard"
+                          : "SELECT 0, 0 FROM delta_log "
+                            "WHERE (SELECT max(version) FROM schema_migrations) < 10 LIMIT 1";
     int error = gs_pg_link_query(link, sql, &result);
     if (error == 0 && PQntuples(result) == 0) {
         error = GS_ENOTFOUND;
