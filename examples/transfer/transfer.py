@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Transfers gold between wallets on different shards, exactly once. docs/shards.md explains the steps."""
 import argparse
+import contextlib
 import http.client
 import json
 import pathlib
+import re
 import sys
 import time
 import urllib.parse
@@ -11,6 +13,10 @@ from typing import Any, Dict, List, Optional, Tuple
 
 Json = Dict[str, Any]
 SCHEMA = {"writes": "home", "fields": {"/gold": {"type": "counter"}}}
+
+
+class Erased(RuntimeError):
+    """The wallet was erased, so it rejects every write."""
 
 
 class Router:
@@ -34,7 +40,7 @@ class Router:
                 if status < 300 or status == expected:
                     return status, json.loads(text or "{}")
                 if status < 500 and status not in (408, 429):
-                    raise RuntimeError(f"{method} {path}: {text}")
+                    raise (Erased if status == 410 else RuntimeError)(f"{method} {path}: {text}")
                 print(f"retrying {method} {path}: {text}", file=sys.stderr)
             except (OSError, http.client.HTTPException) as error:
                 print(f"retrying {method} {path}: {error}", file=sys.stderr)
@@ -65,6 +71,8 @@ def send(router: Router, name: str, payer: str, payee: str, amount: int) -> bool
     """Debits the payer. The same event records the outgoing transfer. Returns False if the debit is rejected."""
     if amount <= 0:
         raise ValueError("the amount must be positive")
+    if not re.fullmatch(r"[A-Za-z0-9_.:-]{1,128}", payee):  # An invalid id could record neither a credit nor a decline.
+        raise ValueError("the payee must be a valid aggregate id, such as bob")
     ops = [{"op": "require", "path": "/gold", "min": amount}, add_gold(-amount)]
     return router.write(payer, "transfer.sent", f"send-{name}", ops, {"to": payee, "amount": amount}, expected=422)
 
@@ -82,6 +90,20 @@ def deliver(router: Router, event: Json) -> None:
         router.write(recipient, "transfer.declined", name, [], {**record, "to": event["aggregateId"], "amount": amount})
 
 
+def settle(router: Router, event: Json) -> None:
+    """Delivers a transfer or a refund, unless an erasure prevents that."""
+    if "to" not in (event.get("data") or {}):
+        print(f"cannot deliver {event['eventId']}: its data was erased", file=sys.stderr)
+        return
+    try:
+        deliver(router, event)
+    except Erased:
+        # An earlier attempt may have credited the recipient before the erasure, so a refund could create gold.
+        with contextlib.suppress(Erased):
+            router.write(event["aggregateId"], "transfer.unresolved", f"unresolved-{event['eventId']}", [],
+                         {**event["data"], "transfer": event["eventId"]})
+
+
 def work(router: Router, shard: int) -> None:
     """Delivers the transfers and refunds that leave one shard."""
     while True:
@@ -89,7 +111,7 @@ def work(router: Router, shard: int) -> None:
         failed = []
         for event in taken["events"]:
             try:
-                deliver(router, event)
+                settle(router, event)
             except RuntimeError as error:
                 print(error, file=sys.stderr)
                 failed.append(event["eventId"])

@@ -122,6 +122,30 @@ class Transfers(unittest.TestCase):
             self.assertCountEqual([event["eventId"] for event in causes],
                                   [event["data"]["transfer"] for event in effects])
 
+    def test_missing_and_erased_wallets(self):
+        self.sharded, self.workers = self.enterContext(ShardCluster(PROGRAM, SHARDS, REGIONS[:1])), {}
+        router = self.router(REGIONS[0])
+        payer, erased_payer = (id_in(0, SHARDS, prefix) for prefix in ("payer", "erased"))
+        payee, erased_payee, missing = (id_in(1, SHARDS, prefix) for prefix in ("payee", "erased", "missing"))
+        transfer.set_up(router, SHARDS, 30)
+        for wallet in (payer, erased_payer, payee, erased_payee):
+            ops = [transfer.add_gold(100), {"op": "set", "path": "/open", "value": True}]
+            router.write(wallet, "wallet.created", "start", ops, {})
+        with self.assertRaises(ValueError):
+            transfer.send(router, "invalid", payer, "not an id", 16)
+        for sender, recipient, amount in ((erased_payer, payee, 1), (payer, erased_payee, 2), (payer, missing, 4),
+                                          (payer, payee, 8)):
+            self.assertTrue(transfer.send(router, str(amount), sender, recipient, amount))
+        for wallet in (erased_payer, erased_payee):
+            router.call("POST", f"/state/wallet/{wallet}/erase", {"reason": "test"})
+        for shard in range(SHARDS):
+            self.restart_worker((REGIONS[0], shard))
+        wait_for("the refund and the credit", lambda: [
+            router.call("GET", "/state/wallet/" + wallet)[1]["state"]["gold"] for wallet in (payer, payee)
+        ] == [100 - 2 - 8, 100 + 8], PATIENCE)
+        self.assertEqual([(event["aggregateId"], event["data"]["to"], event["data"]["amount"])
+                          for event in self.events()["transfer.unresolved"]], [(payer, erased_payee, 2)])
+
 
 def run_into(future, function, *arguments):
     try:
