@@ -230,7 +230,6 @@ static class Cases
         }
     }
 
-    // The first region is unreachable. These writes are not repeatable, so they fail over only if unsent.
     static GlobalStateClient ConnectToProxy(bool webSocket, int seconds) => new GlobalStateClient(new ClientOptions
     {
         Regions = { new Region(arguments[3], arguments[3].Replace("https", "wss") + "/stream") },
@@ -305,6 +304,7 @@ static class Cases
         }
     }
 
+    // The first region is unreachable. These writes are not repeatable, so they fail over only if unsent.
     static async Task Unreachable()
     {
         foreach (string url in new[] { arguments[3], arguments[4] })

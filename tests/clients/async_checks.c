@@ -309,13 +309,18 @@ static void test_https_and_wss(void **state) {
 static void test_an_untrusted_certificate_is_rejected(void **state) {
     (void)state;
     struct result result = {0};
-    client = gs_async_new(
-        &(struct gs_async_options){.regions = secure, .streams = secure, .token = token, .timeout_ms = 300});
+    struct gs_async_options options = {.regions = secure, .streams = secure, .token = token, .timeout_ms = 300};
     const struct gs_watch_options watch = {.aggregates = &(struct gs_selector){.type = "secret"}, .aggregate_count = 1};
-    int64_t query = gs_async_watch(client, &watch, NULL, NULL);
-    while (strstr(result.detail, "certificate") == NULL) { /* on a slow machine, a call may time out first */
+    int64_t query;
+    for (;; options.timeout_ms *= 2) { /* on a slow machine, the call may time out before the handshake fails */
+        client = gs_async_new(&options);
+        query = gs_async_watch(client, &watch, NULL, NULL);
         assert_int_not_equal(finish(gs_async_get_state(client, "secret", "wss", on_done, &result), &result), 0);
         assert_int_equal(result.status, 0);
+        if (strstr(result.detail, "certificate") != NULL) {
+            break;
+        }
+        gs_async_free(client);
     }
     assert_int_equal(result.error, GS_ENOANSWER);
     assert_null(gs_async_state(client, query, "secret", "wss"));

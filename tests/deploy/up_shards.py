@@ -112,7 +112,8 @@ class UpWithShards(unittest.TestCase):
         self.assertFalse((self.cluster / "shards").exists())
 
     def test_standbys_with_a_database_for_each_shard(self):
-        self.script("up.sh", "--shards", "2", "--standby", "--tls")
+        # With a long lease, a slow machine causes no takeover, after which a process would exit.
+        self.script("up.sh", "--shards", "2", "--standby", "--tls", GS_LEASE="60000")
         environments = [pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0")
                         for name, pid in self.pids().items() if "shard-" in name]
         urls = [setting for settings in environments for setting in settings if setting.startswith("DATABASE_URL=")]
