@@ -53,18 +53,14 @@ function address(shard, column) {
     return "\"" addresses[shard, column] "\"" (resolve ? " resolvers dns init-addr none" : "")
 }
 
-function load_lua(    path) {
-    read_file("router.lua")
-    path = ENVIRON["ROUTER_FILES"] "/router.lua"
-    if (index(path, "'")) path = replace(path, "'", "'\\''")
-    return "    lua-load '" path "'\n"
-}
-
 function frontend(text,    rules) {
     rules = read_file("router.cfg")
     rules = replace(substr(rules, position(rules, "\n\n") + 1), "@SHARDS@", shards)
     text = select_branches(substr(text, position(text, "\nglobal\n") + 1), any_standby)
-    if (any_standby) text = replace(text, "    hard-stop-after ", load_lua() "    hard-stop-after ")
+    if (any_standby) {
+        text = replace(text, "nbsrv(ready)", "str(ready_),concat(,txn.shard),nbsrv")
+        gsub(/use_backend delayed[a-z_]*/, "&_%[var(txn.shard)]", text)
+    }
     text = replace(text, "\"server\":", "\"shard\":\"%[var(txn.shard)]\",\"server\":")
     text = replace(text, "\"detail\":\"the node ", "\"shards\":" shards ",\"detail\":\"the node ")
     text = replace(text, "\"Retry-After, X-Request-Id\"", "\"Retry-After, X-Request-Id, Shard\"")
@@ -81,15 +77,14 @@ function backends(text, shard) {
     text = select_branches(text, has_b[shard])
     gsub(/\n *#[^\n]*/, "", text)
     sub(/^\n+/, "\n", text)
-    gsub(/\nbackend [a-z]+/, "&_" shard, text)
+    gsub(/\nbackend [a-z_]+/, "&_" shard, text)
     text = replace(text, "track node/", "track node_" shard "/")
     text = replace(text, "\"${GS_PROXY_NODE}\"", address(shard, 2))
     text = replace(text, "\"${GS_PROXY_STREAM-127.0.0.1:8088}\"", address(shard, 3))
     if (!has_b[shard]) return text
     text = replace(text, "\"${GS_PROXY_NODE_B}\"", address(shard, 4))
     text = replace(text, "\"${GS_PROXY_STREAM_B}\"", address(shard, 5))
-    text = replace(text, "    use-server a ",
-        "    http-request lua.await_checks ready_" shard " if { nbsrv(ready) eq 2 }\n    use-server a ")
+    text = replace(text, "track ready/", "track ready_" shard "/")
     return replace(text, "(ready", "(ready_" shard)
 }
 

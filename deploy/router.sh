@@ -8,8 +8,7 @@
 # The configuration uses the environment variables of haproxy.cfg, except for the addresses of the nodes.
 #   --resolve   Resolve host names while HAProxy runs, so that a name may appear late or change its address. Names must
 #               be fully qualified. HAProxy queries GS_PROXY_NAMESERVER (ADDRESS:PORT), or the servers in resolv.conf.
-# The files haproxy.cfg, router.cfg, router.awk and router.lua must be in the directory of this script. If a shard has a
-# standby, HAProxy loads router.lua from there, so run the script on the router's machine.
+# The files haproxy.cfg, router.cfg and router.awk must be in the directory of this script.
 set -eu
 here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 resolve=0

@@ -13,6 +13,9 @@ test('hand_over', python3, args: [files('hand_over.py'), globalstate_exe], suite
 # The router's rules, in front of mock shards.
 test('routing', python3, args: [files('routing.py'), globalstate_exe], suite: 'deploy', timeout: 400)
 
+# Requests that arrive just after a reload of the proxy or the router.
+test('reload', python3, args: [files('reload.py')], suite: 'deploy', timeout: 400)
+
 # The image's file system, the compose file and the Kubernetes manifests. `image` runs the same cases on an image that
 # it builds from the network, so only `tests/run.sh --all` includes that suite.
 test('containers', python3, args: [files('containers.py'), globalstate_exe], suite: 'deploy', timeout: 400)

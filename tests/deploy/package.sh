@@ -177,7 +177,7 @@ dpkg-deb -x "$made" "$home/files"
 for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.env usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
     usr/share/doc/globalstate/{operations,runbook,alerts,high-availability}.md \
-    usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg,lua}}; do
+    usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
 rm -r "$home/files"

@@ -58,13 +58,19 @@ class Router:
             text = text.replace("\ndefaults\n", f"\ndefaults\n    timeout check {PATIENCE}s\n")
         self.configuration.write_text(text, encoding="utf-8")
 
-    def reload(self, addresses):
-        """Returns when the process with the previous configuration has exited."""
+    def reload(self, addresses, until="Former worker"):
+        """Returns when HAProxy logs `until`; by default, when the previous process has exited."""
         start = len(self.log())
         self.configure(addresses)
+        wait_for("the router accepts a reload", self.handles_reloads, PATIENCE)
         self.process.send_signal(signal.SIGUSR2)
         self.wait_logged("Loading success", start)
-        self.wait_logged("Former worker", start)
+        self.wait_logged(until, start)
+
+    def handles_reloads(self):
+        """HAProxy ignores SIGUSR2 for a moment after it has logged that a start or reload succeeded."""
+        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.split("SigCgt:")[1].split()[0], 16) >> (signal.SIGUSR2 - 1) & 1
 
     def log(self):
         return self.log_path.read_text(errors="replace")
