@@ -27,7 +27,8 @@ class Echo(http.server.BaseHTTPRequestHandler):
                 break
         role = {"role": "standby"} if self.server == STANDBY else {}
         text = json.dumps({"status": "ok", "mock": self.server, "crc": zlib.crc32(body), **role}, separators=(",", ":"))
-        self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
+        status = "503 Unavailable" if role and self.path == "/health/ready" else "200 OK"
+        self.wfile.write(f"HTTP/1.1 {status}\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
 
     do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = respond
 
@@ -50,9 +51,9 @@ def start_mocks(count):
     return [f"127.0.0.1:{port}" for port in ports]
 
 
-MOCKS = start_mocks(65)
+MOCKS = start_mocks(66)
 STREAM = 64  # the mock that is every shard's stream port
-STANDBY = 63  # the mock whose health document has the role of a standby
+STANDBY = 65  # the mock that reports the role of a standby, and is not ready
 
 
 def line(shard):
