@@ -7,3 +7,5 @@ resources:
 images:
   - name: globalstate
     newName: registry.example.com/globalstate
+    # Use a new tag for each build. With `latest`, any restart of a pod could upgrade the region.
+    newTag: VERSION

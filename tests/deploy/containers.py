@@ -83,6 +83,7 @@ class Case(unittest.TestCase):
         server.query(f"CREATE ROLE {user} LOGIN PASSWORD '{password}'")
         for database in databases:
             server.query(f"CREATE DATABASE {database} OWNER {user}")
+        return server
 
 
 class Image(Case):
@@ -180,10 +181,12 @@ class Compose(Case):
         return container
 
     def start_servers(self, secrets):
+        self.databases = {}
         for name, service in self.services.items():
             if "/postgres:" in service["image"]:
                 user, file = (service["environment"]["POSTGRES_" + key] for key in ("USER", "PASSWORD_FILE"))
-                self.start_postgres(name, user, (secrets / os.path.basename(file)).read_text(), user, "restored")
+                password = (secrets / os.path.basename(file)).read_text()
+                self.databases[name] = self.start_postgres(name, user, password, user, "restored")
             elif "/redis:" in service["image"]:
                 command = [*service["command"], "--bind", engine.add_server(name), "--protected-mode", "no"]
                 self.addCleanup(self.enterContext(subprocess.Popen(command, stdout=subprocess.DEVNULL)).kill)
@@ -217,6 +220,9 @@ class Compose(Case):
         self.assertEqual((us.stop(), ap.stop()), (0, 0))
         for number in (signal.SIGTERM, signal.SIGKILL):
             eu.stop(number)
+            # A node exits if the old session retains its lock for long, and this engine has no restart policy.
+            wait_for("the end of the session", lambda: ["advisory"] not in self.databases["eu-west-postgres"].query(
+                "SELECT locktype FROM pg_locks"), PATIENCE)
             self.wait_healthy(self.start(eu))
             self.assertEqual(self.write(eu), ["eu-west"])
 
@@ -236,8 +242,8 @@ class Kubernetes(Case):
     proxy = documents("proxy/proxy.yaml")[0]["spec"]["template"]["spec"]["containers"][0]
 
     def make_secret(self, name, database):
-        """Creates the files that the kubelet would mount, with their owner and mode."""
-        spec, path = self.pod["spec"], HOME / "secrets" / name
+        """Creates the files that the kubelet would mount, with their owner and mode, behind symbolic links."""
+        spec, path = self.pod["spec"], HOME / "secrets" / name / "..data"
         path.mkdir(parents=True)
         program = str(engine.root / "usr/bin/globalstate")
         (path / "trust").write_text(tool(program, "keygen", "--region", self.settings["GS_REGION"], "--out",
@@ -249,6 +255,15 @@ class Kubernetes(Case):
         for file in path.iterdir():
             os.chown(file, 0, spec["securityContext"]["fsGroup"])
             file.chmod(next(volume["secret"]["defaultMode"] for volume in spec["volumes"] if "secret" in volume))
+            (path.parent / file.name).symlink_to(f"..data/{file.name}")
+        return path.parent
+
+    def make_empty_dir(self, name):
+        """Unlike a Docker volume, an emptyDir belongs to root."""
+        path = HOME / "empty" / name
+        path.mkdir(parents=True)
+        os.chown(path, 0, self.pod["spec"]["securityContext"]["fsGroup"])
+        path.chmod(0o2777)
         return path
 
     def start_pods(self, suffix, database, **settings):
@@ -260,8 +275,8 @@ class Kubernetes(Case):
             item["name"]: (secret / item["valueFrom"]["secretKeyRef"]["key"]).read_text() for item in spec["env"]}}
         for index in range(2):
             name = f"globalstate{suffix}-{index}"
-            mounts = {mount["mountPath"]: secret if mount["name"] == "secrets" else engine.volume(
-                f"{name}-{mount['name']}", mount["mountPath"]) for mount in spec["volumeMounts"]}
+            mounts = {mount["mountPath"]: secret if mount["name"] == "secrets" else self.make_empty_dir(
+                f"{name}-{mount['name']}") for mount in spec["volumeMounts"]}
             pods.append(self.start(Container(engine, name, spec["args"], environment, mounts)))
             labels = {**self.pod["metadata"]["labels"], "apps.kubernetes.io/pod-index": str(index)}
             for service in documents("processes/services.yaml"):
@@ -280,7 +295,7 @@ class Kubernetes(Case):
     def start_proxy(self, name, **patch):
         variables = {item["name"]: item.get("value") for item in self.proxy["env"] + patch.get("env", [])}
         return self.start(Container(engine, name, None, {key: value for key, value in variables.items() if value},
-                                    {"/tmp": engine.volume(name, "/tmp")}, (self.proxy | patch)["command"]))
+                                    {"/tmp": self.make_empty_dir(name)}, (self.proxy | patch)["command"]))
 
     def test_region(self):
         self.start_postgres("database", "game", "password", "region")

@@ -120,7 +120,7 @@ class Container:
             content = response.read()
             response.json = json.loads(content) if "json" in response.getheader("Content-Type", "") else content
             return response
-        except (ConnectionError, http.client.HTTPException):
+        except (OSError, http.client.HTTPException):  # a new link can be unreachable at first
             return None
         finally:
             connection.close()

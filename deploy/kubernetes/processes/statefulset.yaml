@@ -7,8 +7,6 @@ spec:
   replicas: 2
   serviceName: globalstate-pods
   podManagementPolicy: Parallel
-  # The proxy needs a moment to detect a new standby before the active process hands over to it.
-  minReadySeconds: 10
   selector:
     matchLabels: {app.kubernetes.io/name: globalstate}
   template:
@@ -58,11 +56,14 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # A standby must count as ready, or a rolling update never continues.
+          # A standby must count as ready, or a rolling update never continues. successThreshold gives the proxies time
+          # to detect a new standby before the active process is stopped. minReadySeconds cannot do that: evictions
+          # ignore it, and so do the rolling updates of a parallel StatefulSet in many versions of Kubernetes.
           readinessProbe:
             httpGet: {path: "/health/ready?standby=true", port: http}
             periodSeconds: 2
             timeoutSeconds: 2
+            successThreshold: 5
             failureThreshold: 3
           # The node derives its default memory budgets from this limit.
           resources:

@@ -11,3 +11,5 @@ patches:
 images:
   - name: globalstate
     newName: registry.example.com/globalstate
+    # Use a new tag for each build. With `latest`, any restart of a pod could upgrade the region.
+    newTag: VERSION
