@@ -5,7 +5,7 @@ usage: regions_figures.py GLOBALSTATE [--regions N,N,...] [--commits N]
 
 For each number of regions, the script starts that many nodes with default settings. Every region writes to one
 aggregate, so that its vector clock and the causal tokens name them all. The script fails unless the regions converge.
-All nodes run on this machine, and 64 of them overload two cores; use the simulator for that many.
+All nodes run on this machine. 64 of them saturate two otherwise idle cores for about three minutes.
 
 Traffic is the sum of `gs_gossip_sent_bytes_total`, which excludes TCP and IP headers. The regions take turns to write,
 so each commit depends on the latest commits of all other regions, which is the worst case. An event increments a
