@@ -271,7 +271,13 @@ class Regions(unittest.TestCase):
         """By vectors, by digests, and by what they show."""
         cluster.wait_converged()
         node = cluster[EU]
-        roots = {region: cluster[region].call("GET", "/cluster/digest").json["root"] for region in (EU, *others)}
+
+        def roots_at_one_vector():
+            """Regions write events of their own after another has joined, so a vector can advance between two reads."""
+            digests = {region: cluster[region].call("GET", "/cluster/digest").json for region in (EU, *others)}
+            is_one = all(digest["vector"] == digests[EU]["vector"] for digest in digests.values())
+            return is_one and {region: digest["root"] for region, digest in digests.items()}
+        roots = wait_for("digests of one vector", roots_at_one_vector)
         self.assertEqual(len(set(roots.values())), 1, roots)
         sync = node.call("POST", "/sync", {"mode": "verify", "regions": list(others)}).json["syncId"]
         done = wait_for("the sync ends", lambda: [
