@@ -50,16 +50,14 @@ def older_paths() -> Set[str]:
         return {line.strip() for line in file if line.strip() and not line.startswith("#")}
 
 
-def is_moved(path: str, vacant: Iterable[str]) -> bool:
-    """Whether `path` has the name of an older file of the same top folder whose place is empty now."""
-    name = "_" + path.replace("/", "_")
-    top = path.split("/")[0] + "/"
-    return any(old.startswith(top) and name.endswith("_" + os.path.basename(old)) for old in vacant)
-
-
 def new_files(present: Sequence[str], older: Set[str]) -> List[str]:
-    vacant = older - set(present)
-    return [path for path in present if path not in older and not is_moved(path, vacant)]
+    return [path for path in present if path not in older]
+
+
+def stale_entries(present: Sequence[str], older: Set[str]) -> List[str]:
+    """One finding for each listed path that does not exist, because a new file at that path would be exempt."""
+    return [f"tests/tidy/older.txt: {path} does not exist; update or remove the entry"
+            for path in sorted(older - set(present))]
 
 
 def is_shell(root: str, path: str) -> bool:
@@ -201,8 +199,8 @@ def main() -> int:
     if not os.path.exists(os.path.join(arguments.build, "compile_commands.json")):
         print(f"lint: {arguments.build} is no configured build: meson setup build", file=sys.stderr)
         return 2
-    files = [os.path.relpath(path, ROOT) for path in arguments.files]
-    files = files or new_files(sorted(tidy.listed(ROOT)), older_paths())
+    present, older = sorted(tidy.listed(ROOT)), older_paths()
+    files = [os.path.relpath(path, ROOT) for path in arguments.files] or new_files(present, older)
     build = os.path.abspath(arguments.build)
     remembered = os.path.join(build, "lint")
     os.makedirs(remembered, exist_ok=True)
@@ -211,12 +209,11 @@ def main() -> int:
     jobs = [without_analyzer(job) if job.files[0] in spared else job for job in jobs]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         found = [text for text in pool.map(lambda job: run(job, remembered), jobs) if text]
+    found += stale_entries(present, older)
     if not found:
         print(f"lint: {len({path for job in jobs for path in job.files})} files, no findings")
         return 0
     print("\n".join(found))
-    if not arguments.files:
-        print("\nIs one of these older than the linters, and has another name now? Add it to tests/tidy/older.txt.")
     return 1
 
 

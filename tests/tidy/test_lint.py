@@ -19,9 +19,12 @@ class Older(unittest.TestCase):
     def test_named(self):
         self.assertEqual(self.new(["crdt/a.c"], "crdt/a.c", "crdt/b.c"), ["crdt/b.c"])
 
-    def test_moved(self):
-        older = ["node/core/closing.c", "node/core/closing_drive.c"]
-        self.assertEqual(self.new(older, "node/core/closing/closing.c", "node/core/closing/drive.c"), [])
+    def test_a_vacated_name_exempts_nothing(self):
+        self.assertEqual(self.new(["node/http/server.c"], "node/front/grpc/server.c"), ["node/front/grpc/server.c"])
+
+    def test_a_missing_path_is_a_finding(self):
+        finding, = lint.stale_entries(["a.c", "c.c"], {"a.c", "b.c"})
+        self.assertIn("b.c does not exist", finding)
 
     def test_same_name_beside_it(self):
         self.assertEqual(self.new(["node/core/a.c"], "node/core/a.c", "node/http/a.c"), ["node/http/a.c"])
@@ -30,7 +33,7 @@ class Older(unittest.TestCase):
         self.assertEqual(self.new(["node/core/a.c"], "node/core/data.c"), ["node/core/data.c"])
 
     def test_list(self):
-        self.assertIn("crdt/list.c", lint.older_paths())
+        self.assertIn("tests/tidy/tidy.py", lint.older_paths())
 
 
 class Spared(unittest.TestCase):
