@@ -1,6 +1,5 @@
 cmocka = dependency('cmocka')
-# The interpreter itself: what PATH finds first may be a script that looks for it at each start.
-python3 = find_program(run_command('python3', '-c', 'import sys; print(sys.executable)', check: true).stdout().strip())
+python3 = find_program(meson.current_source_dir() / 'python')
 subdir('support')
 subdir('unit')
 subdir('conformance')

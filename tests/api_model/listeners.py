@@ -7,9 +7,9 @@ from typing import Any, Optional
 from outcomes import Difference, Skip, expect, text
 from session import Session, Step, expect_status
 from world import KEYS, Event, type_of
-from http_client import token
+from support.http_client import token
 from values import pointer
-from websocket import PING, PONG, TEXT, WebSocket
+from support.websocket import PING, PONG, TEXT, WebSocket
 
 MARKER_TYPE = "marker"  # a listener has caught up when it hears of a marker that was written after everything else
 FRUITLESS_CONNECTIONS_MAX = 3

@@ -7,10 +7,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Optional, TypeVar
 
-import search_path  # noqa: F401
-from cluster import Cluster, wait_for
-from forwarder import Network
-from http_client import Answer, token
+from support.cluster import Cluster, wait_for
+from support.forwarder import Network
+from support.http_client import Answer, token
 from world import REGIONS, Groups
 
 T = TypeVar("T")

@@ -14,7 +14,7 @@ import writes
 from outcomes import Difference, Skip, Undetermined
 from regions import Regions
 from session import EXPIRED_DURING_STEP, Session, Step, seconds
-from waits import WaitExpired
+from support.waits import WaitExpired
 from world import KEYS, REGIONS, TYPES
 
 STEPS: dict[str, Callable[[Session, Step], object]] = {

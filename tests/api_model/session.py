@@ -7,7 +7,7 @@ from typing import Any, Callable, Iterable, Optional
 from outcomes import Difference, Skip, Undetermined, expect, text
 from regions import Answer, Regions, code_of
 from state import State
-from waits import WaitExpired
+from support.waits import WaitExpired
 from world import KEYS, Event, World, type_of
 
 Step = dict[str, Any]

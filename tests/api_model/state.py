@@ -3,7 +3,6 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, Iterable, Optional
 
-import search_path  # noqa: F401
 from model import BOUNDED, COUNTER, LEADERBOARD, MAP, SCORE, Record, View
 
 Path = tuple[str, ...]

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares three real regions with a model of the documented API, under random scenarios that mix all features.
 
 Without options it replays the regression scripts, then plays random rounds until every pair of features has met.
@@ -23,7 +22,7 @@ from rounds import Source, play_round, replay
 from scenario import Scenario
 from session import Step
 from shrink import Shrinker
-from waits import WaitExpired
+from support.waits import WaitExpired
 
 SCENARIOS_PER_ROUND, SCENARIOS_FOR_LAST_PAIRS = 12, 5
 ROUNDS_MAX = 40  # to meet all pairs; two are usual
@@ -90,7 +89,7 @@ class Run:
         path.write_text(scripts.render(shrinker.script, str(shrinker.difference)[:700]), encoding="utf-8")
         print(f"\n{len(scenarios)} scenario(s); shrunk from {len(script)} to {len(shrinker.script)} steps:")
         print(path.read_text(encoding="utf-8"), end="")
-        print(f"again: {sys.executable} {sys.argv[0]} {self.options.program} --script {path}", flush=True)
+        print(f"again: tests/python {sys.argv[0]} {self.options.program} --script {path}", flush=True)
         return shortest.difference
 
     def print_summary(self, seconds: float) -> None:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Sends the same generated requests to a single node and to three linked regions, and compares the responses.
 
 Each request goes to a random region with the causal token of the previous response. The status, the problem, the
@@ -9,8 +8,7 @@ import collections
 import random
 import types
 
-import search_path  # noqa: F401
-from cluster import Cluster, wait_for
+from support.cluster import Cluster, wait_for
 from generate import declare
 from outcomes import text
 from schemas import Schema

@@ -7,7 +7,7 @@ import writes
 from outcomes import Difference, Skip, expect, text
 from session import Session, Step, expect_status, seconds
 from world import DURABLE_TYPES, Event
-from http_client import token
+from support.http_client import token
 
 SETTINGS = {"ackSeconds": 1, "retries": 100}
 

@@ -1,12 +1,10 @@
 """How long a batch of 1,000 events holds up another client's writes.   usage: batch_figures.py GLOBALSTATE"""
 import concurrent.futures
-import os
 import sys
 import time
 from typing import Any, Dict
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster
+from support.cluster import Cluster
 
 OPS = [{"op": "increment", "path": "/n", "by": 1}]
 SCHEMAS: Dict[str, Dict[str, Any]] = {

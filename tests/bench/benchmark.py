@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures Global State, Redis and PostgreSQL with one load generator, in turns, and prints a Markdown table.
 
 A run of all rows also writes the table to docs/performance.md, and the headline figures to README.md. The report of
@@ -21,7 +20,7 @@ import sizing
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
 from benchmark_table import Results, Turn, failures, split_page, summary, table, write_page
-from http_client import token
+from support.http_client import token
 
 ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
 PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")

@@ -8,10 +8,9 @@ import sys
 import time
 from typing import Iterator
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import REGIONS, Cluster, free_port, wait_for  # noqa: E402
-from postgres import Postgres  # noqa: E402
-from redis import Redis  # noqa: E402
+from support.cluster import REGIONS, Cluster, free_port, wait_for
+from support.postgres import Postgres
+from support.redis import Redis
 
 QUIET_SECONDS = 0.5
 QUIET_CPU_SECONDS = 0.035  # A side that uses less CPU time in QUIET_SECONDS has finished its background work.

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Large leaderboards: what it costs to write one score and to ask who leads, by the number of members.
 
 usage: [chrt -r 1] board_figures.py GLOBALSTATE [--members N,N] [--scores to|by|max] [--seconds S]
@@ -12,13 +11,10 @@ and are then measured in the same way. At last the board is emptied in both ways
 The client shares the machine; where others do, too, chrt and --scheduling realtime keep them out
 of the figures. Nothing is asserted.
 """
-import argparse, os, random, sys, time
+import argparse, os, random, time
 from concurrent.futures import ThreadPoolExecutor
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-for name in ("integration", "support"):
-    sys.path.insert(0, os.path.join(HERE, "..", name))
-from cluster import REGIONS, Cluster  # noqa: E402
+from support.cluster import REGIONS, Cluster
 
 AN_EVENT = 1000
 MINIMAL = {"Prefer": "return=minimal"}

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What it takes an empty region to get the state of another, beside a plain copy of as many bytes over the same link.
 
 usage: bootstrap_figures.py GLOBALSTATE [--aggregates 100000] [--events 1000000] [--rate 20000000]
@@ -8,11 +7,9 @@ through a relay that lets RATE bytes a second pass (0: no cap). Then as many byt
 relay, from a socket to a socket. Once the log behind the snapshot is fetched, too, the two regions, equal by then,
 are compared once more, with the bytes that this takes.
 """
-import argparse, os, re, socket, sys, threading, time
+import argparse, os, re, socket, threading, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-
-from cluster import Cluster, free_port, wait_for  # noqa: E402
+from support.cluster import Cluster, free_port, wait_for
 
 EU, AP = "eu-west", "ap-south"
 STEP = 64 * 1024

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What a node takes for state that it has no memory for: bytes an aggregate, and time a read, by cache level.
 
 usage: [chrt -r 1] cache_figures.py GLOBALSTATE [--aggregates N] [--reads N] [--scheduling shared|realtime]
@@ -12,18 +11,13 @@ On a machine with other work, chrt and --scheduling realtime keep that out of th
 """
 import argparse
 import multiprocessing
-import os
 import random
 import re
 import statistics
-import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-for name in ("integration", "support"):
-    sys.path.insert(0, os.path.join(HERE, "..", name))
-from cluster import Cluster, wait_for  # noqa: E402
-from redis import Redis  # noqa: E402
+from support.cluster import Cluster, wait_for
+from support.redis import Redis
 
 LEAST, ROOM, REGION = 1048576, 8 << 30, "eu-west"
 TURNS, TURN_SECONDS = 5, 3

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """How many reads of a node each cache level answers, when the first has room for a tenth of all state.
 
 usage: cache_hits.py GLOBALSTATE [--aggregates N] [--reads N] [--without-redis]
@@ -11,19 +10,14 @@ and then each by itself, and the next reads tell what that has pushed out. Nothi
 import argparse
 import heapq
 import itertools
-import os
 import random
-import sys
 from collections import Counter
 from typing import Dict, List, Sequence, Tuple
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-for name in ("integration", "support"):
-    sys.path.insert(0, os.path.join(HERE, "..", name))
-from cache_figures import fill, metric, restart  # noqa: E402
-from cluster import Cluster, Node, wait_for  # noqa: E402
-from http_client import token  # noqa: E402
-from redis import Redis  # noqa: E402
+from cache_figures import fill, metric, restart
+from support.cluster import Cluster, Node, wait_for
+from support.http_client import token
+from support.redis import Redis
 
 REGION, ROOM, PART = "eu-west", 8 << 30, 10
 AT_ONCE = 32  # requests that are under way on the connection

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures the disk space that one write takes in one region, and the memory of an idle HTTP connection.
 
 usage: capacity_figures.py GLOBALSTATE [--events N] [--connections N]
@@ -10,15 +9,11 @@ asserted.
 """
 import argparse
 import os
-import sys
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-for folder in ("integration", "support"):
-    sys.path.insert(0, os.path.join(HERE, "..", folder))
-from cluster import REGIONS, Cluster  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from support.cluster import REGIONS, Cluster
+from support.postgres import Postgres
 
 WRITERS = 8
 PLAYERS = 1000

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A region that was away catches up with a real node's history: how fast, and what it costs both of them.
 
 usage: catchup_figures.py GLOBALSTATE [--batch N]… [--events 40000] [--connections 1]
@@ -6,11 +5,10 @@ usage: catchup_figures.py GLOBALSTATE [--batch N]… [--events 40000] [--connect
 While ap-south is away, part of the battle trace is written to eu-west; then ap-south starts, and takes it all: time and
 CPU time are from its start on, those of all threads of a process. Wire bytes are what eu-west sent. Nothing is
 asserted: one run, one machine."""
-import argparse, os, subprocess, sys, time
+import argparse, os, subprocess, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import Cluster, clean_environment, wait_for  # noqa: E402
+from support.cluster import Cluster, clean_environment, wait_for
 
 TRACE = os.path.join(HERE, "..", "data", "battles.jsonl.gz")
 TICK = os.sysconf("SC_CLK_TCK")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures the durable writes per second that each client library sustains over one WebSocket.
 
 The library's conformance driver increments counters on one node, with idempotency keys and without a proxy. Each
@@ -15,11 +14,9 @@ import sys
 import tempfile
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", folder) for folder in ("conformance", "integration", "support")]
-from cluster import Cluster, Node  # noqa: E402
-from driver import DRIVERS, Driver, build  # noqa: E402
-from http_client import token  # noqa: E402
+from support.cluster import Cluster, Node
+from conformance.clients.driver import DRIVERS, Driver, build
+from support.http_client import token
 
 TARGET, AGGREGATES, ESTABLISHED = 5000, 1000, "01"
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What the dashboard costs: first paint and bytes, the node's processor time while a page is open and nobody writes,
 scrolling through a long list, and a large leaderboard. Debian's Chromium runs on the same machine.
 
@@ -13,11 +12,10 @@ import sys
 import time
 
 TESTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
-sys.path[:0] = [os.path.join(TESTS, name) for name in ("integration", "support", "browser")]
-import npm  # noqa: E402
-import scenes  # noqa: E402
-from cluster import REGIONS, Cluster, Node, token, wait_for  # noqa: E402
-from sleeper_figures import processor_seconds  # noqa: E402
+from support import npm
+from browser import scenes
+from support.cluster import REGIONS, Cluster, Node, token, wait_for
+from sleeper_figures import processor_seconds
 
 
 def rests(node: Node) -> bool:

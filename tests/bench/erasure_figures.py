@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What a `personal` type costs a write, and how long an erasure delays other clients.
 
 usage: erasure_figures.py GLOBALSTATE LOAD [--events N] [--player-events N] [--rounds N] [--seconds N] [--postgres]
@@ -16,16 +15,13 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 import threading
 import time
 from typing import Any, Callable, Optional
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import Cluster, wait_for  # noqa: E402
-from http_client import token  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from support.cluster import Cluster, wait_for
+from support.http_client import token
+from support.postgres import Postgres
 
 BATCH = 500
 PAUSE_SECONDS = 0.005

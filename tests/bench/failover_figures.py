@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What clients behind deploy/haproxy.cfg observe when a region's active process is stopped, killed or frozen.
 
 usage: failover_figures.py GLOBALSTATE [--aggregates N] [--rate N] [--hand-overs N] [--takeovers N] [--queue-target MS]
@@ -27,10 +26,9 @@ import time
 from typing import Any, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from cluster import Client, Cluster, free_port, token, wait_for  # noqa: E402
-from postgres import Postgres  # noqa: E402
-from standbys import add_process, health, start_active, start_standby, wait_active  # noqa: E402
+from support.cluster import Client, Cluster, free_port, token, wait_for
+from support.postgres import Postgres
+from support.standbys import add_process, health, start_active, start_standby, wait_active
 
 CONNECTIONS, BATCH, TAKEOVER_SECONDS = 128, 500, 10
 GAIN = {"op": "increment", "path": "/gold", "by": 1}

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures the longest call of the asynchronous C client in a 60 Hz loop while its node is frozen with SIGSTOP.
 
 The client also has a second region, whose DNS lookups hang. The default duration covers timeouts, reconnection and
@@ -10,9 +9,8 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import REGIONS, Cluster  # noqa: E402
-from http_client import token  # noqa: E402
+from support.cluster import REGIONS, Cluster
+from support.http_client import token
 
 
 def main(program: str, client: str, seconds: str = "15") -> int:

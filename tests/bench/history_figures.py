@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A long history: what it costs on disk, at a start, and to look back into.
 
 usage: history_figures.py GLOBALSTATE [--events N] [--batch N] [--hot N] [--hot-events N] [--reads N]
@@ -7,10 +6,9 @@ One region writes N events over many aggregates, `hot` of which get `hot-events`
 the least favourable (`--batch 1` for them). Then: bytes on disk an event, the time of a start, and the time of GET
 /state?atVersion at random versions of the hot ones, of pages of their history, and of reads of the present beside them.
 """
-import argparse, json, os, random, sys, time
+import argparse, json, os, random, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster, wait_for
+from support.cluster import Cluster, wait_for
 
 
 def batch(client, events):

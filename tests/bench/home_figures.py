@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Aggregates with one home: what a write costs at home and from afar, and what crowds do to each other.
 
 usage: home_figures.py GLOBALSTATE WAN_ROUTER [--delay MS] [--writes N] [--purchases N] [--trades N] [--clients N]
@@ -17,13 +16,11 @@ import json
 import os
 import random
 import signal
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import REGIONS, wait_for  # noqa: E402
-from wan import WanCluster  # noqa: E402
+from support.cluster import REGIONS, wait_for
+from support.wan import WanCluster
 
 PLAYERS, GOLD, PRICE = 60, 1000, 10
 CPU_WRITES = 500

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Rows a second of `globalstate import`, and, in turns with it, what POST /events takes of the same changes.
 
 usage: import_figures.py GLOBALSTATE [--rows N] [--rounds N] [--schema]
@@ -15,15 +14,12 @@ import re
 import resource
 import statistics
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import Cluster, Node, clean_environment  # noqa: E402
-from http_client import token  # noqa: E402
+from support.cluster import Cluster, Node, clean_environment
+from support.http_client import token
 
 REGION, BATCH, CONNECTIONS = "eu-west", 1000, 4
 SCHEMA = {"fields": {"/gold": {"type": "counter"}, "/level": {"type": "counter"}}}

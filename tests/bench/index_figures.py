@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Aggregates found by what they hold: how long an answer of 20 takes among very many.
 
 usage: index_figures.py GLOBALSTATE [--aggregates N] [--questions N]
@@ -12,14 +11,10 @@ import argparse
 import os
 import random
 import statistics
-import sys
 import time
 from typing import Any, Callable
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-for name in ("integration", "support"):
-    sys.path.insert(0, os.path.join(HERE, "..", name))
-from cluster import Cluster  # noqa: E402
+from support.cluster import Cluster
 
 AT_ONCE = 1000
 SCHEMA = {"fields": {"/price": {"type": "register", "index": True}, "/open": {"type": "register", "index": True},

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """How soon listeners hear of a change, and what one that waits costs: 10,000 WebSockets on one node, 100 to each of 100
 aggregates, and 200 changes a second. A change is late from the moment at which its writer has the answer.
 
@@ -13,9 +12,8 @@ import sys
 import time
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster, Node  # noqa: E402
-from websocket import WebSocket  # noqa: E402
+from support.cluster import Cluster, Node
+from support.websocket import WebSocket
 
 AGGREGATES = 100
 WRITERS = 4

@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 """Measures play in one region while another region is stopped: the rejections, and the latency before and during.
 
 usage: local_figures.py GLOBALSTATE [--players N] [--seconds S] [--clients N] [--drained]
 
 Three regions run on loopback, and all measured requests go to eu-west. Each phase lasts `seconds` and has one round for
 each of `players`. In a round, a new player signs up, and both that player and a returning one earn gold, claim a daily
-reward, buy an item and trade (tests/integration/local_game.py). No request is retried. The phases are:
+reward, buy an item and trade (tests/support/local_game.py). No request is retried. The phases are:
   before   all regions run;
   during   ap-south is stopped with SIGSTOP, so its links stay open. The returning players signed up in eu-west, under
            IDs of their own. With --drained, they have played only in ap-south, which is drained and then shut down.
@@ -15,15 +14,13 @@ import argparse
 import collections
 import concurrent.futures
 import json
-import os
 import signal
 import sys
 import time
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import REGIONS, Cluster, Node  # noqa: E402
-from local_game import GameServer, prepare  # noqa: E402
+from support.cluster import REGIONS, Cluster, Node
+from support.local_game import GameServer, prepare
 
 EU, _, AP = REGIONS
 FOLLOW_SECONDS = 5  # grants have followed a player after this time

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """More aggregates than memory: what those cost that are out of it.
 
 usage: many_figures.py GLOBALSTATE [--aggregates N] [--room BYTES] [--hot N] [--writes N] [--starts N] [--rest SECONDS]
@@ -10,16 +9,12 @@ time to keep all states, `starts` times. Then single writes to `hot` of them, by
 nothing but `hot`. --realtime, as root: what else the machine does holds up no start."""
 import argparse
 import json
-import os
 import random
-import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from catchup_figures import cpu_s  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from http_client import token  # noqa: E402
+from catchup_figures import cpu_s
+from support.cluster import Cluster
+from support.http_client import token
 
 REGION, BATCH, TOKEN = "eu-west", 1000, 100000  # events a request, and for a token, which lasts ten minutes
 

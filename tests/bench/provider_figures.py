@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measures an identity provider's RS256 tokens on one node.
 
 1. Players with distinct tokens open WebSockets, while a server reads over a WebSocket of its own.
@@ -16,18 +15,15 @@ import multiprocessing
 import os
 import resource
 import signal
-import sys
 import time
 from collections.abc import Iterator
 from typing import Any
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "provider"), os.path.join(HERE, "..", "integration")]
-from cluster import Cluster, Node  # noqa: E402
-from http_client import token  # noqa: E402
-from issuer import Issuer  # noqa: E402
-from key_server import AUDIENCE, ISSUER, KeyServer  # noqa: E402
-from websocket import WebSocket  # noqa: E402
+from support.cluster import Cluster, Node
+from support.http_client import token
+from provider.issuer import Issuer
+from support.key_server import AUDIENCE, ISSUER, KeyServer
+from support.websocket import WebSocket
 
 CONNECTORS, PIPELINE = 16, 100
 

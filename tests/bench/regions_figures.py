@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Counts the bytes that depend on the number of regions: replication traffic, causal tokens and vector clocks.
 
 usage: regions_figures.py GLOBALSTATE [--regions N,N,...] [--commits N]
@@ -14,15 +13,11 @@ idle traffic, divided by the number of events and by the number of receiving reg
 """
 import argparse
 import json
-import os
-import sys
 import time
 import uuid
 from typing import Any
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import Cluster  # noqa: E402
+from support.cluster import Cluster
 
 PLAYERS = 1000
 PATIENCE_SECONDS = 60

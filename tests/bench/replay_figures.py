@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Replays the bundled battle trace through three fresh regions on loopback; prints the figures that the README quotes.
 
 usage: replay_figures.py GLOBALSTATE [--batch N]… [--connections N] [--limit N]
@@ -9,8 +8,7 @@ converged.
 import argparse, json, os, subprocess, sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import Cluster, clean_environment  # noqa: E402
+from support.cluster import Cluster, clean_environment
 
 TRACE = os.path.join(HERE, "..", "data", "battles.jsonl.gz")
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Rules tried on a long past: events a second, and what live writes feel of it.
 
 usage: rules_check_figures.py GLOBALSTATE [--events N] [--batch N] [--aggregates N] [--writes N] [--postgres]
@@ -10,15 +9,11 @@ long a write took, in ms.
 import argparse
 import contextlib
 import json
-import os
 import random
-import sys
 import time
 
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", folder) for folder in
-                ("integration", "support")]
-from cluster import Cluster, wait_for  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from support.cluster import Cluster, wait_for
+from support.postgres import Postgres
 
 SCHEMA = {"fields": {
     "/gold": {"type": "counter", "min": 0}, "/xp": {"type": "counter", "maxGain": {"by": 5000, "perSeconds": 60}},

@@ -10,7 +10,7 @@ build="$root/build-bench"
 program=globalstate load=load
 for argument in "$@"; do
     case $argument in
-    -h | --help) exec python3 "$root/tests/bench/benchmark.py" --help ;;
+    -h | --help) exec "$root/tests/python" "$root/tests/bench/benchmark.py" --help ;;
     --program | --program=*) program= ;;
     --load | --load=*) load= ;;
     esac
@@ -21,5 +21,5 @@ if [[ -n $program$load ]]; then
     [[ -f $build/build.ninja ]] || meson setup "$build" "$root" >&2
     meson compile -C "$build" ${program:+"$program"} ${load:+"$load"} >&2
 fi
-exec python3 "$root/tests/bench/benchmark.py" --program "$build/node/cli/globalstate" \
+exec "$root/tests/python" "$root/tests/bench/benchmark.py" --program "$build/node/cli/globalstate" \
     --load "$build/tests/bench/load" "$@"

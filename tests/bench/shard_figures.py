@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares the processor time and the instructions of a write with one shard and with three.
 
 usage: shard_figures.py GLOBALSTATE LOAD [--rounds N] [--seconds N] [--no-instructions] [--write]
@@ -18,18 +17,15 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 import time
 from typing import Any, Optional
 
 import sizing
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import wait_for  # noqa: E402
-from http_client import token  # noqa: E402
-from instructions import Profiler  # noqa: E402
-from shard_cluster import ShardCluster, id_in, shard_of  # noqa: E402
+from support.cluster import wait_for
+from support.http_client import token
+from support.instructions import Profiler
+from support.shard_cluster import ShardCluster, id_in, shard_of
 
 REGION = "eu-west"
 CLIENTS, PLAYERS, RATE = 64, 1000, 1000

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What part of a node's processor time goes into watching it: analytics, and metrics. Needs perf, as root.
 
 usage: share_figures.py LOAD GLOBALSTATE [--seconds N]
@@ -11,16 +10,13 @@ import argparse
 import os
 import re
 import subprocess
-import sys
 import time
 from collections import Counter
 from typing import List
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from catchup_figures import cpu_s  # noqa: E402
-from cluster import Cluster, Node  # noqa: E402
-from http_client import token  # noqa: E402
+from catchup_figures import cpu_s
+from support.cluster import Cluster, Node
+from support.http_client import token
 
 REGION, CLIENTS, SIZES, SCRAPES = "eu-west", 16, (1, 100), 500
 PARTS = {"analytics": re.compile(r"\bgs_(insight|oddities)_"), "metrics": re.compile(r"\bgs_metrics_")}

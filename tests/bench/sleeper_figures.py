@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What clients cost that do not read. Two nodes have the same readers and get the same writes, in turns; one of them
 has sleepers, too, whose sockets are full. Then both get very many writes, and a sleeper wakes.
 
@@ -6,17 +5,14 @@ usage: sleeper_figures.py GLOBALSTATE [--readers N] [--sleepers N] [--writes N]"
 from __future__ import annotations
 
 import argparse
-import os
 import select
 import statistics
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster, Node, token  # noqa: E402
-from live_figures import AGGREGATES, resident  # noqa: E402
-from websocket import WebSocket  # noqa: E402
+from support.cluster import Cluster, Node, token
+from live_figures import AGGREGATES, resident
+from support.websocket import WebSocket
 
 TURNS, A_TURN, AT_ONCE = 5, 200, 1000
 BEARER = token(exp=int(time.time()) + 86400)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The load generator reports what mock servers do to it, and the benchmark writes its table. No test limits a time.
 
 usage: test_benchmark.py GLOBALSTATE LOAD [TEST]..."""

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What removing old records costs: commits beside it, and bytes on disk.
 
 usage: truncation_figures.py GLOBALSTATE [--store sqlite|postgres] [--events N] [--seconds S] [--clients N]
@@ -7,12 +6,10 @@ One region writes N events, as long as nothing is forgotten. Then it is started 
 clients write on, ten events a request, at a fixed rate: while the old records go, and as long afterwards, when there is
 nothing left to remove. Latencies are of requests, both from one run; bytes are those of pages in use.
 """
-import argparse, json, os, sqlite3, subprocess, sys, threading, time
+import argparse, json, os, sqlite3, subprocess, threading, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster import Cluster, wait_for
-from postgres import Postgres
+from support.cluster import Cluster, wait_for
+from support.postgres import Postgres
 
 FILL, REQUEST, AGGREGATES = 100, 10, 2000
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """How soon a write is visible in the other regions after it was acknowledged, in an idle cluster of three.
 
 usage: visibility_figures.py GLOBALSTATE [--router WAN_ROUTER [--delay-ms 80]] [--writes 300]
@@ -9,10 +8,8 @@ With --router (build/tests/integration/wan_router; needs root) also over a netwo
 Nothing is asserted: one run, one machine."""
 import argparse, os, sys, time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import Cluster  # noqa: E402
-import wan  # noqa: E402
+from support.cluster import Cluster
+from support import wan
 
 
 def quantile(values, share):

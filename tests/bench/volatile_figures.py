@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Positions of players in three regions: what they cost in disk and processor, volatile and durable.
 
 usage: volatile_figures.py GLOBALSTATE [--seconds N] [--players N] [--ticks N]
@@ -8,12 +7,9 @@ them. Printed are, for each region, the updates that were accepted, what its pro
 processor that it took, with nothing to do as the first line; and how old a position is where it is read in another
 region. The clients share the machine. Nothing is asserted.
 """
-import argparse, os, statistics, sys, threading, time
+import argparse, os, statistics, threading, time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-for name in ("integration", "support"):
-    sys.path.insert(0, os.path.join(HERE, "..", name))
-from cluster import REGIONS, Cluster, wait_for  # noqa: E402
+from support.cluster import REGIONS, Cluster, wait_for
 
 TICKS_OF_A_SECOND = os.sysconf("SC_CLK_TCK")
 

@@ -9,8 +9,8 @@ import shutil
 import threading
 from typing import Any
 
-from cluster import REGIONS, Cluster, Node, token, wait_for
-from timed_node import TimedNode
+from support.cluster import REGIONS, Cluster, Node, token, wait_for
+from support.timed_node import TimedNode
 
 TRACE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "battles.jsonl.gz")
 EU, US, AP = REGIONS

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Makes the README's picture of the dashboard: three regions on this machine replay the recorded battles.
 
 usage: screenshot.py BUILD [OUT.png]     (default: docs/dashboard.png)"""
@@ -10,10 +9,9 @@ import sys
 import threading
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", name) for name in ("integration", "support")]
-import npm  # noqa: E402
-import scenes  # noqa: E402
-from cluster import Cluster, token  # noqa: E402
+from support import npm
+import scenes
+from support.cluster import Cluster, token
 
 BYTES_MAX = 150_000
 

@@ -7,11 +7,11 @@ The environment variable SCENARIOS limits the run to some of the groups that the
 import json, os, shutil, subprocess, sys, threading, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import Cluster, token, wait_for  # noqa: E402
-from forwarder import Network  # noqa: E402
-from postgres import Postgres  # noqa: E402
-import npm, scenes, standbys  # noqa: E402
+from support.cluster import Cluster, token, wait_for
+from support.forwarder import Network
+from support.postgres import Postgres
+import scenes
+from support import npm, standbys
 
 PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
 SCRIPTS = ("dashboard.mjs", "harness.mjs", "presentation.mjs", "support.mjs")

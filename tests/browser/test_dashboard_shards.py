@@ -4,10 +4,9 @@ Installs the packages of package-lock.json into FOLDER, and saves screenshots in
 import json, os, subprocess, sys, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import token  # noqa: E402
-from shard_cluster import ShardCluster, id_in  # noqa: E402
-import npm  # noqa: E402
+from support.cluster import token
+from support.shard_cluster import ShardCluster, id_in
+from support import npm
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
 EU = "eu-west"

@@ -15,7 +15,7 @@ from pathlib import Path
 import faults
 import judges
 import report
-import sandbox
+from support import sandbox
 from administrator import Administrator
 from history import History
 from topology import Cluster

@@ -5,7 +5,7 @@ from typing import List, Optional
 
 from machines import Machine, Network
 from patience import until
-from sandbox import HOME, POSTGRES_BIN, tool
+from support.sandbox import HOME, POSTGRES_BIN, tool
 from services import Service, Supervisor
 from transport import Connection
 

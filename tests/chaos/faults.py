@@ -16,7 +16,7 @@ from administrator import Administrator
 from databases import Patroni
 from history import now
 from patience import until
-from sandbox import HOME, LOGS, ToolFailed, tool
+from support.sandbox import HOME, LOGS, ToolFailed, tool
 from services import Service
 from topology import PROGRAM, Region, erase_data_directory, set_clock
 from workloads import RUSH_SECONDS, Load

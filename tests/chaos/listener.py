@@ -1,15 +1,12 @@
 """A client that follows all receipts on a live stream, and resumes at its cursor after every disconnect."""
 import select
-import sys
 import time
-from pathlib import Path
 from typing import Any, Dict, List, Set
 
 from history import OK, Entry, History, now
 from topology import STREAM_PORT, Region
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
-from websocket import Closed, Refused, WebSocket
+from support.websocket import Closed, Refused, WebSocket
 
 SILENCE_SECONDS = 15  # the listener reconnects after this time without a message
 

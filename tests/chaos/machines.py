@@ -11,7 +11,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Iterator, List, Sequence, Tuple
 
-from sandbox import HOME, tool
+from support.sandbox import HOME, tool
 
 ROUTER = "10.77.0.254"
 DISK_BYTES = 4 << 30

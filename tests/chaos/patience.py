@@ -2,7 +2,7 @@
 import time
 from typing import Callable, Optional, TypeVar
 
-from sandbox import ToolFailed
+from support.sandbox import ToolFailed
 
 SECONDS = 600
 Value = TypeVar("Value")

@@ -16,4 +16,4 @@ case " $* " in
     ) 9<"$root/meson.build" >&2 || exit 2
     ;;
 esac
-exec python3 "$root/tests/chaos/chaos.py" "$@"
+exec "$root/tests/python" "$root/tests/chaos/chaos.py" "$@"

@@ -7,7 +7,7 @@ import time
 from typing import Dict, Iterator, List, Optional
 
 from machines import Machine
-from sandbox import LOGS, PATH
+from support.sandbox import LOGS, PATH
 
 RESTART_SECONDS = 1.0
 CRASHES = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGPIPE)

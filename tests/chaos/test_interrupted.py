@@ -3,11 +3,10 @@
 usage: test_interrupted.py GLOBALSTATE"""
 import contextlib, glob, os, pathlib, shutil, signal, subprocess, sys, unittest
 
-import sandbox
+from support import sandbox
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "support"))
-from waits import wait_for
+from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 

@@ -9,7 +9,7 @@ from typing import Dict, Iterator, List, Optional
 from databases import Database, Patroni, SingleServer
 from machines import Network
 from patience import until
-from sandbox import FAKETIME, HOME, tool
+from support.sandbox import FAKETIME, HOME, tool
 from services import Service, Supervisor
 from transport import Connection
 

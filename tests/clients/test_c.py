@@ -5,10 +5,9 @@ usage: test_c.py GLOBALSTATE SHELL EXAMPLE BUILD
 import json, os, shutil, subprocess, sys, tempfile, unittest, zlib
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import REGIONS, Cluster
-from http_client import token
-from listener import events_of
+from support.cluster import REGIONS, Cluster
+from support.http_client import token
+from support.listener import events_of
 from mocks import LOST, Region, refusal
 
 PROGRAM, SHELL, EXAMPLE, BUILD = map(os.path.abspath, sys.argv[1:5])

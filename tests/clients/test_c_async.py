@@ -5,9 +5,8 @@ usage: test_c_async.py GLOBALSTATE ASYNC_CHECKS [Checks | Projects]
 import glob, http.server, json, os, re, select, subprocess, sys, tempfile, threading, unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import REGIONS, Cluster
-from http_client import token
+from support.cluster import REGIONS, Cluster
+from support.http_client import token
 from tls_proxy import TlsProxy
 
 PROGRAM, CHECKS = map(os.path.abspath, sys.argv[1:3])

@@ -8,9 +8,8 @@ import glob, json, os, re, shutil, socket, socketserver, ssl, subprocess, sys, t
 import zipfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import REGIONS, Cluster
-from http_client import token
+from support.cluster import REGIONS, Cluster
+from support.http_client import token
 from tls_proxy import TlsProxy
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))

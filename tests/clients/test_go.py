@@ -7,14 +7,13 @@ FOLDER holds the build caches. gorilla/websocket comes from Debian's sources, so
 import os, re, shutil, subprocess, sys, unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import REGIONS, Cluster
-from http_client import token
+from support.cluster import REGIONS, Cluster
+from support.http_client import token
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
 RACE = ["-race"] if "--race" in sys.argv else []
 MODULE = os.path.normpath(os.path.join(HERE, "..", "..", "clients", "go"))
-DRIVER = os.path.normpath(os.path.join(HERE, "..", "conformance", "drivers", "go"))
+DRIVER = os.path.normpath(os.path.join(HERE, "..", "conformance", "clients", "drivers", "go"))
 GAME = os.path.join(FOLDER, "game")
 WEBSOCKET = "github.com/gorilla/websocket"
 PACKAGES = ["globalstate/...", "driver", "game"]

@@ -6,12 +6,11 @@ usage: test_typescript.py GLOBALSTATE SOURCES OPENAPI.json FOLDER
 import glob, json, os, pathlib, re, shutil, subprocess, sys, tempfile, unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from cluster import REGIONS, Cluster, wait_for
-from http_client import token
-from listener import events_of
-import browser
-import npm
+from support.cluster import REGIONS, Cluster, wait_for
+from support.http_client import token
+from support.listener import events_of
+from support import chromium
+from support import npm
 
 PROGRAM, SOURCES, DOCUMENT, FOLDER = map(os.path.abspath, sys.argv[1:5])
 del sys.argv[1:5]
@@ -113,18 +112,18 @@ def addresses(*nodes):
             for node in nodes]
 
 
-@unittest.skipUnless(browser.find(), "no Chromium here")
+@unittest.skipUnless(chromium.find(), "no Chromium here")
 class Browser(unittest.TestCase):
     def test_page(self):
         """A page works with a player token, then writes and listens, and resumes after its node was killed."""
-        site = self.enterContext(browser.site(os.path.join(GAME, "node_modules", "globalstate", "dist")))
+        site = self.enterContext(chromium.site(os.path.join(GAME, "node_modules", "globalstate", "dist")))
         cluster = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_CORS_ORIGINS=site.url))
         site.settings = {"regions": addresses(cluster[EU]), "token": token(),
                          "playerToken": token("ada", scope="player")}
         schema = {"access": {"read": ["id"], "write": {"/theme": {"who": ["id"], "ops": ["set"]}}}}
         wait_for("the schema is accepted", lambda: cluster[EU].call("PUT", "/schema/hero", schema).status == 200)
         cluster[EU].call("PUT", "/state/hero/ada", {"name": "Ada"})
-        self.enterContext(browser.browse(site.url))
+        self.enterContext(chromium.browse(site.url))
         self.assertEqual(site.told.get(timeout=120),
                          {"name": "Ada", "theme": str(2 ** 60 + 1), "conflicts": [], "other": "forbidden"})
         told = [site.told.get(timeout=60), site.told.get(timeout=20)]

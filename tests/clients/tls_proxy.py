@@ -1,8 +1,8 @@
 """HAProxy with deploy/haproxy.cfg and a self-signed certificate, in front of one node."""
 import http.client, os, pathlib, ssl, subprocess, tempfile
 
-from cluster import wait_for
-from ports import free_port
+from support.cluster import wait_for
+from support.ports import free_port
 
 CONFIGURATION = pathlib.Path(__file__).resolve().parents[2] / "deploy/haproxy.cfg"
 

@@ -1,13 +1,13 @@
 store_fixture = declare_dependency(
-  link_with: static_library('store_fixture', files('store_fixture.c'), dependencies: [cmocka, store, libpq, test_batches], include_directories: root_include),
+  link_with: static_library('store_fixture', files('stores/store_fixture.c'), dependencies: [cmocka, store, libpq, test_batches], include_directories: root_include),
   dependencies: [store, libpq, test_batches],
 )
 # One line a test: name, sources, the libraries it needs.
 conformance_tests = [
-  ['sqlite_files', files('test_sqlite_files.c'), [store_fixture]],
-  ['sqlite_damage', files('test_sqlite_damage.c'), [store_fixture]],
-  ['notes', files('test_notes.c'), [store]],
-  ['sqlite_crash', files('test_sqlite_crash.c'), [store_fixture]],
+  ['sqlite_files', files('stores/test_sqlite_files.c'), [store_fixture]],
+  ['sqlite_damage', files('stores/test_sqlite_damage.c'), [store_fixture]],
+  ['notes', files('stores/test_notes.c'), [store]],
+  ['sqlite_crash', files('stores/test_sqlite_crash.c'), [store_fixture]],
 ]
 foreach t : conformance_tests
   test(t[0], executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include), suite: 'conformance', timeout: 240)
@@ -16,20 +16,20 @@ endforeach
 # The same, with a PostgreSQL server of their own.
 postgres_server = files('../support/postgres.py')
 postgres_conformance_tests = [
-  ['store_conformance', files('test_store_conformance.c'), [store_fixture]],
-  ['store_lacking', files('test_store_lacking.c'), [store_fixture]],
-  ['audit_log', files('test_audit.c'), [store_fixture]],
-  ['store_base', files('test_store_base.c'), [store_fixture]],
-  ['store_truncate', files('test_store_truncate.c'), [store_fixture]],
-  ['store_keep', files('test_store_keep.c'), [store_fixture]],
-  ['store_pieces', files('test_store_pieces.c'), [store_fixture, sqlite]],
-  ['store_rewrite', files('test_store_rewrite.c'), [store_fixture]],
-  ['migrations', files('test_migrations.c'), [store_fixture]],
-  ['remembered', files('test_remembered.c'), [store_fixture, core_fixture, runtime]],
-  ['store_heal', files('test_store_heal.c'), [store_fixture, sqlite]],
-  ['store_history', files('test_store_history.c'), [store_fixture, sqlite]],
-  ['postgres_server', files('test_postgres_server.c'), [store_fixture]],
-  ['postgres_crash', files('test_postgres_crash.c'), [store_fixture]],
+  ['store_conformance', files('stores/test_store_conformance.c'), [store_fixture]],
+  ['store_lacking', files('stores/test_store_lacking.c'), [store_fixture]],
+  ['audit_log', files('stores/test_audit.c'), [store_fixture]],
+  ['store_base', files('stores/test_store_base.c'), [store_fixture]],
+  ['store_truncate', files('stores/test_store_truncate.c'), [store_fixture]],
+  ['store_keep', files('stores/test_store_keep.c'), [store_fixture]],
+  ['store_pieces', files('stores/test_store_pieces.c'), [store_fixture, sqlite]],
+  ['store_rewrite', files('stores/test_store_rewrite.c'), [store_fixture]],
+  ['migrations', files('stores/test_migrations.c'), [store_fixture]],
+  ['remembered', files('stores/test_remembered.c'), [store_fixture, core_fixture, runtime]],
+  ['store_heal', files('stores/test_store_heal.c'), [store_fixture, sqlite]],
+  ['store_history', files('stores/test_store_history.c'), [store_fixture, sqlite]],
+  ['postgres_server', files('stores/test_postgres_server.c'), [store_fixture]],
+  ['postgres_crash', files('stores/test_postgres_crash.c'), [store_fixture]],
 ]
 foreach t : postgres_conformance_tests
   exe = executable('test_' + t[0], t[1], dependencies: [cmocka] + t[2], include_directories: root_include)
@@ -38,8 +38,8 @@ endforeach
 
 # Each client library, through its driver. The drivers are built without sanitizers, so only the plain build runs them.
 foreach name : ['c', 'csharp', 'go', 'typescript']
-  if get_option('b_sanitize') == 'none' and import('fs').exists('drivers' / name / 'build.sh')
-    test('conformance_' + name, python3, args: [files('test_clients.py'), globalstate_exe, name], suite: 'integration', timeout: 900)
+  if get_option('b_sanitize') == 'none' and import('fs').exists('clients/drivers' / name / 'build.sh')
+    test('conformance_' + name, python3, args: [files('clients/test_clients.py'), globalstate_exe, name], suite: 'integration', timeout: 900)
   endif
 endforeach
-executable('c_driver', 'drivers/c/driver.c', dependencies: client) # compiled here with the project's warnings
+executable('c_driver', 'clients/drivers/c/driver.c', dependencies: client) # compiled here with the project's warnings

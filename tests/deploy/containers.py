@@ -9,12 +9,11 @@ import json, os, pathlib, re, shlex, shutil, signal, subprocess, sys, tarfile, t
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tests/chaos")]
-import sandbox
+from support import sandbox
 from engine import HOME, HOST, PATIENCE, Container, Engine
-from postgres import Postgres
-from sandbox import tool
-from waits import wait_for
+from support.postgres import Postgres
+from support.sandbox import tool
+from support.waits import wait_for
 
 KUBERNETES = ROOT / "deploy/kubernetes"
 ONE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}

@@ -1,4 +1,4 @@
-"""A minimal container engine for tests. It must run inside the namespaces of tests/chaos/sandbox.py.
+"""A minimal container engine for tests. It must run inside the namespaces of tests/support/sandbox.py.
 
 A container has the image's user, environment and entry point, a read-only root, and its own processes, /dev/shm and
 network address. The bridge that connects the containers leads nowhere else.
@@ -6,7 +6,7 @@ network address. The bridge that connects the containers leads nowhere else.
 import http.client, itertools, json, os, pathlib, shlex, subprocess
 from signal import SIGTERM
 
-from sandbox import PATH, tool
+from support.sandbox import PATH, tool
 
 HOME = pathlib.Path("/run/engine")
 HOST = "10.77.0.1"

@@ -4,12 +4,11 @@ usage: hand_over.py GLOBALSTATE"""
 import concurrent.futures, os, pathlib, signal, subprocess, sys, threading, time, unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from cluster import Client, Cluster, wait_for
-from ports import free_port
-from postgres import Postgres
-from standbys import LONG_LEASE, Gate, add_process, start_standby
-from websocket import Closed, Refused, WebSocket
+from support.cluster import Client, Cluster, wait_for
+from support.ports import free_port
+from support.postgres import Postgres
+from support.standbys import LONG_LEASE, Gate, add_process, start_standby
+from support.websocket import Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU = "eu-west"

@@ -2,7 +2,7 @@
 test('front_door', files('front_door.sh'), args: [meson.project_source_root()], suite: 'deploy', timeout: 900)
 
 # The rules for Prometheus.
-test('alerts', find_program('python3'), args: [files('alerts.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
+test('alerts', python3, args: [files('alerts.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 
 # The Debian package, in a copy of this machine's files.
 test('package', files('package.sh'), args: [meson.project_source_root(), globalstate_exe], suite: 'deploy', timeout: 600)

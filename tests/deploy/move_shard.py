@@ -1,13 +1,12 @@
 """A shard moves to a new process under load, by the steps of docs/shards.md. No request fails in either shard.
 
 usage: move_shard.py GLOBALSTATE"""
-import concurrent.futures, contextlib, pathlib, signal, sys, threading, time, unittest
+import concurrent.futures, contextlib, signal, sys, threading, time, unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
-from cluster import Cluster, wait_for
-from postgres import Postgres
-from shard_cluster import PATIENCE, Router, addresses_of, id_in, shard_of
-from standbys import LONG_LEASE, add_process, start_standby
+from support.cluster import Cluster, wait_for
+from support.postgres import Postgres
+from support.shard_cluster import PATIENCE, Router, addresses_of, id_in, shard_of
+from support.standbys import LONG_LEASE, add_process, start_standby
 
 PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"

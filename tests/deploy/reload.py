@@ -1,12 +1,11 @@
 """Requests that arrive before HAProxy's first health checks end do not go to a standby, with haproxy.cfg or the router.
 
 usage: reload.py"""
-import concurrent.futures, contextlib, http.server, pathlib, shutil, sys, threading, time, unittest
+import concurrent.futures, contextlib, http.server, pathlib, shutil, threading, time, unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from cluster import free_port, wait_for
-from shard_cluster import PATIENCE, Router
+from support.cluster import free_port, wait_for
+from support.shard_cluster import PATIENCE, Router
 
 REQUESTS = (("GET", "/state/player/ada?shard=0", None), ("GET", "/events?wait=1&shard=0", None),
             ("POST", "/events?shard=0", {"data": "x" * 100000}), ("GET", "/stream?shard=0", None))

@@ -1,13 +1,12 @@
 """The routing rules of deploy/router.sh, with the real HAProxy in front of mock shards that report their number.
 
 usage: routing.py GLOBALSTATE"""
-import contextlib, http.server, json, pathlib, re, selectors, socket, struct, subprocess, sys, tempfile, threading
+import contextlib, http.server, json, re, selectors, socket, struct, subprocess, sys, tempfile, threading
 import unittest, urllib.parse, zlib
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
-from cluster import Cluster, free_port, wait_for
-from http_client import Connection
-from shard_cluster import GENERATOR, PATIENCE, Router, id_in, shard_of
+from support.cluster import Cluster, free_port, wait_for
+from support.http_client import Connection
+from support.shard_cluster import GENERATOR, PATIENCE, Router, id_in, shard_of
 
 PROGRAM = sys.argv.pop(1)
 ORIGIN = "https://play.example"

@@ -1,14 +1,16 @@
 """examples/transfer conserves gold on two shards in two regions, while its workers and the nodes are killed.
 
 usage: transfers.py GLOBALSTATE"""
-import collections, concurrent.futures, itertools, pathlib, random, subprocess, sys, threading, unittest
+import collections, concurrent.futures, importlib.util, itertools, pathlib, random, subprocess, sys, threading, unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/integration"), str(ROOT / "examples/transfer")]
-import transfer
-from cluster import wait_for
-from http_client import token
-from shard_cluster import PATIENCE, ShardCluster, id_in
+from support.cluster import wait_for
+from support.http_client import token
+from support.shard_cluster import PATIENCE, ShardCluster, id_in
+
+EXAMPLE = importlib.util.spec_from_file_location(
+    "transfer", pathlib.Path(__file__).resolve().parents[2] / "examples/transfer/transfer.py")
+transfer = importlib.util.module_from_spec(EXAMPLE)
+EXAMPLE.loader.exec_module(transfer)
 
 PROGRAM = sys.argv.pop(1)
 REGIONS, SHARDS, GOLD = ("eu-west", "us-east"), 2, 1000000

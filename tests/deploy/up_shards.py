@@ -4,10 +4,9 @@ usage: up_shards.py GLOBALSTATE"""
 import contextlib, os, pathlib, shutil, signal, socket, subprocess, sys, tempfile, unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/integration"))
-from cluster import REGIONS, Client, clean_environment, free_port, wait_for
-from shard_cluster import PATIENCE, id_in
-from websocket import Refused, WebSocket
+from support.cluster import REGIONS, Client, clean_environment, free_port, wait_for
+from support.shard_cluster import PATIENCE, id_in
+from support.websocket import Refused, WebSocket
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 FIRST, PORTS = free_port(120), 120

@@ -1,19 +1,19 @@
 # Pages whose commands are run, and whose answers must be as shown. As root or where user namespaces are allowed.
 foreach page : ['README', 'docs/analytics', 'docs/api', 'docs/deployment', 'docs/edge', 'docs/homes', 'docs/importing', 'docs/live', 'docs/operations', 'docs/personal-data', 'docs/players', 'docs/postgresql', 'docs/rules', 'docs/runbook', 'docs/security', 'docs/subscriptions', 'docs/tour', 'sql/QUERIES']
-  test('page_' + page.split('/')[-1].to_lower(), find_program('python3'), suite: 'integration', timeout: 240,
+  test('page_' + page.split('/')[-1].to_lower(), python3, suite: 'integration', timeout: 240,
     args: [files('pages.py'), globalstate_exe, meson.project_source_root() / page + '.md'])
 endforeach
 
-test('answers', find_program('python3'), args: files('test_answers.py'), suite: 'tidy')
+test('answers', python3, args: files('test_answers.py'), suite: 'tidy')
 
 # What an operator can meet is explained.
-test('operations', find_program('python3'), args: [files('operations.py'), meson.project_source_root()], suite: 'tidy')
+test('operations', python3, args: [files('operations.py'), meson.project_source_root()], suite: 'tidy')
 
 # Tables that the program makes.
 reference = [files('reference.py'), globalstate_exe, openapi_document[0], files(
   '../../docs/api-reference.md', '../../docs/commands.md', '../../docs/configuration.md', '../../docs/errors.md')]
-test('reference', find_program('python3'), args: reference + ['--check'], suite: 'tidy')
+test('reference', python3, args: reference + ['--check'], suite: 'tidy')
 typescript_generator = files('../../clients/typescript/generate.py')
 alias_target('reference',
-  run_target('reference-docs', command: [find_program('python3'), reference]),
-  run_target('reference-typescript', command: [find_program('python3'), typescript_generator, openapi_document[0]]))
+  run_target('reference-docs', command: [python3, reference]),
+  run_target('reference-typescript', command: [python3, typescript_generator, openapi_document[0]]))

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Plays a page of the docs as a reader would: its commands, in order, in one shell; and compares the answers.
 
 usage: pages.py PROGRAM PAGE… [--show]
@@ -22,13 +21,11 @@ import sys
 import tempfile
 import time
 
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(TESTS, "integration"), os.path.join(TESTS, "support")]
-from answers import fits_json, fits_text  # noqa: E402
-from cluster import Cluster, Node  # noqa: E402
-from http_client import SECRET, token  # noqa: E402
-from postgres import Postgres  # noqa: E402
-from waits import WaitExpired  # noqa: E402
+from answers import fits_json, fits_text
+from support.cluster import Cluster, Node
+from support.http_client import SECRET, token
+from support.postgres import Postgres
+from support.waits import WaitExpired
 
 PORTS = {"local": 8087, "eu-west": 8087, "us-east": 8097, "ap-south": 8107}
 ANSWER_SECONDS = 60

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Plays the game's month into real nodes, and counts which exploits they refuse, which they flag, and whom they wrong.
 
 usage: measure.py PROGRAM [--rules FILE] [--regions 1|3] [--seed N] [--show KIND] [--real-time]
@@ -31,13 +30,11 @@ from collections import Counter, defaultdict
 from typing import Any, DefaultDict, Dict, Iterable, Iterator, List, Optional, Set, Tuple
 
 SETTLED_S = 4
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "integration"))
-from cluster import Client, Cluster, Node, wait_for  # noqa: E402
-from http_client import token  # noqa: E402
-from exploits import KINDS  # noqa: E402
-from game import REGIONS, Step  # noqa: E402
-from stream import EXPLOITS, Stream, stream  # noqa: E402
+from support.cluster import Client, Cluster, Node, wait_for
+from support.http_client import token
+from exploits import KINDS
+from game import REGIONS, Step
+from stream import EXPLOITS, Stream, stream
 
 CONNECTIONS = 12  # to each region
 WINDOW = 3_000  # steps that are looked at together, to find what can be sent at once

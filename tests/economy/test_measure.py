@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A real node takes every honest event of the game, and refuses what the game's own guards forbid; with the rules in
 rules/, every exploit that one event can tell.
 

@@ -7,8 +7,7 @@ The game is built in a copy in FOLDER. Screenshots go to FOLDER/shots.
 import os, shutil, socket, subprocess, sys, tempfile, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "support"))
-import npm, ports
+from support import npm, ports
 
 PROGRAM, ROOT, FOLDER = map(os.path.abspath, sys.argv[1:4])
 GAME = os.path.join(FOLDER, "examples", "market")

@@ -9,17 +9,13 @@ state is a function of a set of known events:
 No causal contexts, no marks or frames, no deltas. Lines with "> …" restate rules of SEMANTICS.md.
 """
 
-import os
-import sys
-
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from format import msgpack, observation, type_of  # noqa: E402  the canonical encoding: identity and order
-from estimate import estimate  # noqa: E402
-import conditions  # noqa: E402
-import logs  # noqa: E402
-import once  # noqa: E402
-from lists import ListView, ListWriter  # noqa: E402
-from values import (INT_MAX, INT_MIN, chain_of, fits, is_int, is_number, is_row, is_scalar,  # noqa: E402
+from format import msgpack, observation, type_of  # the canonical encoding: identity and order
+from estimate import estimate
+import conditions
+import logs
+import once
+from lists import ListView, ListWriter
+from values import (INT_MAX, INT_MIN, chain_of, fits, is_int, is_number, is_row, is_scalar,
                     pointer, saturated, to_pointer, whole)
 
 # > Numbers: map 1, list 2, set 3, set_rw 4, bounded_counter 5, counter 6, leaderboard 7, max 8, min 9, flag_ew 10,

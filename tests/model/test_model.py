@@ -1,13 +1,10 @@
 #!/usr/bin/env python3
 """The model against explicit expected values: the tables of crdt/SEMANTICS.md, row by row, and format.py's bytes."""
 
-import os
-import sys
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import format as wire  # noqa: E402
-import model  # noqa: E402
+import format as wire
+import model
 
 A, B, C = b"\x01" * 16, b"\x02" * 16, b"\x03" * 16
 

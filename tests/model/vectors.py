@@ -9,13 +9,11 @@ meant."""
 
 import argparse
 import json
-import os
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import format as wire  # noqa: E402
-import model  # noqa: E402
+import format as wire
+import model
 
 ORIGINS = {"A": b"\xaa" * 16, "B": b"\xbb" * 16}
 

@@ -132,7 +132,7 @@ def command_of(check, source, build):
     SEEDS [FIRST]
     | (unit | conformance | integration | scenes) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
-    program = str(build / targets_of(check)[0])
+    program, python = str(build / targets_of(check)[0]), str(source / "tests/python")
     if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes", "verdicts", "standbys",
                     "grants"):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]
@@ -141,10 +141,9 @@ def command_of(check, source, build):
         return [program, str(source / f"tests/simulation/transcripts/{check[1]}.txt")]
     if check[0] == "property":
         harness = source / "tests/property/harness.py"
-        return [sys.executable, str(harness), "--driver", program, "--type", check[1], "--programs", check[2]]
+        return [python, str(harness), "--driver", program, "--type", check[1], "--programs", check[2]]
     if check[0] == "script":
-        return [sys.executable, str(source / check[1]), *(str(build / word) if "/" in word else word
-                                                          for word in check[2:])]
+        return [python, str(source / check[1]), *(str(build / word) if "/" in word else word for word in check[2:])]
     return [program]
 
 

@@ -8,8 +8,8 @@ import sqlite3
 import struct
 import time
 
-from cluster import wait_for
-from http_client import token
+from support.cluster import wait_for
+from support.http_client import token
 
 FOREIGN = re.compile(r"foreign[a-z]*")
 ADA, OTHER = "player/ada", "player/foreignplayer"

@@ -5,7 +5,7 @@ import json
 import re
 import urllib.parse
 
-from contract import Contract
+from support.contract import Contract
 
 
 class Refused(Exception):

@@ -2,7 +2,7 @@
 codes; and every example is what its schema says.  usage: routes.py SERVER OPENAPI.json"""
 import json, re, subprocess, sys, unittest
 
-from contract import Contract
+from support.contract import Contract
 
 PROGRAM, DOCUMENT = sys.argv[1:3]
 del sys.argv[1:3]

@@ -1,12 +1,10 @@
 """Sends every operation of the OpenAPI document and checks every answer, refusals too, against the document.
 usage: test_contract.py SERVER"""
-import gzip, os, re, sys, unittest
+import gzip, re, sys, unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from http_client import SECRET, Server, token
-from waits import within
-from contract import Contract
+from support.http_client import SECRET, Server, token
+from support.waits import within
+from support.contract import Contract
 
 PROGRAM = sys.argv.pop(1)
 DEEP = b'{"a":' * 40 + b"1" + b"}" * 40

@@ -1,9 +1,8 @@
 """An empty path parameter names nothing: every operation rejects it, and none takes it as a request for all items.
 usage: test_empty_segments.py GLOBALSTATE"""
-import os, re, sys, unittest
+import re, sys, unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-from cluster import Cluster
+from support.cluster import Cluster
 
 PROGRAM = sys.argv.pop(1)
 METHODS = ("get", "put", "post", "patch", "delete")

@@ -1,14 +1,11 @@
 """A small game, played in two regions with a client that was made of the API's document (made_client.py).
 usage: test_made_client.py GLOBALSTATE"""
-import os
 import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-
-from cluster import Cluster, wait_for  # noqa: E402
-from http_client import token  # noqa: E402
-from made_client import Client, Refused  # noqa: E402
+from support.cluster import Cluster, wait_for
+from support.http_client import token
+from made_client import Client, Refused
 
 PROGRAM = sys.argv.pop(1)
 ADA = {"type": "player", "id": "ada"}

@@ -6,21 +6,18 @@ usage: test_patterns.py GLOBALSTATE [--without-faketime]
 import base64
 import itertools
 import json
-import os
 import re
 import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-
-import foreign_data  # noqa: E402
-from cluster import Cluster, Node, wait_for  # noqa: E402
-from contract import Contract  # noqa: E402
-from foreign_data import ADA, FOREIGN, OPERATOR, OTHER, SCHEMA, SERVER, call, change, lasting_token, op  # noqa: E402
-from forwarder import Network  # noqa: E402
-from http_client import Connection  # noqa: E402
-from timed_node import TimedNode  # noqa: E402
-from websocket import WebSocket  # noqa: E402
+import foreign_data
+from support.cluster import Cluster, Node, wait_for
+from support.contract import Contract
+from foreign_data import ADA, FOREIGN, OPERATOR, OTHER, SCHEMA, SERVER, call, change, lasting_token, op
+from support.forwarder import Network
+from support.http_client import Connection
+from support.timed_node import TimedNode
+from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 HAS_FAKETIME = "--without-faketime" not in sys.argv  # sanitizers cannot run with it

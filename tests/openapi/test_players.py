@@ -3,17 +3,14 @@
 The operations come from the served OpenAPI document, and the schema allows the player as much as a schema can.
 usage: test_players.py GLOBALSTATE
 """
-import os
 import re
 import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-
-from cluster import Cluster  # noqa: E402
-from contract import Contract  # noqa: E402
-from players import op, patch, player, put_schema  # noqa: E402
-from websocket import WebSocket  # noqa: E402
+from support.cluster import Cluster
+from support.contract import Contract
+from support.players import op, patch, player, put_schema
+from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 ENTRIES = {"path", "from", "limit", "top", "around", "n", "members", "minScore", "maxScore", "last", "order", "cursor"}

@@ -5,9 +5,8 @@ Installs the tools that package-lock.json names into FOLDER (once: until the loc
 import os, sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-from http_client import SECRET, Server, token
-import npm
+from support.http_client import SECRET, Server, token
+from support import npm
 
 SERVER, DOCUMENT, FOLDER = map(os.path.abspath, sys.argv[1:4])
 TSC = ["--strict", "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess", "--target", "es2022", "--module",

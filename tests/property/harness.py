@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Property harness: random programs over a few replicas, played on the C library (driver.c) and the model (model.py).
 
 A program is a list of steps without randomness of its own, so that it can be shrunk and replayed. Three ways to
@@ -27,10 +26,9 @@ import subprocess
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "model"))
-import format as wire  # noqa: E402
-import model  # noqa: E402
-from values import settled, whole  # noqa: E402
+import format as wire
+import model
+from values import settled, whole
 
 MODES = ("causal", "fifo", "gaps")
 BESIDE = 89  # a replica number that no program uses, for documents that are written beside others

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A real editing history on the library (driver.c): replayed by one writer, by three in turns, and by three apart, with
 the deltas delivered in order, backward and shuffled, and whole states joined. All must agree, and say what the editor
 said in the end.
@@ -7,12 +6,10 @@ usage: list_trace.py DRIVER TRACE"""
 
 import gzip
 import json
-import os
 import random
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from harness import Driver, compact, origin_of  # noqa: E402
+from harness import Driver, compact, origin_of
 
 WRITERS = (0, 1, 2)
 READERS = (3, 4, 5)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Named changes (crdt/SEMANTICS.md) on three replicas: compared with the model, and combined with rollbacks.
 
 usage: named.py DRIVER

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Random conditions on random states of each type, in the library and in the model: alone, and behind other ops.
 
 usage: require.py DRIVER

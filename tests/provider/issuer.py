@@ -4,14 +4,12 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-import sys
 import time
 from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-import npm  # noqa: E402
-from key_server import AUDIENCE, ISSUER  # noqa: E402
+from support import npm
+from support.key_server import AUDIENCE, ISSUER
 
 
 class Issuer:

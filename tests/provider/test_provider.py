@@ -14,10 +14,10 @@ import time
 import unittest
 
 from issuer import Issuer  # first: it extends the module path
-from cluster import Cluster, wait_for
-from http_client import token as own_token
-from key_server import AUDIENCE, ISSUER, KeyServer
-from websocket import Closed, Refused, WebSocket
+from support.cluster import Cluster, wait_for
+from support.http_client import token as own_token
+from support.key_server import AUDIENCE, ISSUER, KeyServer
+from support.websocket import Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 REJECTED, PLAYER, ADMIN = 401, 403, 200  # the statuses of GET /cluster

@@ -7,7 +7,7 @@ from typing import List
 
 SKIP_STATUS = 77
 SANITIZER_REPORT = re.compile(r"ERROR: (Address|Leak|Thread)Sanitizer|WARNING: ThreadSanitizer|: runtime error: ")
-# Failures that have no Python traceback: cmocka's, and a node that ended by itself (tests/integration/cluster.py).
+# Failures that have no Python traceback: cmocka's, and a node that ended by itself (tests/support/cluster.py).
 OTHER_FAILURE = re.compile(r"^\[  (ERROR|FAILED) +\]|^--- \S+ ended with |^UNEXPECTED SUCCESS", re.MULTILINE)
 # The first line after a traceback's frames names the exception.
 EXCEPTION = re.compile(r"Traceback \(most recent call last\):\n(?:[ \t].*\n)*([\w.]*)")

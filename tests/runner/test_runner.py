@@ -1,16 +1,13 @@
 """The runner on small test programs whose behaviour is known: no failure disappears from its summary or exit status."""
 import contextlib, io, os, shutil, subprocess, sys, tempfile, textwrap, unittest
 
-TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path.insert(0, TESTS)
 import run
 from runner import shares
 from runner.record import Test
 
 PROGRAM = """
 import os, sys, time, unittest
-sys.path.insert(0, {support!r})
-from waits import in_time, wait_for
+from support.waits import in_time, wait_for
 is_first = not os.path.exists(__file__ + ".tries")
 with open(__file__ + ".tries", "a") as file:
     file.write("x")
@@ -37,8 +34,7 @@ class Runner(unittest.TestCase):
         path = os.path.join(self.folder, name + ".py")
         methods = "".join(f"def test_{at}(self):\n{textwrap.indent(case, '    ')}\n" for at, case in enumerate(cases))
         with open(path, "w") as file:
-            file.write(PROGRAM.format(support=os.path.join(TESTS, "support"),
-                                      cases=textwrap.indent(methods or "pass", "    ")))
+            file.write(PROGRAM.format(cases=textwrap.indent(methods or "pass", "    ")))
         return Test(kind, self.folder, {"name": name, "suite": ["globalstate:" + suite], "cmd": [sys.executable, path],
                                         "env": {}, "depends": [], "timeout": timeout, "workdir": None})
 
@@ -160,7 +156,7 @@ class Runner(unittest.TestCase):
         self.assertNotEqual(first, other)
 
     def test_tests_get_the_seed(self):
-        test = self.program("seeded", "from run_seed import SEED\nself.assertEqual(SEED, 7)")
+        test = self.program("seeded", "from support.run_seed import SEED\nself.assertEqual(SEED, 7)")
         self.assertEqual(self.play(test), (0, "2 passed, 0 failed"))
 
 

@@ -1,5 +1,5 @@
-/* Preloaded by tests/integration/test_allocations.py: the number of blocks that the process has ever asked for stands
- * in the file that COUNT_ALLOCATIONS names, 8 bytes. */
+/* Preloaded by tests/integration/budgets/test_allocations.py: the number of blocks that the process has ever asked for
+ * stands in the file that COUNT_ALLOCATIONS names, 8 bytes. */
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdatomic.h>

@@ -21,10 +21,10 @@ fake_gateway = declare_dependency(
   dependencies: [system, service, core, script, test_batches, curl, sodium, threads],
 )
 
-# The HTTP server in front of it: what tests/integration/test_http.py talks to.
+# The HTTP server in front of it: what tests/integration/fronts/test_http.py talks to.
 http_test_server = executable('http_test_server', files('http_server.c'), dependencies: [http, fake_gateway])
 
-# Preloaded by tests/integration/test_disk.py: one fsync fails.
+# Preloaded by tests/integration/storage/test_disk.py: one fsync fails.
 fail_fsync = shared_library(
   'fail_fsync',
   files('fail_fsync.c'),
@@ -32,7 +32,7 @@ fail_fsync = shared_library(
   dependencies: [cc.find_library('dl', required: false)],
 )
 
-# Preloaded by tests/integration/test_allocations.py: counts blocks of memory.
+# Preloaded by tests/integration/budgets/test_allocations.py: counts blocks of memory.
 count_allocations = shared_library(
   'count_allocations',
   files('count_allocations.c'),
@@ -40,7 +40,7 @@ count_allocations = shared_library(
   dependencies: [cc.find_library('dl', required: false)],
 )
 
-# The program with failpoints (node/store/failpoint.h) in the files that have them: what tests/integration/kill_points.py
+# The program with failpoints (node/store/failpoint.h) in the files that have them: what tests/integration/storage/kill_points.py
 # kills. Objects that are given by name come before those of the libraries.
 globalstate_failpoints = executable(
   'globalstate_failpoints',

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import time
 
-from postgres import free_port
+from support.postgres import free_port
 
 SETTINGS = """[databases]
 * = host=127.0.0.1 port={server}

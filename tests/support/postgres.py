@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A private PostgreSQL server for tests: a data directory, a Unix socket and a loopback port of its own.
 
     with Postgres() as server:                   # initdb, started, stopped and removed at the end
@@ -12,8 +11,8 @@ its process id, and ended by the kernel when this process dies.
 """
 import atexit, glob, os, pwd, shutil, signal, subprocess, sys, tempfile, time
 
-from ports import free_port
-from waits import wait_for
+from support.ports import free_port
+from support.waits import wait_for
 
 START_SECONDS = 60
 _running = []

@@ -1,4 +1,5 @@
-/* Tables as people save them, read from memory. What a whole import makes of them: tests/integration/test_import.py. */
+/* Tables as people save them, read from memory. What a whole import makes of them:
+ * tests/integration/cli/test_import.py. */
 #include "node/sheet/column.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/sheet.h"

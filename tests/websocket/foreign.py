@@ -6,10 +6,9 @@ import os
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "support")]
-import npm  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from http_client import token  # noqa: E402
+from support import npm
+from support.cluster import Cluster
+from support.http_client import token
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
 

@@ -1,7 +1,7 @@
 /* The shard guard: a node with GS_SHARD serves only the aggregates of its own shard (node/base/shard.h).
  *
  * The router calls the guard once for each request: after the access checks and after the body has been read, but
- * before the handler. A rejected request therefore changes nothing. tests/integration/test_shards.py tries every
+ * before the handler. A rejected request therefore changes nothing. tests/integration/shards/test_shards.py tries every
  * operation of the OpenAPI document.
  *
  * Each shard has system aggregates (types that begin with "gs.") of its own, so reads of them are not guarded. */

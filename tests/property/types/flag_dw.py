@@ -1,11 +1,7 @@
 """Flags, disable-wins: off while there is a disable that no later enable, disable or unset saw; on while there are
 enables only. Otherwise as the enable-wins flag."""
 
-import os
-import sys
-
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import flag_ew  # noqa: E402
+from property.types import flag_ew
 
 CREATE = {"op": "create", "path": "/a", "type": "flag_dw"}
 ALPHABET = tuple([CREATE, ops[1]] if isinstance(ops, list) else ops for ops in flag_ew.ALPHABET)

@@ -1,0 +1,54 @@
+"""How often a request asks the system for memory, in steady state: more is slower, and a number that creeps up is a
+mistake that no clock shows.
+
+usage: test_allocations.py GLOBALSTATE COUNT_ALLOCATIONS.so
+"""
+import os
+import shutil
+import struct
+import sys
+import unittest
+
+from support.cluster import Cluster, wait_for
+
+COUNTING = sys.argv.pop(2)
+PROGRAM = sys.argv.pop(1)
+WRITE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+EVENT = {"aggregateType": "player", "aggregateId": "ada", "eventType": "player.paid", **WRITE}
+READS, WRITES, BATCHES, EVENTS, ROUNDS = 20, 200, 10, 100, 5
+A_WRITE = 30  # with a commit of its own, which takes most of these; concurrent writes share a commit
+AN_EVENT = 2  # of a batch, whose events share one commit
+
+
+class Allocations(unittest.TestCase):
+    def test_requests(self):
+        with Cluster(PROGRAM, regions=("eu-west",)) as cluster:
+            node = cluster["eu-west"]
+            node.stop()
+            path = os.path.join(node.directory, "count")
+            preload = shutil.copy(COUNTING, node.directory)  # LD_PRELOAD takes no path with a blank in it
+            node.extra.update(LD_PRELOAD=preload, COUNT_ALLOCATIONS=path)
+            node.start()
+            client = node.client()
+
+            def count(times, *call):
+                with open(path, "rb", buffering=0) as file:
+                    before = struct.unpack("Q", file.read(8))[0]
+                    for _ in range(times):
+                        self.assertIn(client.call(*call).status, (200, 201))
+                    file.seek(0)
+                    return (struct.unpack("Q", file.read(8))[0] - before) / times
+
+            client.call("PATCH", "/state/player/ada", WRITE)
+            # Background work allocates now and then, so the test needs one series of reads between two such moments.
+            wait_for("cached reads without an allocation", lambda: count(READS, "GET", "/state/player/ada") == 0)
+            write = min(count(WRITES, "PATCH", "/state/player/ada", WRITE) for _ in range(ROUNDS))
+            batch = min(count(BATCHES, "POST", "/events", {"events": [EVENT] * EVENTS}) for _ in range(ROUNDS))
+            client.close()
+            print(f"{write:.1f} blocks a write, {batch / EVENTS:.1f} an event of a batch", file=sys.stderr)
+            self.assertLess(write, A_WRITE)
+            self.assertLess(batch / EVENTS, AN_EVENT)
+
+
+if __name__ == "__main__":
+    unittest.main()

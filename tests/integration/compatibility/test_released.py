@@ -1,0 +1,108 @@
+"""What a released version has left opens whole: its log, its answers, its clients' keys, in SQLite and in PostgreSQL.
+
+usage: test_released.py GLOBALSTATE
+"""
+import os
+import signal
+import sys
+import unittest
+
+from released import DATA, REPEATED, Released, ask, op, patch  # adds tests/support to the path
+from support.cluster import wait_for
+from support.postgres import Postgres
+
+PROGRAM = sys.argv.pop(1)
+FEED = "/events?limit=1000"
+PROSE = ("title", "detail")  # of a problem: the wording may change, unlike its status, code and field
+
+
+def differences(wanted, got, at=""):
+    """Where `got` lacks or contradicts something of `wanted`; it may say more."""
+    if isinstance(wanted, dict) and isinstance(got, dict):
+        for key, value in wanted.items():
+            if key not in got:
+                yield f"{at}/{key} is missing"
+            elif key in PROSE and str(wanted.get("type")).startswith("urn:globalstate:problem:"):
+                if not (isinstance(got[key], str) and got[key]):
+                    yield f"{at}/{key} is no text"
+            else:
+                yield from differences(value, got[key], f"{at}/{key}")
+    elif isinstance(wanted, list) and isinstance(got, list) and len(wanted) == len(got):
+        for i, value in enumerate(wanted):
+            yield from differences(value, got[i], f"{at}/{i}")
+    elif type(wanted) is not type(got) or wanted != got:
+        yield f"{at} was {str(wanted)[:200]}, is {str(got)[:200]}"
+
+
+class ReleasedData(unittest.TestCase):
+    def check_answers(self, cluster):
+        for node in cluster:
+            wanted = cluster.expected[node.region]
+            self.assertGreater(len(wanted), 20)
+            found = [line for path, answer in wanted.items() for line in differences(answer, ask(node, path), path)
+                     if path != FEED]
+            self.assertEqual(found[:5], [], node.region)
+            self.check_feed(node, wanted[FEED]["body"])
+
+    def check_feed(self, node, wanted):
+        """It goes on: what a newer version writes of itself comes behind what was there, and after a kept cursor."""
+        def read():
+            """Both pages of one log: after an upgrade, the regions' declarations may arrive between two requests."""
+            pages = [ask(node, path)["body"]["events"] for path in (FEED, f"{FEED}&since={wanted['next']}", FEED)]
+            return len(pages[0]) == len(pages[2]) and pages[:2]
+
+        now, later = wait_for("the feed stands still", read)
+        count = len(wanted["events"])
+        self.assertEqual(list(differences(wanted["events"], now[:count])), [])
+        self.assertEqual(later, now[count:])
+
+    def check_writes(self, cluster):
+        """A request that was carried out then counts once; new writes of both arrive in both."""
+        gifts = cluster["eu-west"].state("player/ada")["gifts"]
+        again = cluster["eu-west"].call("POST", "/events", REPEATED, headers={"Idempotency-Key": "kept"})
+        self.assertEqual((again.status, again.headers.get("idempotency-replayed")), (200, "true"), again)
+        for node in cluster:
+            patch(node, "player/ada", op("increment", "/gifts", by=10), op("add", "/items", value=node.region))
+        patch(cluster["us-east"], "guild/red", op("increment", "/stock", by=-1))
+        cluster.wait_converged()
+        for node in cluster:
+            self.assertEqual(node.state("player/ada")["gifts"], gifts + 20)
+            self.assertEqual(node.state("guild/red")["stock"], 6)
+        wait_for("one root", lambda: len({node.call("GET", "/cluster/digest").json["root"] for node in cluster}) == 1)
+
+    def check_store(self, cluster, node, url):
+        done = cluster.run("verify", "--store", url, "--trust", cluster.trust_file)
+        self.assertEqual(done.returncode, 0, f"{node.region}: {done.stdout}{done.stderr}")
+
+    def test_all_versions(self):
+        versions = [name for name in sorted(os.listdir(DATA)) if os.path.isdir(os.path.join(DATA, name))]
+        self.assertIn("4ab509e", versions)
+        for version in versions:
+            with self.subTest(version), Postgres() as server, Released(PROGRAM, server, version) as cluster:
+                self.check_answers(cluster)
+                self.check_writes(cluster)
+                wait_for("the log's events are in PostgreSQL", lambda: server.query(
+                    "SELECT (SELECT max(position) FROM global_state.delta_log) = position FROM "
+                    "global_state.projection", "us-east") == [["t"]])
+                for node in cluster:
+                    self.assertEqual(node.stop(signal.SIGTERM), 0)
+                self.check_store(cluster, cluster["us-east"], server.url("us-east"))
+                self.check_store(cluster, cluster["eu-west"],
+                                 f"sqlite:{cluster['eu-west'].directory}/data/globalstate.db")
+
+    def test_schema_warns_of_regions_that_are_not_upgraded(self):
+        with Postgres() as server, Released(PROGRAM, server, "4ab509e", start=False, GS_START_WAIT="100") as cluster:
+            def warnings():
+                answer = cluster["eu-west"].call("PUT", "/schema/t", {"fields": {"/n": {"type": "counter", "max": 5}}})
+                self.assertEqual(answer.status, 200, answer)
+                return [(warning["code"], warning["region"]) for warning in answer.json.get("warnings", [])]
+
+            cluster["eu-west"].start()
+            self.assertEqual(warnings(), [("region_too_old", "us-east")])
+            cluster["us-east"].start()
+            wait_for("us-east has declared its version", lambda: cluster["eu-west"].peer("us-east")["version"])
+            self.assertEqual(warnings(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,407 @@
+"""After an erasure, no file, table or Redis key of any region holds the values of a `personal` type.
+
+The tests write marked texts, erase, wait until a region reports `completed`, and then search all of its bytes. Each
+search also finds the marks of a player who was not erased, which shows that it reads the right places.
+
+usage: test_removal.py GLOBALSTATE GLOBALSTATE_WITH_FAILPOINTS [TEST...]
+"""
+import hashlib
+import os
+import random
+import re
+import shutil
+import sqlite3
+import sys
+import unittest
+
+from support.cluster import REGIONS, Cluster, wait_for
+from support.forwarder import Network
+
+from support.postgres import Postgres
+from support.redis import Redis
+
+PROGRAM, FAILPOINTS = sys.argv.pop(1), sys.argv.pop(1)
+EU, US, AP = REGIONS
+PATIENCE = 120
+
+
+def mark(hero):
+    return f"MARK.{hero}."
+
+
+def event(hero, number=0, **more):
+    text = mark(hero) + str(number)
+    return {"eventType": "named", "aggregateType": "hero", "aggregateId": hero, "data": {"email": text},
+            "metadata": {"ip": text}, "ops": [{"op": "set", "path": "/name", "value": text}], **more}
+
+
+def marks_in(content):
+    return {name.decode() for name in re.findall(rb"MARK\.(\w+)\.", content)}
+
+
+def marks_in_files(node):
+    """{hero: files}, for all files of the region, including its log output."""
+    found = {}
+    for folder, _, names in os.walk(node.directory):
+        for name in names:
+            try:
+                with open(os.path.join(folder, name), "rb") as file:
+                    for hero in marks_in(file.read()):
+                        found.setdefault(hero, []).append(name)
+            except FileNotFoundError:
+                pass
+    return found
+
+
+def marks_in_tables(server, database):
+    """{hero: tables}. The text of a row shows a bytea column in hexadecimal."""
+    found = {}
+    for table, in server.query("SELECT tablename FROM pg_tables WHERE schemaname = 'global_state'", database):
+        text = str(server.query(f"SELECT t::text FROM global_state.{table} t", database))
+        blobs = b"".join(bytes.fromhex(digits) for digits in re.findall(r"\\x((?:[0-9a-f]{2})+)", text))
+        for hero in marks_in(text.encode() + blobs):
+            found.setdefault(hero, []).append(table)
+    return found
+
+
+def marks_in_redis(redis):
+    script = ("local found = {} for _, key in ipairs(redis.call('KEYS', '*')) do "
+              "found[#found + 1] = string.match(redis.call('GET', key) or '', 'MARK%.%w+%.') end return found")
+    return marks_in(redis.run("EVAL", script, "0").encode())
+
+
+class Case(unittest.TestCase):
+    def post(self, node, body, headers=None):
+        response = node.call("POST", "/events", body, headers)
+        self.assertEqual(response.status, 201, response)
+        return response
+
+    def declare(self, cluster):
+        wait_for("the schema is accepted", lambda: cluster[EU].call("PUT", "/schema/hero", {
+            "personal": True, "fields": {"/name": {"type": "register"}}}).status in (200, 201), PATIENCE)
+        cluster.wait_converged(PATIENCE)
+
+    def fill(self, node, count=300):
+        """hero/gone gets several checkpointed states, a state in pieces, and an event with other aggregates."""
+        for first in range(0, count, 100):
+            self.post(node, {"events": [event(hero, first + i) for i in range(100) for hero in ("gone", "stays")]})
+        large = [{"op": "set", "path": f"/diary/{i}", "value": (mark("gone") + str(i)) * 60} for i in range(500)]
+        self.post(node, event("gone", ops=large))
+        self.post(node, {"eventType": "joined", "data": {"by": mark("gone")}, "changes": [
+            {"aggregateType": "hero", "aggregateId": "gone", "ops": event("gone")["ops"]},
+            {"aggregateType": "hero", "aggregateId": "stays",
+             "ops": [{"op": "increment", "path": "/friends", "by": 1}]},
+            {"aggregateType": "guild", "aggregateId": "g", "ops": [{"op": "increment", "path": "/size", "by": 1}]},
+        ]}, {"Idempotency-Key": "a-random-key"})
+
+    def erase(self, node, hero="gone"):
+        response = node.call("POST", f"/state/hero/{hero}/erase", {"reason": "on request"})
+        self.assertIn(response.status, (200, 201, 202), response)
+
+    def status(self, node, hero="gone"):
+        try:
+            return node.call("GET", f"/state/hero/{hero}/erase").json
+        except (OSError, EOFError):
+            return {}
+
+    def wait_completed(self, node, hero="gone"):
+        status = wait_for(lambda: f"{node.region} has removed {hero}: {self.status(node, hero)} {node.log()[-2000:]}",
+                          lambda: (found := self.status(node, hero)).get("status") == "completed" and found, PATIENCE)
+        self.assertEqual(status["eventsLeftOnDisk"], 0)
+
+    def assert_removed(self, found):
+        self.assertIn("stays", found)
+        self.assertNotIn("gone", found)
+
+    def assert_verifies(self, cluster, node):
+        """Kills the node, verifies its store and starts it again."""
+        node.kill()
+        store = node.extra.get("DATABASE_URL", f"sqlite:{node.directory}/data/globalstate.db")
+        done = cluster.run("verify", "--store", store, "--trust", cluster.trust_file)
+        self.assertEqual(done.returncode, 0, done)
+        node.start()
+        self.assert_others_intact(node)
+
+    def assert_others_intact(self, node):
+        self.assertEqual(node.call("GET", "/state/hero/gone").status, 410)
+        self.assertEqual(node.state("guild/g"), {"size": 1})
+        self.assertEqual(node.state("hero/stays")["friends"], 1)
+
+    def replace_data(self, node, **settings):
+        node.stop()
+        shutil.rmtree(os.path.join(node.directory, "data"))
+        node.extra.update(settings)
+
+    def make_conflict(self, cluster):
+        """Both regions record a conflict about the name of hero/gone."""
+        cluster.network.cut(EU, US)
+        for number, region in enumerate((EU, US)):
+            self.post(cluster[region], event("gone", 1000 + number))
+        cluster.network.heal()
+        cluster.wait_converged(PATIENCE)
+        self.assertIn(mark("gone").encode(), cluster[EU].call("GET", "/conflicts").body)
+
+
+class Regions(Case):
+    def test_a_region_that_was_down_joins_by_log_or_is_restored(self):
+        with Cluster(PROGRAM) as cluster:
+            eu, us, ap = cluster
+            backup, data = os.path.join(cluster.directory, "backup"), os.path.join(ap.directory, "data")
+            self.declare(cluster)
+            self.fill(eu)
+            cluster.wait_converged(PATIENCE)
+            self.assertEqual(cluster.run("backup", backup, "--data-dir", data).returncode, 0)
+            ap.kill()
+            self.assertIn("gone", marks_in_files(ap))
+            self.erase(us)
+            for node in (eu, us):
+                self.wait_completed(node)
+                self.assert_removed(marks_in_files(node))
+
+            def restore():
+                self.replace_data(ap)
+                self.assertEqual(cluster.run("restore", backup, "--data-dir", data, GS_REGION=AP).returncode, 0)
+                self.assertIn("gone", marks_in_files(ap))
+
+            for way, prepare in (("was down", lambda: None), ("by log", lambda: self.replace_data(ap)),
+                                 ("restored", restore)):
+                with self.subTest(way):
+                    prepare()
+                    ap.start()
+                    self.wait_completed(ap)
+                    cluster.wait_converged(PATIENCE)
+                    self.wait_completed(ap)
+                    self.assert_removed(marks_in_files(ap))
+                    self.assert_verifies(cluster, ap)
+            self.assert_verifies(cluster, eu)
+            wait_for("the digests are equal", lambda: len({node.call("GET", "/cluster/digest").json["root"]
+                                                           for node in cluster}) == 1, PATIENCE)
+
+    def test_conflicts_and_a_concurrent_write(self):
+        with Cluster(PROGRAM, regions=(EU, US), network=Network()) as cluster:
+            eu, us = cluster
+            self.declare(cluster)
+            self.fill(eu, 100)
+            cluster.wait_converged(PATIENCE)
+            self.make_conflict(cluster)
+            self.post(eu, {"events": [event("stays", i) for i in range(300)]})  # a checkpoint stores the ledger
+            cluster.network.cut(EU, US)
+            self.erase(eu)
+            self.wait_completed(eu)
+            self.post(us, event("gone", 2000))
+            cluster.network.heal()
+            cluster.wait_converged(PATIENCE)
+            for node in cluster:
+                self.wait_completed(node)
+                self.assert_removed(marks_in_files(node))
+                self.assert_verifies(cluster, node)
+
+    def test_snapshots_and_logs_that_regions_have_set_aside(self):
+        """Two regions return to a state that the other log no longer reaches, so each sets its log aside."""
+        with Postgres() as server, Cluster(PROGRAM, start=False, GS_RETENTION="tick=1s", GS_ACK_INTERVAL="200",
+                                           GS_CLOSE_AFTER="1000") as cluster:
+            eu, us, ap = cluster
+            us.extra["DATABASE_URL"] = server.create("us")
+            cluster.start()
+            self.declare(cluster)
+            self.fill(eu, 100)
+            cluster.wait_converged(PATIENCE)
+            backup, data = os.path.join(cluster.directory, "backup"), os.path.join(ap.directory, "data")
+            self.assertEqual(cluster.run("backup", backup, "--data-dir", data).returncode, 0)
+            us.stop()
+            wait_for("the database is unused", lambda: not server.query(
+                "SELECT 1 FROM pg_stat_activity WHERE datname = 'us'"), PATIENCE)
+            server.query("CREATE DATABASE earlier TEMPLATE us")
+            us.start()
+
+            def is_truncated():
+                self.post(eu, {"events": [{"eventType": "t", "aggregateType": "tick", "aggregateId": "t"}] * 30})
+                return eu.call("GET", "/state/tick/t?atVersion=2").status == 410
+
+            wait_for("retention has removed later events", is_truncated, PATIENCE, every=0.5)
+            self.replace_data(us, DATABASE_URL=server.url("earlier"))
+            self.replace_data(ap)
+            self.assertEqual(cluster.run("restore", backup, "--data-dir", data, GS_REGION=AP).returncode, 0)
+            self.erase(eu)
+            for node in (us, ap):
+                node.start(wait=False)
+            for node in (us, ap):
+                self.wait_completed(node)
+            tables, files = marks_in_tables(server, "earlier"), marks_in_files(ap)
+            for found in (tables, files):
+                self.assert_removed(found)
+                self.assertTrue(any("aside" in name for name in found["stays"]), found)
+
+            self.replace_data(ap)  # an empty region also needs a snapshot now
+            installed = ap.log().count("a snapshot was installed")
+            ap.start()
+            self.wait_completed(ap)
+            wait_for("the snapshot is logged", lambda: ap.log().count("a snapshot was installed") > installed)
+            self.assert_removed(marks_in_files(ap))
+            for node in (us, ap):
+                self.assert_verifies(cluster, node)
+
+    def test_postgres(self):
+        with Postgres() as server, Cluster(PROGRAM, regions=(EU, US), network=Network(), start=False) as cluster:
+            eu = cluster[EU]
+            eu.extra["DATABASE_URL"] = server.create("eu")
+            cluster.start()
+            self.declare(cluster)
+            self.fill(eu)
+            cluster.wait_converged(PATIENCE)
+            self.make_conflict(cluster)
+            self.post(eu, {"events": [event("stays", i) for i in range(300)]})
+            wait_for(lambda: f"all tables are written: {marks_in_tables(server, 'eu')}", lambda: {
+                "conflicts", "delta_log", "kept_entries", "aggregate_states"} <= {
+                    table for table in marks_in_tables(server, "eu")["gone"]}, PATIENCE, every=0.5)
+            self.erase(eu)
+            self.wait_completed(eu)
+            self.assert_removed(marks_in_tables(server, "eu"))
+            self.assertNotIn("gone", marks_in_files(eu))
+            self.assertEqual(server.query("SELECT jsonb_array_length(ops), data FROM global_state.event_store WHERE "
+                                          "event_type = 'joined' ORDER BY change", "eu"),
+                             [["0", ""], ["1", ""], ["1", ""]])
+            self.assert_verifies(cluster, eu)
+
+
+class OneRegion(Case):
+    def test_many_players_whose_states_are_in_redis(self):
+        heroes = [f"p{number}" for number in range(3000)]
+        random.Random(1).shuffle(heroes)
+        with Redis() as redis, Cluster(PROGRAM, regions=(EU,), GS_L1_BYTES="1048576", REDIS_URL=redis.url,
+                                       GS_REDIS_TIMEOUT="5000") as cluster:
+            eu = cluster[EU]
+            self.declare(cluster)
+            for first in range(0, len(heroes), 100):
+                self.post(eu, {"events": [event(hero) for hero in heroes[first:first + 100]]})
+
+            def is_cached():
+                eu.call("POST", "/state/read", {"aggregates": [{"type": "hero", "id": hero}
+                                                               for hero in random.sample(heroes, 100)]})
+                return len(marks_in_redis(redis)) > 400
+
+            wait_for("Redis has states", is_cached, PATIENCE)
+            erased = set(sorted(marks_in_redis(redis))[:300])
+            for hero in erased:
+                self.erase(eu, hero)
+            for hero in erased:
+                self.wait_completed(eu, hero)
+            self.assertEqual(set(marks_in_files(eu)), set(heroes) - erased)
+            self.assertTrue(marks_in_redis(redis))
+            self.assertEqual(marks_in_redis(redis) & erased, set())
+
+    def test_the_erasure_is_not_complete_while_redis_is_down(self):
+        with Redis() as redis, Cluster(PROGRAM, regions=(EU,), REDIS_URL=redis.url, GS_REDIS_TIMEOUT="5000") as cluster:
+            eu = cluster[EU]
+            self.declare(cluster)
+            self.fill(eu, 100)
+            redis.kill()
+            self.erase(eu)
+            wait_for("the delay is logged", lambda: "Redis is unavailable, or rejects" in eu.log(), PATIENCE)
+            self.assert_removed(marks_in_files(eu))
+            self.assertEqual(self.status(eu)["status"], "running")
+            redis.start()
+            self.wait_completed(eu)
+
+    def test_the_removal_pauses_while_a_reader_pins_the_wal(self):
+        """Otherwise one large WAL checkpoint would delay all commits when the reader ends."""
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            eu = cluster[EU]
+            path = os.path.join(eu.directory, "data", "globalstate.db")
+            self.declare(cluster)
+            for number in range(200):
+                self.post(eu, {"events": [event("gone", number), event("stays", data={"text": "x" * 60000})]})
+            self.assertEqual(eu.stop(), 0)  # empties the WAL
+            eu.start()
+            reader = sqlite3.connect(path, isolation_level=None)
+            reader.execute("BEGIN")
+            reader.execute("SELECT count(*) FROM sqlite_master").fetchall()
+            self.erase(eu)
+            wait_for("the delay is logged", lambda: "a long read transaction is open" in eu.log(), PATIENCE)
+            self.assertLess(os.path.getsize(path + "-wal"), 4 * 1024 * 1024)
+            self.assertGreater(self.status(eu)["eventsLeftOnDisk"], 64)
+            reader.close()
+            self.wait_completed(eu)
+            self.assert_removed(marks_in_files(eu))
+
+    def test_the_removal_resumes_after_a_crash(self):
+        for point in ("removal.records:2", "removal.mark:1"):
+            with self.subTest(point), Cluster(FAILPOINTS, regions=(EU,), TEST_FAILPOINT=point) as cluster:
+                eu = cluster[EU]
+                self.declare(cluster)
+                self.fill(eu)
+                for number in range(40):
+                    self.post(eu, event("gone", number))
+                try:
+                    self.erase(eu)
+                except (OSError, EOFError):
+                    pass  # the node was killed before it responded
+                eu.wait(PATIENCE)
+                cluster.extra.clear()
+                eu.start()
+                self.wait_completed(eu)
+                self.assert_removed(marks_in_files(eu))
+                self.assert_verifies(cluster, eu)
+
+    def test_a_record_that_retention_keeps_for_another_type(self):
+        with Cluster(PROGRAM, regions=(EU,), GS_RETENTION="hero=1s") as cluster:
+            eu = cluster[EU]
+            self.declare(cluster)
+            self.fill(eu, 100)
+
+            def is_unindexed():
+                self.post(eu, event("stays"))
+                return eu.call("GET", "/state/hero/gone?atVersion=101").status == 410
+
+            wait_for("retention has removed the first versions", is_unindexed, PATIENCE, every=0.5)
+            self.erase(eu)
+            self.wait_completed(eu)
+            self.assert_removed(marks_in_files(eu))
+            self.assert_verifies(cluster, eu)
+
+    def test_idempotency_keys_work_and_their_request_hash_is_salted(self):
+        body = {"aggregateId": "a", "aggregateType": "TYPE", "eventType": "t"}
+
+        def has_unsalted_hash(node, kind):
+            texts = [text for pair in {**body, "aggregateType": kind}.items() for text in pair]
+            value = b"\x83" + b"".join(bytes([0xA0 + len(text)]) + text.encode() for text in texts)
+            digest = hashlib.blake2b(value + b"\0", digest_size=16, person=b"gs-request-v1").digest()
+            data = os.path.join(node.directory, "data")
+            for name in ("globalstate.db-wal", "globalstate.db"):
+                with open(os.path.join(data, name), "rb") as file:
+                    if digest in file.read():
+                        return True
+            return False
+
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            eu = cluster[EU]
+            early = self.post(eu, event("early"), {"Idempotency-Key": "early"})
+            self.declare(cluster)
+            first = {kind: self.post(eu, {**body, "aggregateType": kind}, {"Idempotency-Key": kind})
+                     for kind in ("hero", "guild")}
+            create = ("POST", "/state/hero", {"state": {"name": "new"}}, {"Idempotency-Key": "create"})
+            created = eu.call(*create)
+            eu.kill()
+            self.assertEqual([has_unsalted_hash(eu, kind) for kind in first], [False, True])
+            eu.start()
+            again = eu.call("POST", "/events", {**body, "aggregateType": "hero"}, {"Idempotency-Key": "hero"})
+            self.assertEqual(again.json["eventId"], first["hero"].json["eventId"])
+            self.assertEqual(eu.call(*create).json["aggregateId"], created.json["aggregateId"])
+            again = eu.call("POST", "/events", event("early"), {"Idempotency-Key": "early"})
+            self.assertEqual(again.json["eventId"], early.json["eventId"])
+            self.assertEqual(eu.call("POST", "/events", event("a"), {"Idempotency-Key": "hero"}).status, 409)
+
+    def test_events_from_before_the_schema_stay_and_are_counted(self):
+        with Cluster(PROGRAM, regions=(EU,)) as cluster:
+            eu = cluster[EU]
+            self.post(eu, event("gone", ops=[{"op": "set", "path": "/name", "value": mark("before")}]))
+            self.declare(cluster)
+            self.fill(eu, 100)
+            self.erase(eu)
+            wait_for("completed", lambda: self.status(eu).get("status") == "completed", PATIENCE)
+            self.assertEqual(self.status(eu)["eventsLeftOnDisk"], 1)
+            self.assertEqual(set(marks_in_files(eu)), {"before", "stays"})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,69 @@
+"""A node without saved progress, as after an upgrade, flags an old breach and changes no state.
+
+usage: test_verdicts_old.py GLOBALSTATE"""
+from __future__ import annotations
+
+import os
+import sys
+import time
+
+from support.cluster import REGIONS, Cluster, wait_for
+from support.forwarder import Network
+from support.timed_node import TimedNode
+
+EU, US, AP = REGIONS
+
+
+def gain(node: TimedNode, aggregate: str, amount: int) -> None:
+    time.sleep(0.002)  # later than the previous write
+    answer = node.call("PATCH", "/state/" + aggregate, {"ops": [{"op": "increment", "path": "/n", "by": amount}]})
+    assert answer.status == 200, answer
+
+
+def write_old_breach(cluster: Cluster) -> None:
+    """Two hours ago, the second gain passed the maximum, and its region then spent it."""
+    for node in cluster:
+        node.set_clock(-7200)
+    cluster.start()
+    schema = {"fields": {"/n": {"type": "counter", "min": 0, "max": 10}}, "onRemoteBreach": "compensate"}
+    assert cluster[EU].call("PUT", "/schema/purse", schema).status == 200
+    cluster.wait_converged()
+    cluster.network.cut_all()
+    gain(cluster[EU], "purse/x", 6)
+    gain(cluster[US], "purse/x", 8)
+    gain(cluster[US], "purse/x", -7)
+
+
+def deliver_present_events(cluster: Cluster) -> None:
+    """The breach becomes final in its region, but is not compensated while the third region has not seen it."""
+    for node in cluster:
+        node.set_clock(0)
+    cluster.network.link(EU, AP).heal()
+    gain(cluster[AP], "other/ap", 1)
+    wait_for("the third region's write", lambda: cluster[EU].call("GET", "/state/other/ap").status == 200)
+    cluster.network.cut_all()
+    gain(cluster[EU], "other/eu", 1)
+    cluster.network.link(EU, US).heal()
+    for name in ("other/ap", "other/eu"):
+        wait_for(name, lambda name=name: cluster[US].call("GET", "/state/" + name).status == 200)
+    gain(cluster[US], "other/us", 1)
+
+
+def main() -> None:
+    with Cluster(sys.argv[1], network=Network(), start=False, node_type=TimedNode, GS_ACK_INTERVAL="200") as cluster:
+        write_old_breach(cluster)
+        deliver_present_events(cluster)
+        node = cluster[US]
+        saved = os.path.join(node.directory, "data", "notes", "verdicts.note")
+        wait_for("saved progress", lambda: os.path.exists(saved))
+        node.stop()
+        os.remove(saved)
+        cluster.network.heal()
+        node.start()
+        verdicts = wait_for("a verdict", lambda: node.call("GET", "/violations").json["items"], 120)
+        assert [verdict["done"] for verdict in verdicts] == ["flagged"], verdicts
+        assert node.state("purse/x") == {"n": 7}
+
+
+if __name__ == "__main__":
+    main()

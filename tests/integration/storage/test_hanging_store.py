@@ -1,0 +1,123 @@
+"""A database or a disk that hangs: /health reports it, no request hangs with it, and retried writes count once.
+
+usage: test_hanging_store.py GLOBALSTATE FAIL_FSYNC
+"""
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import unittest
+
+from support.cluster import Cluster, wait_for
+from support.postgres import Postgres
+
+PROGRAM, FAIL_FSYNC = sys.argv.pop(1), sys.argv.pop(1)
+SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"__asan_init", b"__tsan_init"))
+REGION = "eu-west"
+WRITE = {"ops": [{"op": "increment", "path": "/n", "by": 1}]}
+
+
+def write(node, key):
+    return node.call("PATCH", "/state/t/" + key, WRITE, {"Idempotency-Key": key})
+
+
+def problems(node):
+    return [problem["code"] for problem in node.call("GET", "/health").json["problems"]]
+
+
+@contextlib.contextmanager
+def frozen(server):
+    """Stops the server's main process and its children."""
+    main = server.process.pid
+    os.kill(main, signal.SIGSTOP)
+    processes = [main]
+    for path in pathlib.Path("/proc").glob("[0-9]*/status"):
+        with contextlib.suppress(OSError):  # a process that has just ended
+            if f"\nPPid:\t{main}\n" in path.read_text(errors="replace"):
+                os.kill(int(path.parent.name), signal.SIGSTOP)
+                processes.append(int(path.parent.name))
+    try:
+        yield
+    finally:
+        for process in reversed(processes):
+            os.kill(process, signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def without_standby(server):
+    def require(names):
+        server.query(f"ALTER SYSTEM SET synchronous_standby_names = '{names}'")
+        server.query("SELECT pg_reload_conf()")
+
+    require("absent")
+    yield
+    require("")
+
+
+class HangingStore(unittest.TestCase):
+    def wait_reported(self, node):
+        wait_for("the problem is reported", lambda: "store_away" in problems(node))
+
+    def wait_recovered(self, node):
+        wait_for("the problem is over", lambda: "store_away" not in problems(node))
+
+    def check_writes(self, node, hanging, name):
+        """Writes within the context `hanging`, which the node must not report as a stall before the first write."""
+        keys = [name + "-first", name + "-second"]
+        self.assertEqual(write(node, name).status, 200)
+        with hanging:
+            codes = [write(node, key).json.get("code") for key in keys]
+            self.assertEqual(codes, ["store_outcome_unknown", "store_unavailable"])
+            self.wait_reported(node)
+            self.assertEqual(node.call("GET", "/health/ready").status, 503)
+            self.assertEqual(node.state("t/" + name), {"n": 1})
+        self.wait_recovered(node)
+        for key in keys * 2:
+            self.assertEqual(write(node, key).status, 200)
+            self.assertEqual(node.state("t/" + key), {"n": 1})
+
+    def test_postgres(self):
+        with Postgres() as server, Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.create(REGION)) as cluster:
+            node = cluster[REGION]
+
+            @contextlib.contextmanager
+            def commits_wait():
+                with without_standby(server):
+                    self.wait_reported(node)  # by the probe of the idle node
+                    server.query("CHECKPOINT")  # the checkpointer is the process that makes commits wait
+                    yield
+
+            self.check_writes(node, commits_wait(), "standby")
+            with frozen(server):
+                self.wait_reported(node)
+                self.assertEqual(write(node, "frozen").status, 503)
+                self.assertEqual(node.state("t/standby"), {"n": 1})
+            self.wait_recovered(node)
+            server.stop()
+            self.wait_reported(node)
+            server.start()
+            self.wait_recovered(node)
+            self.assertEqual(write(node, "frozen").status, 200)
+            self.assertEqual(node.state("t/frozen"), {"n": 1})
+
+    @unittest.skipIf(SANITIZED, "a sanitizer's runtime must be loaded first")
+    def test_sqlite(self):
+        with tempfile.TemporaryDirectory(prefix="gs-hanging-") as directory:
+            trigger = pathlib.Path(directory, "hang")
+            preload = shutil.copy(FAIL_FSYNC, directory)  # LD_PRELOAD takes no path with a blank in it
+
+            @contextlib.contextmanager
+            def fsync_hangs():
+                trigger.touch()
+                yield
+                trigger.unlink()
+
+            with Cluster(PROGRAM, regions=(REGION,), LD_PRELOAD=preload, HANG_FSYNC_IF=str(trigger)) as cluster:
+                self.check_writes(cluster[REGION], fsync_hangs(), "disk")
+
+
+if __name__ == "__main__":
+    unittest.main()

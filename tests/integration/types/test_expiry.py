@@ -1,0 +1,146 @@
+"""Aggregates that end at a moment: in every region, whoever has died; moved, taken away, and after a restart.
+
+usage: test_expiry.py GLOBALSTATE"""
+import datetime, sys, time, unittest
+
+from support.cluster import REGIONS, Cluster, wait_for
+from support.forwarder import Network
+from support.waits import in_time, within
+
+PROGRAM = sys.argv.pop(1)
+EU, US, AP = REGIONS
+LATE = 15  # seconds that the regions which did not set the moment may take
+
+
+def expire(**when):
+    return {"op": "expire", **when}
+
+
+class Expiry(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.network = Network()
+        cls.cluster = Cluster(PROGRAM, network=cls.network)
+        cls.cluster.wait_linked()
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.cluster.close()
+
+    def patch(self, region, aggregate, *ops, status=200):
+        answer = self.cluster[region].call("PATCH", "/state/" + aggregate, {"ops": list(ops)})
+        self.assertEqual(answer.status, status, answer)
+        return answer.json
+
+    def make(self, aggregate, region=EU, **when):
+        shown = self.patch(region, aggregate, {"op": "set", "path": "/name", "value": "Ada"}, expire(**when))
+        self.assertEqual(shown["state"], {"name": "Ada"})
+        self.cluster.wait_converged()
+        return shown["expiresAt"]
+
+    def status(self, region, aggregate):
+        return self.cluster[region].call("GET", "/state/" + aggregate).status
+
+    def wait_gone(self, aggregate, seconds, regions=REGIONS):
+        for region in regions:
+            wait_for(f"{aggregate} gone in {region}",
+                     lambda region=region: self.status(region, aggregate) == 404, seconds)
+
+    def expired(self, aggregate, region=EU):
+        events = self.cluster[region].call("GET", "/events/" + aggregate).json["events"]
+        return [event["region"] for event in events if event["eventType"] == "gs.expired"]
+
+    def test_it_ends_everywhere(self):
+        self.cluster.wait_linked()
+        with within(3):
+            at = self.make("session/a", inSeconds=3)
+            for region in REGIONS:
+                shown = self.cluster[region].call("GET", "/state/session/a").json
+                self.assertEqual((shown["state"], shown["expiresAt"]), ({"name": "Ada"}, at))
+        self.wait_gone("session/a", 5)
+        self.assertGreaterEqual(datetime.datetime.now(datetime.timezone.utc).isoformat()[:23], at[:23])
+        wait_for("the deletion", lambda: self.expired("session/a"), LATE)
+        self.cluster.wait_converged()
+        self.assertEqual([self.expired("session/a", region) for region in REGIONS], [[EU]] * 3)
+        again = self.patch(US, "session/a", {"op": "set", "path": "/name", "value": "Bob"})
+        self.assertNotIn("expiresAt", again)
+
+    def test_brought_back_it_stays(self):
+        with within(1):
+            self.make("session/back", inSeconds=1)
+        self.wait_gone("session/back", 10)
+        answer = self.cluster[US].call("POST", "/state/session/back/rollback", {"toVersion": 1})
+        self.assertEqual(answer.status, 201, answer)
+        time.sleep(1.5)
+        shown = self.cluster[US].call("GET", "/state/session/back").json
+        self.assertEqual((shown["state"], shown.get("expiresAt")), ({"name": "Ada"}, None))
+
+    def test_moved_and_taken_away(self):
+        self.cluster.wait_linked()
+        self.make("session/soon", inSeconds=3600)
+        for name, region, when in (("moved", US, {"inSeconds": 3600}), ("kept", AP, {"at": None})):
+            begun = time.monotonic()
+            with within(4):
+                self.make("session/" + name, inSeconds=4)
+                self.assertEqual("expiresAt" in self.patch(region, "session/" + name, expire(**when)), name == "moved")
+                self.cluster.wait_converged()
+            in_time(time.monotonic() - begun, 4, "replicating the change before the expiry")
+        self.patch(AP, "session/soon", expire(at="2026-01-01T00:00:00Z"))
+        self.cluster.wait_converged()
+        time.sleep(5)
+        self.wait_gone("session/soon", 1)
+        for region in REGIONS:
+            self.assertEqual([self.status(region, "session/" + name) for name in ("moved", "kept")], [200, 200])
+        answer = self.cluster[EU].call("PUT", "/state/session/moved", {"name": "Eve"})
+        self.assertIn("expiresAt", answer.json)
+
+    def test_others_do_it_when_who_set_it_has_died(self):
+        with within(8):
+            self.make("session/orphan", AP, inSeconds=3)
+            self.make("session/later", AP, inSeconds=8)
+            self.cluster[AP].kill()
+            self.wait_gone("session/orphan", 3 + LATE, (EU, US))
+            self.patch(EU, "session/later", expire(inSeconds=3600))
+        time.sleep(5)
+        self.cluster[AP].start()  # it hears of that before it deletes anything
+        self.wait_gone("session/orphan", LATE, (AP,))
+        time.sleep(5)
+        self.cluster.wait_converged()
+        for region in REGIONS:
+            self.assertEqual(self.cluster[region].state("session/later"), {"name": "Ada"},
+                             self.cluster[region].call("GET", "/events/session/later").body)
+
+    def test_a_restart_forgets_nothing(self):
+        self.make("session/restart", US, inSeconds=4)
+        self.cluster[US].kill()
+        self.cluster[US].start()
+        self.wait_gone("session/restart", 4 + LATE)
+
+    def test_a_write_of_a_region_that_never_heard_of_the_moment_stays(self):
+        self.patch(EU, "session/beside", {"op": "set", "path": "/name", "value": "Ada"})
+        self.cluster.wait_converged()
+        self.network.cut_all()
+        try:
+            self.patch(EU, "session/beside", expire(inSeconds=1))
+            self.patch(US, "session/beside", {"op": "set", "path": "/score", "value": 7})
+            wait_for("the deletion", lambda: self.expired("session/beside") == [EU])
+        finally:
+            self.network.heal()
+        self.cluster.wait_converged()
+        for region in REGIONS:
+            answer = self.cluster[region].call("GET", "/state/session/beside")
+            self.assertEqual((answer.status, answer.json.get("state"), answer.json.get("expiresAt")),
+                             (200, {"score": 7}, None), (region, answer))
+
+    def test_refusals(self):
+        self.assertEqual(self.patch(EU, "session/none", expire(inSeconds=5), status=422)["code"], "guard_failed")
+        answer = self.cluster[EU].call("PUT", "/state/session/x", {"gs.expiresAt": 5})
+        self.assertEqual((answer.json["code"], answer.json["field"]), ("invalid_path", "/gs.expiresAt"), answer)
+        schema = {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 30}}
+        self.assertIn(self.cluster[EU].call("PUT", "/schema/spot", schema).status, (200, 201))
+        self.cluster[EU].call("PUT", "/state/spot/a", {"x": 1})
+        self.assertEqual(self.patch(EU, "spot/a", expire(inSeconds=5), status=422)["code"], "volatile_type")
+
+
+if __name__ == "__main__":
+    unittest.main()

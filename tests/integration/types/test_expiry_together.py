@@ -1,0 +1,260 @@
+"""Expiry together with the other features: every read, every kind of write, homes, partitions, restarts, listeners.
+
+The tests move the clocks of all regions past the expiry time, so nothing depends on how fast the machine is.
+
+usage: test_expiry_together.py GLOBALSTATE"""
+import sys
+import time
+import unittest
+
+from support.cluster import REGIONS, Cluster, wait_for
+from support.forwarder import Network
+from support.http_client import token
+from support.timed_node import TimedNode
+from support.websocket import WebSocket
+
+PROGRAM = sys.argv.pop(1)
+EU, US, AP = REGIONS
+TTL, JUMP = 50, 51  # seconds; clocks may differ by 60 while they are set one after the other
+BEARER = token(exp=int(time.time()) + 86400)
+
+
+def op(name, path=None, **more):
+    return {"op": name, **({} if path is None else {"path": path}), **more}
+
+
+def event(name, *ops):
+    kind, key = name.split("/")
+    return {"aggregateType": kind, "aggregateId": key, "ops": list(ops)}
+
+
+EXPIRE = op("expire", inSeconds=TTL)
+OPEN = op("require", "/open", equals=True)
+BID = op("increment", "/bids", by=1)
+EVERY_TYPE = [op("increment", "/bids", by=100), op("add", "/tags", value="x"), op("set", "/deep/er", value=1),
+              op("insert", "/log", index=0, value=1), op("score", "/board", member="bob", by=3),
+              op("increment", "/prize", by=5, once="prize"), op("max", "/best", by=1), op("enable", "/flag")]
+
+
+class LongLivedNode(TimedNode):
+    def client(self, bearer=None, timeout=30):
+        return super().client(bearer or BEARER, timeout)
+
+
+class Together(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.network = Network()
+        cls.cluster = Cluster(PROGRAM, network=cls.network, node_type=LongLivedNode)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.addClassCleanup(cls.cluster.check_logs)
+        cls.cluster.wait_linked()
+        for node in cls.cluster:  # a region declares what it can read before its first write
+            assert node.call("PUT", "/state/hello/" + node.region, {}).status == 201
+        cls.cluster.wait_converged()
+
+    offset = 0
+
+    def pass_the_expiry(self):
+        Together.offset += JUMP
+        for node in self.cluster:
+            node.set_clock(Together.offset)
+        wait_for("all clocks are right", lambda: all(
+            node.call("GET", "/health").json["checks"]["clock"]["status"] != "wrong"
+            for node in self.cluster if node.alive()))
+
+    def call(self, region, method, path, body=None, status=200, **headers):
+        headers = {name.replace("_", "-"): value for name, value in headers.items()}
+        answer = self.cluster[region].call(method, path, body, headers)
+        self.assertEqual(answer.status, status, (region, method, path, answer))
+        return answer
+
+    def patch(self, region, name, *ops, **more):
+        return self.call(region, "PATCH", "/state/" + name, {"ops": list(ops)}, **more)
+
+    def create(self, *names):
+        for name in names:
+            self.patch(EU, name, op("set", "/open", value=True), op("increment", "/bids", by=10),
+                       op("score", "/board", member="ada", to=1), EXPIRE)
+        self.cluster.wait_converged()
+
+    def assert_ends_as(self, kind, states):
+        """All regions come to these states, none of which expires, and nothing else of the type is left."""
+        def shown(node):
+            items = node.call("GET", f"/state/{kind}?limit=1000").json["items"]
+            return {item["aggregateId"]: (item["state"], item.get("expiresAt")) for item in items}
+        self.cluster.wait_linked()
+        self.cluster.wait_converged()
+        expected = {key: (state, None) for key, state in states.items()}
+        wait_for(lambda: f"{expected}, not {[shown(node) for node in self.cluster]}",
+                 lambda: all(shown(node) == expected for node in self.cluster))
+
+    def reads(self, region, etag):
+        """What every kind of read says of lot/a: true where it is there."""
+        node = self.cluster[region]
+        found = {path: node.call("GET", path).status == 200 for path in (
+            "/state/lot/a", "/state/lot/a?fields=/open", "/state/lot/a/entries?path=/board", "/public/lot/a",
+            "/public/lot/a/entries?path=/board")}
+        found["304"] = node.call("GET", "/state/lot/a", None, {"If-None-Match": etag}).status == 304
+        for query in ("", "where=/open:eq:true&", "order=/open&"):
+            found["list " + query] = len(node.call("GET", f"/state/lot?{query}limit=10").json["items"]) == 1
+        for query in ("", "where=/open:eq:true&"):
+            found["count " + query] = node.call("GET", f"/state/lot?{query}count=true").json["count"] == 1
+        read = node.call("POST", "/state/read", {"aggregates": [{"type": "lot", "id": "a"}]})
+        self.assertEqual(read.status, 200, read)
+        found["read"] = b'"open"' in read.body
+        for selector in ("lot/a", "lot/*"):
+            with WebSocket(node.stream_port, BEARER) as socket:
+                socket.subscribe("s", selector)
+                found[selector] = len(socket.receive()["snapshot"]["items"]) == 1
+        return found
+
+    def test_every_read_while_the_home_is_down(self):
+        """Only the home deletes, so the deletion lags for as long as the test wants."""
+        schema = {"writes": "home", "public": {"maxAgeSeconds": 600},
+                  "fields": {"/open": {"type": "register", "index": True}}}
+        self.call(EU, "PUT", "/schema/lot", schema)
+        wait_for("homes and indexes are ready", lambda: all(
+            node.call("GET", "/state/lot/x/home").json.get("agreed") and
+            node.call("GET", "/state/lot?order=/open").status == 200 for node in self.cluster))
+        self.create("lot/a")
+        etag = self.call(US, "GET", "/state/lot/a").headers["etag"]
+        cached = self.call(US, "GET", "/public/lot/a").headers["cache-control"]
+        self.assertLessEqual(sum(int(part.split("=")[1]) for part in cached.split(", ")[1:3]), TTL, cached)
+        for region in (US, AP):
+            self.assertEqual([name for name, there in self.reads(region, etag).items() if not there], [])
+        self.cluster[EU].kill()
+        try:
+            self.pass_the_expiry()
+            self.cluster[AP].stop()
+            self.cluster[AP].start()
+            wait_for("the index", lambda: self.cluster[AP].call("GET", "/state/lot?order=/open").status == 200)
+            for region in (US, AP):
+                self.assertEqual([name for name, there in self.reads(region, etag).items() if there], [])
+            self.assertEqual(self.patch(US, "lot/a", BID, status=503).json["code"], "home_unreachable")
+            self.assertEqual(len(self.call(US, "GET", "/events/lot/a").json["events"]), 1)
+        finally:
+            self.cluster[EU].start()
+        self.cluster.wait_linked()
+        self.assertEqual(self.patch(US, "lot/a", OPEN, BID, status=422, Wait="10000").json["code"], "guard_failed")
+        self.assertEqual(self.patch(US, "lot/a", BID).json["state"], {"bids": 1})
+        self.assert_ends_as("lot", {"a": {"bids": 1}})
+
+    def test_every_write_before_the_deletion_arrives(self):
+        names = ("guard", "late", "match", "version", "absent", "base", "delete", "batch", "atomic", "pair", "back",
+                 "retry")
+        self.create(*("sale/" + name for name in names))
+        read = {name: self.call(US, "GET", "/state/sale/" + name) for name in names}
+        self.patch(US, "sale/retry", BID, Idempotency_Key="once")
+        self.network.isolate(US)
+        try:
+            self.pass_the_expiry()
+            self.patch(US, "sale/guard", OPEN, BID, status=422)
+            self.patch(US, "sale/late", EXPIRE, status=422)
+            self.patch(US, "sale/match", BID, status=412, If_Match=read["match"].headers["etag"])
+            self.call(US, "PATCH", "/state/sale/version", {"ops": [BID], "expectedVersion": 1}, 409)
+            self.call(US, "PUT", "/state/sale/absent", {"new": 1}, 201, If_None_Match="*")
+            self.call(US, "PUT", "/state/sale/base", {**read["base"].json["state"], "bids": 11}, 409,
+                      Base_Version=read["base"].headers["etag"])
+            self.call(US, "DELETE", "/state/sale/delete", status=404)
+            self.patch(US, "sale/retry", BID, status=204, Idempotency_Key="once")
+            named = {"eventType": "bid"}
+            self.call(US, "POST", "/events", {"events": [{**named, **event("sale/batch", BID)}] * 2}, 201)
+            self.call(US, "POST", "/events", {"atomic": True, "events": [
+                {**named, **event("sale/atomic", op("require", "/open", exists=False), BID)},
+                {**named, **event("sale/atomic", op("require", "/bids", equals=1), BID)}]}, 201)
+            self.call(US, "POST", "/events", {**named, "changes": [
+                event("sale/other", BID), event("sale/pair", OPEN, BID)]}, 422)
+            self.call(US, "POST", "/state/sale/back/rollback", {"toVersion": 1}, 201)
+        finally:
+            self.network.heal()
+        self.assert_ends_as("sale", {"absent": {"new": 1}, "batch": {"bids": 2}, "atomic": {"bids": 2},
+                                     "back": read["back"].json["state"]})
+
+    def test_batches_and_aggregates_that_need_several_commits(self):
+        names = [f"many/n{number}" for number in range(999)]
+        self.call(EU, "POST", "/events", {"events": [
+            {"eventType": "open", **event(name, op("set", "/open", value=True), EXPIRE)} for name in names]}, 201)
+        self.create("many/large")
+
+        def fill(region, prefix):
+            for part in range(12):
+                self.patch(region, "many/large", *(op("score", "/board", member=f"{prefix * 200}{part}-{number}", to=1)
+                                                   for number in range(500)), status=204, Prefer="return=minimal")
+        fill(EU, "e")
+        self.cluster.wait_converged()
+        self.network.isolate(US)
+        try:
+            fill(US, "u")
+            self.pass_the_expiry()
+            bids = [{"eventType": "bid", **event(name, BID)} for name in ("many/large", *names)]
+            self.call(US, "POST", "/events", {"events": [bids[1], bids[0], *bids[2:500]]}, 201)
+            self.call(US, "POST", "/events", {"atomic": True, "events": bids[500:]}, 201)
+        finally:
+            self.network.heal()
+        self.assert_ends_as("many", {name[5:]: {"bids": 1} for name in ("many/large", *names)})
+
+    def test_writes_of_a_region_that_is_down_at_the_expiry(self):
+        self.create("cart/gone", "cart/again", "cart/longer")
+        self.patch(EU, "cart/unaware", op("set", "/open", value=True))
+        self.cluster.wait_converged()
+        self.network.isolate(US)
+        try:
+            self.patch(EU, "cart/unaware", EXPIRE)
+            for name in ("gone", "again"):
+                self.patch(US, "cart/" + name, OPEN, *EVERY_TYPE)
+            self.patch(US, "cart/unaware", BID)
+            self.patch(US, "cart/longer", BID, op("expire", at=None), op("expire", inSeconds=86400))
+            self.cluster[US].kill()
+            with WebSocket(self.cluster[AP].stream_port, BEARER) as socket:
+                socket.subscribe("s", "cart/gone")
+                self.assertEqual(len(socket.receive()["snapshot"]["items"]), 1)
+                self.pass_the_expiry()
+                self.assertIs(socket.receive(30)["change"].get("deleted"), True)
+            self.patch(EU, "cart/again", BID)
+            for name in ("unaware", "longer"):
+                self.patch(EU, "cart/" + name, OPEN, status=422)
+        finally:
+            self.network.heal()
+            if not self.cluster[US].alive():
+                self.cluster[US].start()
+        wait_for("the postponement", lambda: self.cluster[EU].state("cart/longer") == {"bids": 1})
+        self.patch(EU, "cart/longer", op("expire", at=None))
+        self.assert_ends_as("cart", {"again": {"bids": 1}, "unaware": {"bids": 1}, "longer": {"bids": 1}})
+
+    def test_a_new_wallet_begins_with_its_initial_value(self):
+        self.call(EU, "PUT", "/schema/wallet", {"fields": {"/gold": {"type": "bounded_counter", "min": 0,
+                                                                     "initial": 100}}})
+        self.patch(EU, "wallet/first", BID, EXPIRE)
+        wait_for("the regions agree on who spends grants", lambda: self.cluster[EU].call(
+            "PATCH", "/state/wallet/first", {"ops": [op("increment", "/gold", by=-1)]}).status == 200)
+        for name in ("wallet/linked", "wallet/cut", "wallet/gone"):
+            self.patch(EU, name, op("increment", "/gold", by=5, once="gift"), EXPIRE)
+            self.cluster.wait_converged()
+            for region in REGIONS:
+                self.patch(region, name, op("increment", "/gold", by=1000))
+        self.cluster.wait_converged()
+        self.network.isolate(AP)
+        try:
+            self.pass_the_expiry()
+            self.patch(US, "wallet/gone", op("require", "/gold", min=1), status=422, Wait="0")
+            # The first event leaves it hidden, so the second must be judged against nothing in the rehearsal too.
+            half, absent, rich = ({"eventType": "played", **event(name, one)} for name, one in (
+                ("wallet/half", BID), ("wallet/gone", op("require", "", exists=False)),
+                ("wallet/gone", op("require", "/gold", min=1))))
+            self.call(US, "POST", "/events", {"atomic": True, "events": [half, absent, rich]}, 422, Wait="0")
+            self.call(US, "GET", "/state/wallet/half", status=404)
+            self.call(US, "POST", "/events", {"atomic": True, "events": [absent, absent]}, 201, Wait="0")
+            self.call(US, "GET", "/state/wallet/gone", status=404)
+            self.call(US, "DELETE", "/state/wallet/gone", status=404, Wait="0")
+            self.call(US, "PUT", "/state/wallet/cut", {"new": 1}, 201, If_None_Match="*", Wait="0")
+        finally:
+            self.network.heal()
+        self.cluster.wait_linked()
+        again = self.patch(US, "wallet/linked", op("increment", "/gold", by=5, once="gift"), BID, Wait="10000")
+        self.assertEqual(again.json["state"], {"gold": 100, "bids": 1})  # the name stays used, as after a DELETE
+        self.assert_ends_as("wallet", {"linked": {"gold": 100, "bids": 1}, "cut": {"gold": 100, "new": 1}})
+
+
+if __name__ == "__main__":
+    unittest.main()
