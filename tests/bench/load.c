@@ -8,7 +8,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
-enum { CLIENTS_MAX = 100000, PLAYERS_MAX = 1000000000, BATCH_MAX = 1000, SECONDS_MAX = 3600, FILL_BATCH = 250 };
+enum { CLIENTS_MAX = 100000, PLAYERS_MAX = 1000000000, BATCH_MAX = 1000, SECONDS_MAX = 14400, FILL_BATCH = 250 };
+enum { ITEMS_MAX = 10000 };
 
 static const char usage[] =
     "usage: load PROTOCOL PORT [OPTION]...\n"
@@ -23,6 +24,11 @@ static const char usage[] =
     "  --rate N         sends N requests per second in total, and times each request from when it was due;\n"
     "                   without this option, a client sends a request whenever it receives a response\n"
     "  --fill           creates each player once, instead of a measurement (http, redis)\n"
+    "  --player FILE    --fill sends this body with PUT (http), or these fields and values, one per line (redis)\n"
+    "  --items N        a write purchases one of N items: it changes the gold, the item's count and the xp\n"
+    "  --script SHA     the loaded script that makes such a purchase (redis)\n"
+    "  --minimal        requests return=minimal, and operations instead of states for the listener (http)\n"
+    "  --listener PORT  like --listen, over a second connection: a WebSocket (http) or SUBSCRIBE (redis)\n"
     "  --keyed          sends an Idempotency-Key with each write (http, websocket)\n"
     "  --batch N        writes with POST /events, N events per request, instead of PATCH (http)\n"
     "  --depth N        requests in flight on each connection (1; websocket)\n"
@@ -31,6 +37,7 @@ static const char usage[] =
     "  --pid N          reports this server's memory per idle client, and its CPU time during the measurement\n"
     "  --patience N     seconds to wait for connections at the start, and for responses at the end (10)\n"
     "  --wait           prints \"connected\" and waits for input before the measurement starts\n"
+    "  --hold           prints \"finished\" and waits for input before the clients disconnect\n"
     "Prints one JSON object. A request succeeds only if its response has the expected status and content. Percentiles\n"
     "cover all requests, and rank a failed or unanswered request after all successes; such a percentile is null.\n"
     "The exit status is 0 if every request and client succeeded, 1 if not, and 2 if the load could not run.\n";
@@ -73,12 +80,33 @@ static void read_tokens(struct load_options *options, const char *path) {
     fclose(file);
 }
 
+static void read_player(struct load_options *options, const char *path) {
+    char bytes[8192];
+    FILE *file = fopen(path, "re");
+    load_require(file != NULL, path);
+    for (size_t count; (count = fread(bytes, 1, sizeof bytes, file)) > 0;) {
+        gs_buffer_append(&options->player, bytes, count);
+    }
+    load_require(ferror(file) == 0 && options->player.failed == 0, path);
+    require_usage(options->player.length > 0, "--player");
+    fclose(file);
+}
+
+static void add_link(struct load_options *options, const char *name, const char *port,
+                     const struct load_protocol *protocol) {
+    require_usage(options->link_count < LOAD_LINKS_MAX, name);
+    options->ports[options->link_count] = (uint16_t)number(name, port, 1, UINT16_MAX);
+    options->protocols[options->link_count++] = protocol;
+}
+
 static bool set_flag(struct load_options *options, const char *name) {
-    bool *flag = strcmp(name, "--fill") == 0     ? &options->fill
-                 : strcmp(name, "--keyed") == 0  ? &options->keyed
-                 : strcmp(name, "--listen") == 0 ? &options->listen
-                 : strcmp(name, "--wait") == 0   ? &options->wait
-                                                 : NULL;
+    bool *flag = strcmp(name, "--fill") == 0      ? &options->fill
+                 : strcmp(name, "--keyed") == 0   ? &options->keyed
+                 : strcmp(name, "--listen") == 0  ? &options->listen
+                 : strcmp(name, "--wait") == 0    ? &options->wait
+                 : strcmp(name, "--hold") == 0    ? &options->hold
+                 : strcmp(name, "--minimal") == 0 ? &options->minimal
+                                                  : NULL;
     if (flag != NULL) {
         *flag = true;
     }
@@ -110,11 +138,18 @@ static void set_value(struct load_options *options, const char *name, const char
         options->pid = (uint32_t)number(name, text, 1, INT32_MAX);
     } else if (strcmp(name, "--patience") == 0) {
         options->patience_s = number(name, text, 0.001, SECONDS_MAX);
+    } else if (strcmp(name, "--items") == 0) {
+        options->items = (uint32_t)number(name, text, 1, ITEMS_MAX);
+    } else if (strcmp(name, "--script") == 0) {
+        options->script = text;
+    } else if (strcmp(name, "--player") == 0) {
+        read_player(options, text);
+    } else if (strcmp(name, "--listener") == 0) {
+        add_link(options, name, text, options->protocols[0] == &load_redis ? &load_redis_listener : &load_websocket);
+        options->has_listener = true;
     } else {
-        require_usage(strcmp(name, "--postgres") == 0, name);
-        options->ports[1] = (uint16_t)number(name, text, 1, UINT16_MAX);
-        options->protocols[1] = &load_postgres;
-        options->link_count = 2;
+        require_usage(strcmp(name, "--postgres") == 0 && options->protocols[0] == &load_redis, name);
+        add_link(options, name, text, &load_postgres);
     }
 }
 
@@ -138,10 +173,17 @@ static void parse_options(struct load_options *options, int argc, char **argv) {
     require_usage(!options->listen || protocol == &load_websocket, "--listen");
     require_usage(options->batch == 0 || protocol == &load_http, "--batch");
     require_usage(!options->keyed || protocol != &load_redis, "--keyed");
-    require_usage(options->link_count == 1 || protocol == &load_redis, "--postgres");
+    require_usage(!options->minimal || (protocol == &load_http && options->batch == 0), "--minimal");
+    require_usage(options->items == 0 || (options->batch == 0 && !options->fill), "--items");
+    require_usage((options->script != NULL) == (options->items > 0 && protocol == &load_redis), "--script");
+    require_usage(options->player.length == 0 || (options->fill && options->batch == 0), "--player");
+    require_usage(!options->has_listener || (protocol != &load_websocket && options->clients <= options->players),
+                  "--listener");
+    options->listen = options->listen || options->has_listener;
     require_usage(!options->fill || (protocol != &load_websocket && options->rate == 0), "--fill");
     if (options->fill) {
-        options->batch = options->batch == 0 && protocol == &load_http ? FILL_BATCH : options->batch;
+        bool is_batched = protocol == &load_http && options->player.length == 0;
+        options->batch = options->batch == 0 && is_batched ? FILL_BATCH : options->batch;
         options->requests = 1 + (options->players - 1) / (options->batch > 0 ? options->batch : 1);
         options->write_percent = 100;
     }
@@ -206,6 +248,7 @@ int main(int argc, char **argv) {
     load_require(setrlimit(RLIMIT_NOFILE, &files) == 0, "setrlimit");
     load_run(&options, &result);
     report(&options, &result);
+    gs_buffer_close(&options.player);
     gs_buffer_close(&result.latencies_us);
     uint32_t failed_clients =
         result.rejected_clients + result.disconnected_clients + result.unanswered_clients + result.unnotified_clients;

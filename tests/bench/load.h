@@ -18,17 +18,20 @@ struct load_options {
     const struct load_protocol *protocols[LOAD_LINKS_MAX]; /* a request succeeds if it succeeds on all of them */
     uint16_t ports[LOAD_LINKS_MAX];
     uint32_t link_count;
+    bool has_listener;       /* the last link only receives the changes of the client's player */
+    struct gs_buffer player; /* the content of --player */
+    const char *script;
     char **tokens;
     uint32_t token_count;
-    uint32_t clients, depth, players, write_percent, batch, pid;
+    uint32_t clients, depth, players, write_percent, batch, pid, items;
     uint64_t requests;
     double rate, seconds, patience_s;
-    bool fill, keyed, listen, wait;
+    bool fill, keyed, listen, wait, hold, minimal;
 };
 
 struct load_request {
     uint64_t id;     /* unique in a run; id % LOAD_DEPTH_MAX is the request's slot in its client */
-    uint64_t random; /* the source of the idempotency key */
+    uint64_t random; /* the source of the idempotency key and of the purchased item */
     int64_t due_ns;
     uint32_t player;
     uint32_t awaited; /* responses still expected; 0: the slot is free */
@@ -55,8 +58,9 @@ struct load_client {
     struct load_request *slots; /* options.depth of them */
     const char *token;
     uint32_t index, in_flight;
-    uint64_t due, sent;                         /* fixed rate: requests that have become due, and those sent */
-    uint64_t written_version, notified_version; /* listening: its player's version in responses, and in notifications */
+    uint64_t due, sent; /* fixed rate: requests that have become due, and those sent */
+    /* --listen: its player's version in responses, and in notifications. --listener: the numbers of those writes. */
+    uint64_t written_version, notified_version;
     bool ready, closed;
 };
 
@@ -74,6 +78,7 @@ struct load_message {
     size_t length;                /* bytes consumed */
     struct load_request *request; /* of a response */
     bool success;                 /* the response has the expected status and content */
+    uint64_t merged;              /* the writes that a change notification covers */
     uint64_t version;             /* of the player, if the client listens */
 };
 
@@ -81,12 +86,12 @@ struct load_message {
 struct load_protocol {
     const char *name;
     void (*greet)(struct load_link *link); /* NULL: the protocol has no handshake */
-    void (*encode)(struct load_link *link, const struct load_request *request);
+    void (*encode)(struct load_link *link, const struct load_request *request); /* NULL: it only listens */
     /* Parses the first message. A NUL byte follows the `length` bytes. */
     struct load_message (*parse)(struct load_link *link, const char *bytes, size_t length);
 };
 
-extern const struct load_protocol load_http, load_websocket, load_redis, load_postgres;
+extern const struct load_protocol load_http, load_websocket, load_redis, load_redis_listener, load_postgres;
 
 struct load_result {
     uint64_t requests, successes, errors, writes, changes; /* writes: the successful ones */

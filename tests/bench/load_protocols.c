@@ -97,6 +97,22 @@ static void write_batch(const struct load_options *options, uint32_t first) {
     gs_buffer_text(&body, "]}");
 }
 
+static uint32_t item_of(const struct load_options *options, const struct load_request *request) {
+    return (uint32_t)(request->random % options->items);
+}
+
+static void write_patch(const struct load_options *options, const struct load_request *request) {
+    if (options->items == 0) {
+        gs_buffer_text(&body, "{\"ops\":[" INCREMENT "]}");
+        return;
+    }
+    gs_buffer_printf(&body,
+                     "{\"ops\":[{\"op\":\"increment\",\"path\":\"/gold\",\"by\":-5},"
+                     "{\"op\":\"increment\",\"path\":\"/bag/i%04u/count\",\"by\":1},"
+                     "{\"op\":\"increment\",\"path\":\"/xp\",\"by\":10}]}",
+                     item_of(options, request));
+}
+
 /* The key has the form and the randomness of a UUID. */
 static void write_key(struct gs_buffer *out, const struct load_request *request) {
     uint64_t high = request->random;
@@ -105,9 +121,13 @@ static void write_key(struct gs_buffer *out, const struct load_request *request)
                      high >> 16 & 0xffff, high & 0xffff, low >> 48, low & 0xffffffffffffu);
 }
 
-static bool is_state_of(uint32_t player, const char *bytes, size_t length) {
+static bool names_player(uint32_t player, const char *bytes, size_t length) {
     const char *id = after(bytes, length, "\"aggregateId\":\"p");
-    return id != NULL && strtoul(id, NULL, 10) == player && after(bytes, length, "\"gold\":") != NULL;
+    return id != NULL && strtoul(id, NULL, 10) == player;
+}
+
+static bool is_state_of(uint32_t player, const char *bytes, size_t length) {
+    return names_player(player, bytes, length) && after(bytes, length, "\"gold\":") != NULL;
 }
 
 /* HTTP */
@@ -118,9 +138,14 @@ static void http_encode(struct load_link *link, const struct load_request *reque
     if (is_batch(link->options, request)) {
         write_batch(link->options, request->player);
         gs_buffer_text(out, "POST /events");
+    } else if (!request->write) {
+        gs_buffer_printf(out, "GET /state/player/p%u", request->player);
+    } else if (link->options->fill) {
+        gs_buffer_append(&body, link->options->player.bytes, link->options->player.length);
+        gs_buffer_printf(out, "PUT /state/player/p%u", request->player);
     } else {
-        gs_buffer_text(&body, request->write ? "{\"ops\":[" INCREMENT "]}" : "");
-        gs_buffer_printf(out, "%s /state/player/p%u", request->write ? "PATCH" : "GET", request->player);
+        write_patch(link->options, request);
+        gs_buffer_printf(out, "PATCH /state/player/p%u", request->player);
     }
     load_require(body.failed == 0, "memory");
     gs_buffer_text(out, " HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer ");
@@ -130,6 +155,7 @@ static void http_encode(struct load_link *link, const struct load_request *reque
         write_key(out, request);
     }
     if (request->write) {
+        gs_buffer_text(out, link->options->minimal ? "\r\nPrefer: return=minimal" : "");
         gs_buffer_printf(out, "\r\nContent-Type: application/json\r\nContent-Length: %zu", body.length);
     }
     gs_buffer_text(out, "\r\n\r\n");
@@ -160,9 +186,16 @@ static struct load_message http_parse(struct load_link *link, const char *bytes,
     if (content == NULL || size > length - (size_t)(content - bytes)) {
         return incomplete;
     }
-    bool success = is_batch(link->options, request)
-                       ? starts_with(bytes, length, "HTTP/1.1 201 ") && after(content, size, "\"eventId\":") != NULL
-                       : starts_with(bytes, length, "HTTP/1.1 200 ") && is_state_of(request->player, content, size);
+    uint64_t status = starts_with(bytes, length, "HTTP/1.1 ") ? number_after(bytes, length, " ") : 0;
+    bool is_created = link->options->fill && status == 201;
+    bool success = false;
+    if (is_batch(link->options, request)) {
+        success = status == 201 && after(content, size, "\"eventId\":") != NULL;
+    } else if (request->write && link->options->minimal) {
+        success = status == 204 || is_created;
+    } else {
+        success = (status == 200 || is_created) && is_state_of(request->player, content, size);
+    }
     return response(request, success, bytes, (size_t)(content - bytes) + size);
 }
 
@@ -202,7 +235,11 @@ static void websocket_encode(struct load_link *link, const struct load_request *
         write_key(&body, request);
         gs_buffer_text(&body, "\"}");
     }
-    gs_buffer_text(&body, request->write ? ",\"body\":{\"ops\":[" INCREMENT "]}}}" : "}}");
+    if (request->write) {
+        gs_buffer_text(&body, ",\"body\":");
+        write_patch(link->options, request);
+    }
+    gs_buffer_text(&body, "}}");
     websocket_frame(link, FRAME_TEXT);
 }
 
@@ -217,8 +254,10 @@ static struct load_message websocket_upgrade(struct load_link *link, const char 
     link->upgraded = true;
     if (link->options->listen) {
         body.length = 0;
-        gs_buffer_printf(&body, "{\"subscribe\":{\"id\":\"me\",\"aggregates\":[{\"type\":\"player\",\"id\":\"p%u\"}]}}",
-                         link->client->index % link->options->players);
+        gs_buffer_printf(&body,
+                         "{\"subscribe\":{\"id\":\"me\",\"aggregates\":[{\"type\":\"player\",\"id\":\"p%u\"}]%s}}",
+                         link->client->index % link->options->players,
+                         link->options->minimal ? ",\"content\":\"changes\",\"since\":\"now\"" : "");
         websocket_frame(link, FRAME_TEXT);
     }
     return (struct load_message){.kind = link->options->listen ? LOAD_OTHER : LOAD_READY,
@@ -237,8 +276,10 @@ static struct load_message websocket_text(struct load_link *link, const char *te
         bool success = number_after(text, length, "\"status\":") == 200 && is_state_of(request->player, text, length);
         message = response(request, success, text, length);
     } else if (starts_with(text, length, "{\"change\":") &&
-               is_state_of(link->client->index % options->players, text, length)) {
+               names_player(link->client->index % options->players, text, length) &&
+               after(text, length, options->minimal ? "\"/gold\"" : "\"gold\":") != NULL) {
         message.kind = LOAD_CHANGE;
+        message.merged = options->has_listener ? number_after(text, length, "\"merged\":") : 0;
     } else if (starts_with(text, length, "{\"snapshot\":") && !link->ready) {
         message.kind = LOAD_READY;
     } else if (!starts_with(text, length, "{\"notice\":")) {
@@ -280,7 +321,40 @@ const struct load_protocol load_websocket = {
 
 /* Redis (RESP 2) */
 
+/* Sends the lines of `body` as the words of one command. */
+static void redis_command(struct load_link *link) {
+    load_require(body.failed == 0, "memory");
+    const char *word = (const char *)body.bytes;
+    const char *end = word + body.length;
+    size_t count = 0;
+    for (const char *at = word; at < end; at++) {
+        count += *at == '\n' ? 1 : 0;
+    }
+    gs_buffer_printf(&link->out, "*%zu\r\n", count);
+    for (const char *next; (next = memchr(word, '\n', (size_t)(end - word))) != NULL; word = next + 1) {
+        gs_buffer_printf(&link->out, "$%td\r\n%.*s\r\n", next - word, (int)(next - word), word);
+    }
+}
+
+static void redis_encode_realistic(struct load_link *link, const struct load_request *request) {
+    const struct load_options *options = link->options;
+    body.length = 0;
+    if (options->fill) {
+        gs_buffer_printf(&body, "HSET\nplayer:p%u\n", request->player);
+        gs_buffer_append(&body, options->player.bytes, options->player.length);
+    } else {
+        gs_buffer_printf(&body, "EVALSHA\n%s\n2\nplayer:p%u\nkey:", options->script, request->player);
+        write_key(&body, request);
+        gs_buffer_printf(&body, "\nbag/i%04u/count\n", item_of(options, request));
+    }
+    redis_command(link);
+}
+
 static void redis_encode(struct load_link *link, const struct load_request *request) {
+    if (request->write && (link->options->items > 0 || link->options->player.length > 0)) {
+        redis_encode_realistic(link, request);
+        return;
+    }
     char name[16];
     int length = snprintf(name, sizeof name, "p%u", request->player);
     bool fill = request->write && link->options->fill;
@@ -297,20 +371,30 @@ static void redis_encode(struct load_link *link, const struct load_request *requ
     }
 }
 
-/* Expects one line, or an array of strings without line breaks. */
-static struct load_message redis_parse(struct load_link *link, const char *bytes, size_t length) {
-    struct load_request *request = link->client->slots;
-    uint64_t lines = 1 + (bytes[0] == '*' ? 2 * (uint64_t)(uint32_t)strtoul(bytes + 1, NULL, 10) : 0);
+/* Returns the size of the first `lines` lines, or 0 if they are incomplete. */
+static size_t lines_size(const char *bytes, size_t length, uint64_t lines) {
     size_t size = 0;
     for (; lines > 0; lines--) {
         const char *end = memchr(bytes + size, '\n', length - size);
         if (end == NULL) {
-            return incomplete;
+            return 0;
         }
         size = (size_t)(end + 1 - bytes);
     }
+    return size;
+}
+
+/* Expects one line, a string, or an array of strings. The strings have no line breaks. */
+static struct load_message redis_parse(struct load_link *link, const char *bytes, size_t length) {
+    struct load_request *request = link->client->slots;
+    uint64_t elements = bytes[0] == '*' ? (uint32_t)strtoul(bytes + 1, NULL, 10) : 0;
+    size_t size = lines_size(bytes, length, bytes[0] == '$' && bytes[1] != '-' ? 2 : 1 + 2 * elements);
+    if (size == 0) {
+        return incomplete;
+    }
     if (request->write) {
-        return response(request, bytes[0] == ':', bytes, size);
+        bool is_done = link->options->items > 0 ? after(bytes, size, "\"gold\":") != NULL : bytes[0] == ':';
+        return response(request, is_done, bytes, size);
     }
     const char *name = after(bytes, size, "\np");
     bool success = bytes[0] == '*' && name != NULL && strtoul(name, NULL, 10) == request->player &&
@@ -319,6 +403,30 @@ static struct load_message redis_parse(struct load_link *link, const char *bytes
 }
 
 const struct load_protocol load_redis = {.name = "redis", .encode = redis_encode, .parse = redis_parse};
+
+static void redis_subscribe(struct load_link *link) {
+    body.length = 0;
+    gs_buffer_printf(&body, "SUBSCRIBE\nplayer:p%u\n", link->client->index);
+    redis_command(link);
+}
+
+static struct load_message redis_parse_published(struct load_link *link, const char *bytes, size_t length) {
+    enum { CONFIRMATION_LINES = 6, MESSAGE_LINES = 7 };
+    if (bytes[0] != '*') {
+        return violation(bytes, length);
+    }
+    size_t size = lines_size(bytes, length, link->ready ? MESSAGE_LINES : CONFIRMATION_LINES);
+    if (size == 0) {
+        return incomplete;
+    }
+    if (after(bytes, size, link->ready ? "\"gold\":" : "\nsubscribe\r") == NULL) {
+        return violation(bytes, size);
+    }
+    return (struct load_message){.kind = link->ready ? LOAD_CHANGE : LOAD_READY, .length = size, .merged = 1};
+}
+
+const struct load_protocol load_redis_listener = {
+    .name = "redis", .greet = redis_subscribe, .parse = redis_parse_published};
 
 /* PostgreSQL (protocol 3.0, trust authentication): one prepared INSERT for each write, in its own transaction */
 

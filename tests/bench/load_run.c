@@ -132,11 +132,11 @@ static void issue(struct run *run, struct load_client *client, struct load_reque
         slot++;
     }
     request.id = ++run->serial * LOAD_DEPTH_MAX + slot;
-    request.awaited = run->options->link_count;
+    request.awaited = run->options->link_count - (run->options->has_listener ? 1 : 0);
     client->slots[slot] = request;
     client->in_flight++;
     run->in_flight++;
-    for (uint32_t i = 0; i < run->options->link_count; i++) {
+    for (uint32_t i = 0; i < request.awaited; i++) {
         client->links[i].protocol->encode(&client->links[i], &request);
     }
 }
@@ -208,7 +208,8 @@ static void take_response(struct run *run, struct load_client *client, const str
         gs_buffer_append(&run->result->latencies_us, &latency_us, sizeof latency_us);
         run->result->successes++;
         run->result->writes += request->write ? 1 : 0;
-        raise_version(run, client, &client->written_version, request->write ? message->version : 0);
+        uint64_t version = run->options->has_listener ? client->written_version + 1 : message->version;
+        raise_version(run, client, &client->written_version, request->write ? version : 0);
     }
 }
 
@@ -229,7 +230,8 @@ static size_t take_messages(struct run *run, struct load_link *link, const char 
             take_response(run, client, &message, now);
         } else if (message.kind == LOAD_CHANGE) {
             run->result->changes++;
-            raise_version(run, client, &client->notified_version, message.version);
+            raise_version(run, client, &client->notified_version,
+                          run->options->has_listener ? client->notified_version + message.merged : message.version);
         }
         used += message.length;
     }
@@ -441,6 +443,9 @@ void load_run(const struct load_options *options, struct load_result *result) {
     result->client_cpu_s += cpu_s(0);
     result->server_cpu_s += cpu_s(options->pid);
     load_require(result->latencies_us.failed == 0, "memory");
+    if (options->hold) {
+        load_require(puts("finished") >= 0 && fflush(stdout) == 0 && getchar() != EOF, "--hold");
+    }
     count_and_free_clients(&run);
     close(run.epoll);
 }
