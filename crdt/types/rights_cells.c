@@ -86,8 +86,8 @@ void gs_rights_cells_decode(struct gs_rights_cells *cells, bool own, struct gs_d
             return;
         }
         cell.total = gs_read_int(reader);
-        const struct gs_rights_cell *last = cells->count > 0 ? &cells->list[cells->count - 1] : NULL;
-        if ((last && compare_cell(last, &cell.from, &cell.to) >= 0) || cell.total <= 0) {
+        bool is_ordered = cells->count == 0 || compare_cell(&cells->list[cells->count - 1], &cell.from, &cell.to) < 0;
+        if (!is_ordered || cell.total <= 0) {
             gs_reader_fail(reader, GS_EFORMAT);
         } else if (gs_rights_cells_raise(cells, decoding->memory, &cell) != 0) {
             gs_reader_fail(reader, GS_ENOMEM);

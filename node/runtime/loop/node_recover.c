@@ -39,7 +39,7 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
     gs_log(GS_LOG_WARNING, node->cut.found ? "disk_found" : "fork_decided",
            "%s: %llu batches were removed from the log, starting at record %llu; this region writes %llu of them again",
            node->cut.found ? "a disk that was presumed lost is in use again" : "a fork was resolved",
-           (unsigned long long)(report.ours + report.others), (unsigned long long)report.first,
+           (unsigned long long)report.ours + report.others, (unsigned long long)report.first,
            (unsigned long long)report.ours);
     return gs_store_open(node->config.database_url, store, problem);
 }

@@ -84,6 +84,7 @@ static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_sli
 
 static void remove_query(struct gs_client *client, struct gs_subscription **link) {
     struct gs_subscription *subscription = *link;
+    GS_ASSERT(subscription != NULL);
     *link = subscription->next;
     client->turn = NULL;
     client->subscription_count--;

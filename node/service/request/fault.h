@@ -45,7 +45,7 @@
     X(GS_EHTTPVERSION, 12, 505, "http_version_not_supported", "only HTTP/1.0 and HTTP/1.1 are supported")
 
 enum gs_fault_code {
-#define GS_FAULT_ENUM(id, value, status, name, message) id = value,
+#define GS_FAULT_ENUM(id, value, status, name, message) id = (value),
     GS_FAULT_TABLE(GS_FAULT_ENUM)
 #undef GS_FAULT_ENUM
 };
