@@ -13,8 +13,9 @@ const PAGES = {
 };
 /** How soon it paints is measured by tests/bench/dashboard_figures.py. */
 async function measure() {
-  const page = await visit(`${node}/#token=${token}`);
+  const page = await visit(`${node}/#token=${token}`, { reducedMotion: "no-preference" });
   await heading(page, "3 regions are up to date");
+  await page.waitForFunction(() => document.getAnimations().some((one) => one.animationName === "flow"));
   const size = await page.evaluate(() =>
     performance.getEntriesByType("resource").filter((one) => one.name.includes("/dashboard/")).reduce((sum, one) => sum + one.transferSize, 0));
   assert.ok(size > 0 && size < 300 * 1024, `${size} bytes`);
@@ -56,7 +57,7 @@ async function home(page) {
 async function homeAway() {
   await request("PUT", "/schema/shield", { writes: "home" });
   for (const [width, colorScheme] of [[1280, "light"], [390, "dark"]]) {
-    const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: 844 }, colorScheme, bypassCSP: true, reducedMotion: "reduce" });
+    const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: 844 }, colorScheme, bypassCSP: true });
     await page.addScriptTag({ content: axe });
     await go(page, "/state/shield/aegis");
     await see(page, "ap-south has not confirmed the change. Start it or restore its network connection. If it is permanently lost, retire it");
@@ -313,7 +314,7 @@ async function find(page) {
 async function everybody() {
   const looks = [[[1280, "light"], [390, "dark"]], [[1280, "dark"], [390, "light"]]];
   for (const [width, colorScheme] of pairs.flatMap((half) => looks[half])) {
-    const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: width > 400 ? 900 : 844 }, colorScheme, bypassCSP: true, reducedMotion: "reduce" });
+    const page = await visit(`${node}/#token=${token}`, { viewport: { width, height: width > 400 ? 900 : 844 }, colorScheme, bypassCSP: true });
     await page.addScriptTag({ content: axe });
     for (const [path, text] of Object.entries(PAGES)) {
       await go(page, `/${path}`);

@@ -31,7 +31,8 @@ export async function request(method, path, body, to = node) {
   }
 }
 
-export const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox"] });
+// Without --disable-gpu, Chromium emulates a GPU in software, which multiplies the CPU time of every frame.
+export const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox", "--disable-gpu"] });
 
 /** A renderer that stalls also stalls the waits for it, so the test ends when no page has asked for anything for this long. */
 const stalled = setTimeout(() => { console.error("FAILED: the browser has stalled"); process.exit(1); }, 240_000);
@@ -45,9 +46,9 @@ function delayRequests(mostMs) {
   };
 }
 
-/** A page that fails the test when it logs an error or asks anybody but its node. */
+/** A page that fails the test when it logs an error or asks anybody but its node. Animations are off by default, because they repaint the map continuously. */
 export async function visit(address, options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, colorScheme: "light", ...options });
+  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, colorScheme: "light", reducedMotion: "reduce", ...options });
   const page = await context.newPage();
   const host = new URL(address).hostname;
   page.setDefaultTimeout(PATIENCE_MS);
