@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Runs the linters on the sources that are newer than they are.
 
-usage: lint.py [--build DIR] [--part P --seed N] [FILE…]
+usage: lint.py [--build DIR] [--part P --seed N] [--changed | FILE…]
 
-C passes clang-tidy (.clang-tidy names its checks), shell shellcheck, Python flake8, and mypy --strict where it is no
-test. Without FILE: every source that older.txt does not name. What passed once is remembered in DIR, a configured build
-(default: build), until the file or a header of it changes. Exit 0 when nothing was found, 1 when something was, 2 when
-it cannot look.
+The linters are clang-tidy for C, shellcheck, flake8, mypy --strict (except for tests), ESLint and luacheck. Without
+FILE, the script checks every source that older.txt does not list. DIR is a configured build (default: build). It caches
+the C files that passed, until the file or one of its headers changes. The exit status is 0 without findings, 1 with
+findings, and 2 if the linters cannot run.
 
 Nine tenths of the time go to clang-tidy's analyzer, which follows paths. With --part it looks at the files that are not
 committed or that the last commits changed, and at that part of the others; all other checks look at every file.
@@ -14,17 +14,23 @@ committed or that the last commits changed, and at that part of the others; all 
 import argparse
 import collections
 import concurrent.futures
+import functools
 import hashlib
 import json
 import os
 import random
 import re
+import shlex
 import shutil
 import subprocess
 import sys
+import tempfile
 from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequence, Set
 
 import tidy
+
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from support import npm
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.normpath(os.path.join(HERE, "..", ".."))
@@ -32,17 +38,22 @@ PYTHON_COLUMNS = 120
 # The analyzer looks at a third of the paths that it would take by itself: a file costs one second, not four.
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
 RECENT_COMMITS = 30
-PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy")
+PROGRAMS = ("clang-tidy", "shellcheck", "flake8", "mypy", "luacheck", "npm")
+FILES_PER_PROCESS = 40  # Without the analyzer, starting clang-tidy takes as long as checking a file.
+INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
+# The tests of these packages run ESLint with the package's own configuration.
+OWN_ESLINT = ("clients/typescript/", "node/dashboard/page/", "examples/market/local/", "examples/market/page/",
+              "examples/market/server/")
 # Tests need no types; the tools that run them have some.
 TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/(runner|chaos)/(?!test_)|tests/tidy/lint\.py|tests/economy/")
 
 
 class Job(NamedTuple):
-    """One run of a linter: its command, the files it is about, and what its answer depends on."""
+    """One run of a linter: its command, the files it is about, and the cache entries that a pass creates."""
 
     command: List[str]
     files: List[str]
-    key: str
+    stamps: Sequence[str] = ()
 
 
 def older_paths() -> Set[str]:
@@ -67,10 +78,10 @@ def is_shell(root: str, path: str) -> bool:
         return re.match(rb"#!.*sh\b", file.readline(80)) is not None
 
 
-def recent_files() -> Optional[Set[str]]:
+def recent_files(commits: int) -> Optional[Set[str]]:
     """None where git cannot tell."""
     names: Set[str] = set()
-    for words in (["diff", "--name-only", f"HEAD~{RECENT_COMMITS}"], ["ls-files", "--others", "--exclude-standard"]):
+    for words in (["diff", "--name-only", f"HEAD~{commits}"], ["ls-files", "--others", "--exclude-standard"]):
         done = subprocess.run(["git", "-c", "safe.directory=*", *words], cwd=ROOT, capture_output=True, text=True,
                               check=False)
         if done.returncode != 0:
@@ -85,14 +96,11 @@ def spared_files(files: Sequence[str], recent: Optional[Set[str]], part: float, 
     return set(random.Random(seed).sample(others, round(len(others) * (1 - part))))
 
 
-def without_analyzer(job: Job) -> Job:
-    return Job([job.command[0], "--checks=-clang-analyzer-*", *job.command[1:]], job.files, digest(job.key, "spared"))
-
-
 def digest(*parts: str) -> str:
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
+@functools.cache
 def read(path: str) -> str:
     with open(path, encoding="utf-8") as file:
         return file.read()
@@ -106,7 +114,7 @@ class Flags:
         self.folders: List[str] = []
         for entry in json.loads(read(os.path.join(build, "compile_commands.json"))):
             source = os.path.normpath(os.path.join(entry["directory"], entry["file"]))
-            flags = list(self.wanted(entry["command"].split(), entry["directory"]))
+            flags = list(self.wanted(shlex.split(entry["command"]), entry["directory"]))
             self.known.setdefault(source, flags)
             self.folders += [flag for flag in flags if flag.startswith("-I") and flag not in self.folders]
 
@@ -116,29 +124,73 @@ class Flags:
             if word.startswith("-I"):
                 yield "-I" + os.path.normpath(os.path.join(directory, word[2:]))
             elif word.startswith(("-D", "-std=")):
-                yield word.replace("'", "").replace('\\"', '"')
+                yield word
 
     def of(self, path: str) -> List[str]:
         return self.known.get(path) or ["-std=c11", "-D_XOPEN_SOURCE=700", "-D_GNU_SOURCE", *self.folders]
 
 
-def c_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
+@functools.cache
+def includes(path: str, folders: Sequence[str]) -> List[str]:
+    """The files in `folders` or beside `path` that an #include line names, whatever condition surrounds that line."""
+    places = (os.path.join(folder, name) for name in INCLUDE.findall(read(path))
+              for folder in (os.path.dirname(path), *folders))
+    return [os.path.normpath(place) for place in places if os.path.isfile(place)]
+
+
+def cache_key(path: str, flags: Sequence[str]) -> str:
+    """Changes with the checks, the flags, the file, and the headers that it includes directly or indirectly."""
+    folders = tuple(flag[2:] for flag in flags if flag.startswith("-I"))
+    reached = [path]
+    for file in reached:
+        reached += [header for header in includes(file, folders) if header not in reached]
+    return digest(read(os.path.join(ROOT, ".clang-tidy")), *flags, *map(read, reached))
+
+
+def c_jobs(files: Sequence[str], spared: Set[str], build: str, scratch: str) -> Iterable[Job]:
+    """The analyzer gets a process for each file, because version 14 carries state from one file to the next."""
     if not files:
         return
-    flags = Flags(build)
-    settings = read(os.path.join(ROOT, ".clang-tidy"))
+    known = Flags(build)
+    flags = {path: [*known.of(os.path.join(ROOT, path)), "-w", *ANALYZER] for path in files}
+    with open(os.path.join(scratch, "compile_commands.json"), "w", encoding="utf-8") as file:
+        json.dump([{"directory": ROOT, "file": path, "arguments": ["clang", "-x", "c", *flags[path], path]}
+                   for path in files], file)
+    command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", "-p", scratch]
+    batched: Dict[str, str] = {}
     for path in files:
-        compile_flags = flags.of(os.path.join(ROOT, path)) + ["-w"]
-        text = subprocess.run(["clang", "-E", "-x", "c", *compile_flags, path], cwd=ROOT, capture_output=True,
-                              encoding="utf-8", errors="replace", check=False).stdout
-        command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", path,
-                   "--", "-x", "c", *compile_flags, *ANALYZER]
-        yield Job(command, [path], digest(settings, text))
+        stamp = os.path.join(build, "lint", cache_key(os.path.join(ROOT, path), flags[path]))
+        if os.path.exists(stamp):
+            continue
+        if path not in spared:
+            yield Job([*command, path], [path], [stamp])
+        elif not os.path.exists(stamp + "-spared"):
+            batched[path] = stamp + "-spared"
+    for first in range(0, len(batched), FILES_PER_PROCESS):
+        batch = list(batched)[first:first + FILES_PER_PROCESS]
+        yield Job([*command, "--checks=-clang-analyzer-*", *batch], batch, [batched[path] for path in batch])
+
+
+def eslint_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
+    """Uses the versions of the tools that the TypeScript client has locked."""
+    if files:
+        tools = os.path.join(build, "lint", "eslint")
+        npm.install(os.path.join(ROOT, "clients", "typescript"), tools)
+        configuration = shutil.copy(os.path.join(HERE, "eslint.config.js"), tools)
+        yield Job([os.path.join(tools, "node_modules", ".bin", "eslint"), "--config", configuration, "--max-warnings=0",
+                   *files], list(files))
+
+
+def lua_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:
+    """A schema's script defines the global function `check`. Its handlers share one list of parameters."""
+    if files:
+        yield Job(["luacheck", *files, "--formatter=plain", "--std=lua54", "--no-unused-args", "--no-max-line-length",
+                   "--globals", "check"], list(files))
 
 
 def shell_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:
     for path in files:
-        yield Job(["shellcheck", "--external-sources", "--format=gcc", path], [path], "")
+        yield Job(["shellcheck", "--external-sources", "--format=gcc", path], [path])
 
 
 def flake_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:
@@ -146,7 +198,7 @@ def flake_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:
         # E402: tests find their helpers in a neighbour's folder, which they name before they import. E401: they import
         # what they need in one line.
         options = [f"--max-line-length={PYTHON_COLUMNS}", "--extend-ignore=E401,E402"]
-        yield Job(["flake8", "--isolated", *options, *files], list(files), "")
+        yield Job(["flake8", "--isolated", *options, *files], list(files))
 
 
 def mypy_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
@@ -157,18 +209,15 @@ def mypy_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
             folders[os.path.dirname(path)].append(path)
     for members in folders.values():
         yield Job(["mypy", "--strict", "--follow-imports=silent", "--ignore-missing-imports", "--allow-untyped-calls",
-                   "--no-error-summary", "--cache-dir", os.path.join(build, "lint", "mypy"), *members], members, "")
+                   "--no-error-summary", "--cache-dir", os.path.join(build, "lint", "mypy"), *members], members)
 
 
-def run(job: Job, remembered: str) -> Optional[str]:
+def run(job: Job) -> Optional[str]:
     """What the linter found, or None."""
-    stamp = os.path.join(remembered, job.key) if job.key else ""
-    if stamp and os.path.exists(stamp):
-        return None
     done = subprocess.run(job.command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, encoding="utf-8", errors="replace", check=False)
     if done.returncode == 0:
-        if stamp:
+        for stamp in job.stamps:
             with open(stamp, "w", encoding="utf-8"):
                 pass
         return None
@@ -178,7 +227,9 @@ def run(job: Job, remembered: str) -> Optional[str]:
 def sorted_out(files: Sequence[str]) -> Dict[Callable[[Sequence[str], str], Iterable[Job]], List[str]]:
     python = [path for path in files if path.endswith(".py")]
     return {
-        c_jobs: [path for path in files if path.endswith((".c", ".h"))],
+        eslint_jobs: [path for path in files
+                      if path.endswith((".js", ".mjs", ".ts")) and not path.startswith(OWN_ESLINT)],
+        lua_jobs: [path for path in files if path.endswith(".lua")],
         shell_jobs: [path for path in files if is_shell(ROOT, path)],
         flake_jobs: python,
         mypy_jobs: python,
@@ -191,6 +242,7 @@ def main() -> int:
     parser.add_argument("--build", default=os.path.join(ROOT, "build"), help="a configured build (default: build)")
     parser.add_argument("--part", type=float, default=1, help="of the unchanged C files, for the analyzer")
     parser.add_argument("--seed", type=int, default=1, help="says which part")
+    parser.add_argument("--changed", action="store_true", help="only uncommitted files and those of the last commit")
     arguments = parser.parse_args()
     missing = [program for program in PROGRAMS if not shutil.which(program)]
     if missing:
@@ -202,16 +254,18 @@ def main() -> int:
     present, older = sorted(tidy.listed(ROOT)), older_paths()
     files = [os.path.relpath(path, ROOT) for path in arguments.files] or new_files(present, older)
     build = os.path.abspath(arguments.build)
-    remembered = os.path.join(build, "lint")
-    os.makedirs(remembered, exist_ok=True)
+    os.makedirs(os.path.join(build, "lint"), exist_ok=True)
+    if arguments.changed:
+        changed = recent_files(1) or recent_files(0)  # A shallow clone has no earlier commit.
+        files = [path for path in files if changed is None or path in changed]
+    c_files = [path for path in files if path.endswith((".c", ".h"))]
+    spared = spared_files(c_files, recent_files(RECENT_COMMITS), arguments.part, arguments.seed)
     jobs = [job for make, chosen in sorted_out(files).items() for job in make(chosen, build)]
-    spared = spared_files(sorted_out(files)[c_jobs], recent_files(), arguments.part, arguments.seed)
-    jobs = [without_analyzer(job) if job.files[0] in spared else job for job in jobs]
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        found = [text for text in pool.map(lambda job: run(job, remembered), jobs) if text]
+    with tempfile.TemporaryDirectory() as scratch, concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        found = [text for text in pool.map(run, [*jobs, *c_jobs(c_files, spared, build, scratch)]) if text]
     found += stale_entries(present, older)
     if not found:
-        print(f"lint: {len({path for job in jobs for path in job.files})} files, no findings")
+        print(f"lint: {len({path for job in jobs for path in job.files}) + len(c_files)} files, no findings")
         return 0
     print("\n".join(found))
     return 1

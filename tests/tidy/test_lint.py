@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The linters look at what is new, and each of them finds something in a bad sample. usage: test_lint.py BUILD"""
+import glob
 import os
 import subprocess
 import sys
@@ -66,6 +67,24 @@ class Samples(unittest.TestCase):
 
     def test_result_of_malloc(self):
         self.expect("a.h", "#include <stdlib.h>\nstatic inline void f(void) {\n    realloc(0, 9);\n}\n", "cert-err33-c")
+
+    def test_files_without_the_analyzer_and_the_cache(self):
+        with tempfile.TemporaryDirectory(suffix=" with a space") as folder:
+            def check(name, text):
+                with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+                    file.write(text)
+                command = [sys.executable, os.path.join(HERE, "lint.py"), "--build", BUILD, "--part", "0",
+                           *glob.glob(folder + "/*.c")]
+                return subprocess.run(command, capture_output=True, text=True, check=False).stdout
+            self.assertIn("no findings", check("a.c", "int a;\n"))
+            check("inner.h", "#define CALL labs\n")
+            check("outer.h", '#include <stdlib.h>\n#include "inner.h"\n')
+            self.assertIn("2 files, no findings", check("b.c", '#include "outer.h"\nvoid f(void) { CALL(9); }\n'))
+            for _ in range(2):
+                self.assertIn("cert-err33-c", check("inner.h", "#define CALL malloc\n"))
+
+    def test_lua(self):
+        self.expect("a.lua", "function check() return glod end\n", "undefined variable")
 
     def test_shell(self):
         self.expect("a.sh", "#!/usr/bin/env bash\nrm $1\n", "SC2086")
