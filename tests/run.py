@@ -7,7 +7,7 @@ There are three builds: plain, ASan + UBSan, TSan. tests/runner/shares.py says h
 seed selects the random shares: simulations, programs, inputs, mutants, and the cluster tests that run under a
 sanitizer. By default the seed follows from the commit's tree, so every run of one commit takes the same shares.
 
-  --quick           the plain build, with the share that finds most mistakes for its time
+  --quick           the plain build: unit tests, conventions, and a small sample of the other suites
   --all             everything, with the fixed seeds of the meson.build files; takes hours
   --seed N          other shares
   --builds PREFIX   where to build: PREFIX, PREFIX-asan, PREFIX-tsan; default: build in this folder
@@ -15,11 +15,10 @@ sanitizer. By default the seed follows from the commit's tree, so every run of o
 Each failure is shown with its reason and the command that repeats it. A cluster test runs a second time, alone, only if
 all its failures were waits that ran out. The last line is `N passed, N failed`, followed by the numbers of tests that
 were skipped, not started or retried; the summary names them. The exit status is 0 only if every test was started and
-none failed.
+none failed. PREFIX/times.tsv records the start, wall time and CPU time of every build and test.
 """
 import argparse
 import collections
-import concurrent.futures
 import glob
 import json
 import os
@@ -36,7 +35,8 @@ from typing import Any, Dict, List, Optional, Set, Tuple
 
 from runner.outcome import only_waits_expired, result_of
 from runner.record import Test
-from runner.shares import ALONE, KINDS, PLANS, THINNED, WAITING, seed_of_tree
+from runner.schedule import Schedule, idle_seconds
+from runner.shares import ALONE, KINDS, PLANS, QUICK_ARGUMENTS, THINNED, WAITING, is_quick, seed_of_tree
 from runner.summary import TAIL_LINES, counted, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -75,7 +75,12 @@ class Run:
 
     def __init__(self, plan: str, seed: int, prefix: str):
         self.plan, self.seed, self.prefix, self.is_all = PLANS[plan], seed, prefix, plan == "all"
-        self.began = time.monotonic()
+        self.is_quick = plan == "quick"
+        self.began, self.idle_before_s = time.monotonic(), idle_seconds()
+        self.times = os.path.join(prefix, "times.tsv")
+        os.makedirs(prefix, exist_ok=True)
+        with open(self.times, "w", encoding="utf-8") as file:
+            file.write("start_s\twall_s\tcpu_s\tresult\tname\n")
         self.lock = threading.RLock()
         self.done: List[Test] = []
         self.last: List[Test] = []  # to be run alone
@@ -86,8 +91,7 @@ class Run:
         self.problems: List[str] = []  # builds that failed, suites that nobody runs
         self.scratch = make_scratch()
         self.wrap = ["setarch", "-R"] if self.can_fix_layout() else []
-        self.computing = concurrent.futures.ThreadPoolExecutor(CORES)
-        self.waiting = concurrent.futures.ThreadPoolExecutor(2 * CORES)
+        self.schedule = Schedule(CORES, self.guarded)
 
     @staticmethod
     def can_fix_layout() -> bool:
@@ -101,6 +105,10 @@ class Run:
         minutes, seconds = divmod(int(time.monotonic() - self.began), 60)
         with self.lock:
             print(f"{minutes:3}:{seconds:02}  {name:20} {result:44} {cpu_s:6.0f} s of CPU", flush=True)
+
+    def record_time(self, name: str, result: str, since: float, cpu_s: float) -> None:
+        with self.lock, open(self.times, "a", encoding="utf-8") as file:
+            file.write(f"{since - self.began:.1f}\t{time.monotonic() - since:.1f}\t{cpu_s:.1f}\t{result}\t{name}\n")
 
     def problem(self, name: str, text: str) -> None:
         with self.lock:
@@ -162,7 +170,8 @@ class Run:
             self.problem(f"suite {' '.join(unknown)}", "tests/runner/shares.py does not say where this suite runs")
         chosen = []
         for suite, part in self.plan[kind].items():
-            members = [test for test in tests if test.suite == suite]
+            members = [test for test in tests
+                       if test.suite == suite and (not self.is_quick or is_quick(suite, test.name))]
             if suite in THINNED and part < 1:
                 # The sanitizers' shares do not overlap while they can: all of them draw from one order.
                 random.Random(f"{self.seed} {suite}").shuffle(members)
@@ -172,11 +181,12 @@ class Run:
         if not self.is_all:
             for test in chosen:
                 test.draw(self.seed, self.plan[kind][test.suite])
+                test.command += QUICK_ARGUMENTS.get(test.name, []) if self.is_quick else []
         return chosen
 
     def build(self, kind: str) -> None:
-        """Configures and builds what its tests need (the plain build: everything), then hands the tests on."""
-        folder = self.folder(kind)
+        """Configures and builds what its tests need (the plain build of a whole run: everything), and queues them."""
+        folder, since = self.folder(kind), time.monotonic()
         log = os.path.join(folder, "build.log")
         os.makedirs(folder, exist_ok=True)
         setup = ["meson", "setup", "--buildtype=debugoptimized", *KINDS[kind].options]
@@ -185,9 +195,10 @@ class Run:
         status, cpu_s = self.execute([*setup, folder, ROOT], log)
         tests = self.choose(kind) if status == 0 else []
         if status == 0:
-            targets = [] if kind == "plain" else self.targets(folder, tests)
+            targets = [] if kind == "plain" and not self.is_quick else self.targets(folder, tests)
             status, more = self.execute(["nice", "-n", "3", "ninja", "-C", folder, *targets], log)
             cpu_s += more
+        self.record_time(f"{kind} build", "failed" if status else "built", since, cpu_s)
         if status != 0:
             lines = read(log).splitlines()
             errors = [line for line in lines if re.search(r"error|ERROR|FAILED", line)][:5]
@@ -211,9 +222,7 @@ class Run:
             for test in tests:
                 self.open[test.kind, test.suite] += 1
         self.last += [test for test in tests if test.name in ALONE]
-        for test in (test for test in tests if test.name not in ALONE):
-            pool = self.waiting if test.suite in WAITING else self.computing
-            pool.submit(self.guarded, test)
+        self.schedule.add([test for test in tests if test.name not in ALONE])
 
     def guarded(self, test: Test) -> None:
         try:
@@ -250,6 +259,7 @@ class Run:
         # A test that was stopped may have seen a wrong value without having printed it yet.
         was_stopped = self.is_over or 0 < test.timeout_s <= test.seconds
         test.result = "failed" if was_stopped else result_of(status, test.output, is_sanitized)
+        self.record_time(test.title, test.result, since, test.cpu_s)
         if test.result == "failed":
             test.may_repeat = test.suite in WAITING and status == 1 and not was_stopped \
                 and only_waits_expired(test.output)
@@ -275,10 +285,10 @@ class Run:
         timer = threading.Timer(END_MINUTES * 60, self.end_all)
         timer.daemon = True
         timer.start()
+        self.schedule.start()
         for kind in self.plan:  # the tests of one are under way while the next is built
             self.build(kind)
-        self.waiting.shutdown()
-        self.computing.shutdown()
+        self.schedule.finish()
         for test in self.last:
             self.guarded(test)
         self.repeat()
@@ -288,8 +298,10 @@ class Run:
 
     def report(self) -> int:
         left_out = self.known - {f"{test.suite} {test.name}" for test in self.done}
-        footer = f"{self.minutes():.1f} minutes; the same shares: tests/run.sh --seed {self.seed}"
-        return print_summary(self.done, self.problems, left_out, footer)
+        idle = (idle_seconds() - self.idle_before_s) / (60 * self.minutes() * CORES)
+        footer = (f"{self.minutes():.1f} minutes, cores {idle:.0%} idle; times of all tests: {self.times}\n"
+                  f"the same shares: tests/run.sh{' --quick' * self.is_quick} --seed {self.seed}")
+        return print_summary(self.done, self.problems, left_out, footer, self.is_quick)
 
 
 def main(arguments: Optional[List[str]] = None) -> int:
@@ -302,7 +314,6 @@ def main(arguments: Optional[List[str]] = None) -> int:
     parser.add_argument("--builds", default=os.path.join(ROOT, "build"))
     options = parser.parse_args(arguments)
     prefix = os.path.abspath(options.builds)
-    os.makedirs(os.path.dirname(prefix), exist_ok=True)
     run = Run(options.plan, options.seed, prefix)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: run.end_all())

@@ -11,6 +11,7 @@ export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:second_deadlock_stack=1}
 # Compilers that are called again for the same text, in a copy of the sources too, answer from ccache.
 export CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=${CCACHE_IGNOREOPTIONS:--Werror}
+export CCACHE_DEPEND=1 # A cache miss does not run the preprocessor a second time.
 export CC_LD=${CC_LD-lld} # links a hundred programs in two thirds of the time
 
 case " $* " in

@@ -14,18 +14,17 @@ class Kind(NamedTuple):
 
 
 # Instrumented code draws false warnings from GCC: the plain build is the judge of these. With -g1 reports still name
-# their lines; with -O1 ASan compiles in half the time, and sees reads that -O2 moves away.
+# their lines; with -O1 the sanitizers compile much faster, and see reads that -O2 moves away.
 SANITIZED = ["-Db_lundef=false", "-Dwerror=false"]
 KINDS = {
     "plain": Kind(["-Dwerror=true"], 3),
     "asan": Kind(["-Db_sanitize=address,undefined", "-Dc_args=-O1 -g1", *SANITIZED], 6),
-    "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-g1", *SANITIZED], 8),
+    "tsan": Kind(["-Db_sanitize=thread", "-Dc_args=-O1 -g1", *SANITIZED], 8),
 }
 # How much of a suite runs in a build: of what its random tests draw, and of its tests where THINNED says so.
 PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
     "quick": {
-        "plain": {"tidy": 1, "unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.25, "integration": 0.25,
-                  "mutants": 0.04},
+        "plain": {"tidy": 1, "unit": 1, "property": 0.05, "conformance": 1, "simulation": 0.03, "integration": 1},
     },
     "normal": {
         "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
@@ -40,6 +39,12 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
         "tsan": {"conformance": 1, "integration": 1},
     },
 }
+# The cluster tests of a quick run: one short test for each main feature.
+QUICK_INTEGRATION = {"page_readme", "page_api", "page_tour", "page_queries", "page_live", "page_homes", "page_players",
+                     "page_rules", "page_subscriptions", "causal", "conflicts", "kill", "released"}
+# Tests of the other suites that a quick run omits, by the beginning of their names. They are slow and cannot be scaled.
+QUICK_OMITTED = ("exhaustive_", "transcript-members_many", "lint_rules", "tidy_rules", "economy")
+QUICK_ARGUMENTS = {"lint": ["--changed"]}
 THINNED = {"integration"}
 WAITING = {"integration", "deploy", "chaos"}  # suites whose tests leave most of a core to others
 # Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
@@ -47,6 +52,10 @@ ALONE = {"allocations"}
 SEEDS_APART = 1_000_000
 ANALYZED_PART = 0.1  # of the C files that the last commits have left alone
 SEED_WITHOUT_GIT = 1
+
+
+def is_quick(suite: str, name: str) -> bool:
+    return name in QUICK_INTEGRATION if suite == "integration" else not name.startswith(QUICK_OMITTED)
 
 
 def seed_of_tree(root: str) -> int:

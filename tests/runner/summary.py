@@ -1,7 +1,7 @@
 """The end of a run's output. It names every test that failed, ran twice, was skipped or was not started."""
 import collections
 import textwrap
-from typing import Iterable, List
+from typing import Collection, Iterable, List
 
 from .outcome import CASE_WIDTH_MIN, failed_cases, inner_second_tries, skipped_cases, why
 from .record import NOT_STARTED, Test
@@ -40,11 +40,12 @@ def failure_lines(tests: List[Test], problems: List[str]) -> List[str]:
     return [f"{title}: {failed_cases(output, max(CASE_WIDTH_MIN, width - len(title)))}" for title, output in failed]
 
 
-def print_summary(tests: List[Test], problems: List[str], left_out: Iterable[str], footer: str) -> int:
+def print_summary(tests: List[Test], problems: List[str], left_out: Collection[str], footer: str,
+                  is_short: bool = False) -> int:
     """Returns the run's exit status: 0 only if a test passed, none failed, and all were started.
 
     `problems` are failures that belong to no test, such as a build. `left_out` names the tests that the plan takes in
-    no build.
+    no build. A short summary only counts those, and omits the slowest tests.
     """
     for problem in problems:
         print(problem)
@@ -53,12 +54,13 @@ def print_summary(tests: List[Test], problems: List[str], left_out: Iterable[str
             print_failure(f"{test.title}: first try", test, test.first_output)
         if test.result == "failed":
             print_failure(f"{test.title}, {test.seconds:.0f} s", test, test.output)
-    slowest = sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
+    slowest = [] if is_short else sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
     print_section(f"The slowest {SLOWEST}",
                   [f"{test.seconds:5.0f} s, {test.cpu_s:5.0f} s of CPU  {test.title}" for test in slowest])
     retried = [f"{test.title}: {test.result}" for test in tests if test.first_output]
     retried += [f"{test.title}: {name}" for test in tests for name in inner_second_tries(test.output)]
-    print_section("Not in this run's share", wrapped(left_out))
+    print_section("Not in this run's share",
+                  [f"{len(left_out)} tests; run tests/run.sh without --quick"] if is_short else wrapped(left_out))
     print_section("Cases skipped within tests",
                   [f"{test.title}: {case}" for test in tests for case in skipped_cases(test.output)])
     print_section("Skipped", [f"{test.title}: {why(test.output)}" for test in tests if test.result == "skipped"])
