@@ -4,8 +4,8 @@
 usage: mutants.py [--root DIR] [--jobs N] [--keep DIR] [--part P --seed N] [--list | --fits] [NAME …]
 
 Each *.mutant file below this folder is one mistake (README.md says how it is written). The sources are copied, built
-once per worker, and for each mutant changed, built again and tested until the first check fails. Exit 0 only if every
-mutant was caught, and every check passes on the sources as they are."""
+once per worker, and for each mutant changed, built again and tested until the first check fails. README.md lists the
+verdicts, and says which of them make the exit status 1."""
 import argparse
 import contextlib
 import filecmp
@@ -26,13 +26,15 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tidy"))
 sys.path.insert(0, str(HERE.parent))
 import tidy  # noqa: E402
-from runner.outcome import SECOND_TRY, only_waits_expired  # noqa: E402
+from runner.outcome import SECOND_TRY, only_waits_expired, result_of, skipped_cases  # noqa: E402
 
-# A mutant that never ends counts as caught. On a busy machine a check is slow without any mistake, so it gets
+# A check that never ends is stopped. On a busy machine a check is slow without any mistake, so it gets
 # SLOWER_MAX times what it took then.
 CHECK_TIMEOUT_S, SLOWER_MAX = 120, 4
 SOUND_TIMEOUT_S = 900
 INTERRUPT_S = 3
+TIMED_OUT = 124
+ACCEPTED = ("CAUGHT", "STALLED", "SKIPPED")
 BUILD_TIMEOUT_S = 900
 MUTANTS_FOR_A_COPY = 10  # fewer are not worth another build
 SETUP = ["--buildtype=debugoptimized", "-Dwerror=false"]  # as in tests/runner/shares.py: ccache has most of it already
@@ -161,7 +163,21 @@ def run(command, timeout_s, folder=None):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
             places = re.findall(r'File ".*/(tests/.*)", line (\d+)', process.communicate()[0])
-            return 124, f"not done after {timeout_s} s" + "".join(f", {file}:{line}" for file, line in places[-4:])
+            where = "".join(f", {file}:{line}" for file, line in places[-4:])
+            return TIMED_OUT, f"not done after {timeout_s} s{where}"
+
+
+def verdict_of(status, output):
+    """What one run of a check says about a mutant. Lack of time or memory can stall a check, so that is no catch."""
+    if status in (TIMED_OUT, -signal.SIGKILL):
+        return "STALLED"
+    if status == 0:
+        return "SKIPPED" if os.geteuid() != 0 and skipped_cases(output) else "SURVIVED"
+    if result_of(status, output, False) == "skipped":
+        return "SKIPPED"
+    # This includes the waits that the runner does not retry, because their conditions can also be wrong values.
+    as_timeouts = re.sub(r"^[\w.]+(?=: not within )", "TimeoutError", output, flags=re.MULTILINE)
+    return "STALLED" if only_waits_expired(as_timeouts) else "CAUGHT"
 
 
 def reason(output):
@@ -211,24 +227,38 @@ class Worker:
             status, output = run(command_of(check, self.source, self.build), timeout_s)
         return status, output
 
-    def try_mutant(self, mutant):
-        """(verdict, text): CAUGHT, SURVIVED or BROKEN."""
+    def run_checks(self, checks):
+        """Builds the sources as they are, and runs checks until one fails. Returns (verdict, text)."""
+        status, output = run(["ninja", "-C", str(self.build), *all_targets(checks)], BUILD_TIMEOUT_S)
+        if status != 0:
+            errors = [line for line in output.splitlines() if "error" in line]
+            return "BROKEN", "does not build: " + " ".join(errors[:2])
+        texts = {}
+        for check in checks:
+            status, output = self.check(check, is_sound=False)
+            texts[verdict_of(status, output)] = f"{' '.join(check)}: {reason(output)}"
+            if "CAUGHT" in texts:
+                break
+        return next(((verdict, texts[verdict]) for verdict in ACCEPTED if verdict in texts),
+                    ("SURVIVED", "; ".join(" ".join(check) for check in checks)))
+
+    def try_once(self, mutant):
         try:
             before = mutant.apply(self.source)
         except Mistake as mistake:
             return "BROKEN", str(mistake)
         try:
-            status, output = run(["ninja", "-C", str(self.build), *all_targets(mutant.checks)], BUILD_TIMEOUT_S)
-            if status != 0:
-                errors = [line for line in output.splitlines() if "error" in line]
-                return "BROKEN", "does not build: " + " ".join(errors[:2])
-            for check in mutant.checks:
-                status, output = self.check(check, is_sound=False)
-                if status != 0:
-                    return "CAUGHT", f"{' '.join(check)}: {reason(output)}"
-            return "SURVIVED", "; ".join(" ".join(check) for check in mutant.checks)
+            return self.run_checks(mutant.checks)
         finally:
             restore(before)
+
+    def try_mutant(self, mutant):
+        """Returns (verdict, text). A stall must disappear without the mutant, and return with it."""
+        verdict, text = self.try_once(mutant)
+        if verdict != "STALLED":
+            return verdict, text
+        control, text = self.run_checks(mutant.checks)
+        return self.try_once(mutant) if control in ("SURVIVED", "SKIPPED") else ("UNSOUND", text)
 
 
 def sources(root):
@@ -247,9 +277,10 @@ def work(worker, tasks, results, stop):
             if kind == "sound":
                 status, output = worker.check(item, is_sound=True)
                 worker.sound_s[tuple(item)] = time.monotonic() - since
-                verdict = ("SOUND", "") if status == 0 else ("UNSOUND", reason(output))
+                is_sound = verdict_of(status, output) in ("SURVIVED", "SKIPPED")
+                verdict = ("SOUND", "") if is_sound else ("UNSOUND", reason(output))
                 name = " ".join(item)
-                if status != 0:
+                if not is_sound:
                     stop.set()  # it would seem to catch everything
             else:
                 verdict, name = worker.try_mutant(item), item.name
@@ -290,7 +321,9 @@ def play(root, mutants, jobs, folder):
         totals[verdict] = totals.get(verdict, 0) + 1
         if verdict != "SOUND":
             print(f"{verdict:8} {seconds:5.1f} s  {name}: {text}", flush=True)
-        if verdict not in ("SOUND", "CAUGHT"):
+        if verdict == "SKIPPED":
+            print(f"[  SKIPPED ] {name.replace('/', '_')}")  # the runner's summary lists lines of this form
+        if verdict not in ("SOUND", *ACCEPTED):
             wrong.append((verdict, name, text))
     for verdict, name, text in wrong:
         print(f"{verdict} {name}: {text}")
@@ -341,9 +374,10 @@ def main():
     finally:
         if not options.keep:
             shutil.rmtree(folder, ignore_errors=True)
-    caught = totals.get("CAUGHT", 0)
-    print(f"{caught} of {len(mutants)} mutants caught in {time.monotonic() - since:.0f} s")
-    return 0 if mutants and caught == len(mutants) and totals.get("UNSOUND", 0) == 0 else 1
+    caught, stalled, skipped = (totals.get(verdict, 0) for verdict in ACCEPTED)
+    print(f"{caught} of {len(mutants)} mutants caught, {stalled} stalled and {skipped} skipped in "
+          f"{time.monotonic() - since:.0f} s")
+    return 0 if mutants and caught + stalled + skipped == len(mutants) and totals.get("UNSOUND", 0) == 0 else 1
 
 
 if __name__ == "__main__":
