@@ -339,7 +339,7 @@ static void redis_command(struct load_link *link) {
 static void redis_encode_realistic(struct load_link *link, const struct load_request *request) {
     const struct load_options *options = link->options;
     body.length = 0;
-    if (options->fill) {
+    if (options->items == 0) {
         gs_buffer_printf(&body, "HSET\nplayer:p%u\n", request->player);
         gs_buffer_append(&body, options->player.bytes, options->player.length);
     } else {

@@ -358,7 +358,10 @@ check_standby() {
 # In a container: root, no user namespaces, and a folder that nobody else can look into.
 check_closed_folder() {
     local place
-    ((EUID == 0)) || return 0
+    if ((EUID != 0)); then
+        echo "[  SKIPPED ] check_closed_folder_needs_root" # the runner's summary lists lines of this form
+        return 0
+    fi
     expect 0 "$copy/deploy/down.sh"
     rm -r "$cluster"
     mkdir "$home/bin"

@@ -146,7 +146,6 @@ echo "package: installed, started, upgraded, removed"
 INSIDE
 }
 
-# overlay: as root, or where that is not allowed as root of a user namespace.
 in_copy() {
     local script="
         set -e
@@ -164,7 +163,6 @@ in_copy() {
 }
 
 namespaces=(unshare --mount --net --pid --fork --kill-child)
-if ((EUID != 0)); then namespaces+=(--user --map-root-user); fi
 packages=$(mktemp -d)
 trap 'rm -rf "$home" "$packages"' EXIT
 for version in 0.0.1 0.0.2; do
@@ -181,6 +179,10 @@ for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.e
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
 rm -r "$home/files"
+if ((EUID != 0)); then
+    echo "SKIPPED: the package was built but not installed, because creating its user needs root"
+    exit 77
+fi
 if ! "${namespaces[@]}" mount -t tmpfs tmpfs "$home" 2>"$packages/forbidden"; then
     echo "SKIPPED: the package was made, and not installed: this machine allows no mounts in a namespace of their own" \
         "($(head -n 1 "$packages/forbidden")). In a container: docker run --privileged"

@@ -31,6 +31,7 @@ PORTS = {"local": 8087, "eu-west": 8087, "us-east": 8097, "ap-south": 8107}
 ANSWER_SECONDS = 60
 SETTLE_SECONDS = 20
 ALONE = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]  # what a page starts ends with it
+NOBODY = 65534
 BLOCK = re.compile(r"^```(\w*)[^\n]*\n(.*?)^```$", re.S | re.M)
 WRITES = re.compile(r"-X|--json|-d |--data|serve|keygen|token|erase|retire|decide")
 
@@ -40,7 +41,9 @@ def enter_namespace():
     if os.environ.get("PAGES_INSIDE"):
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         return
-    for kind in (ALONE, ["--user", "--map-root-user", *ALONE]):
+    # PostgreSQL does not run as root, and a user namespace maps only one user.
+    as_user = ["--user", f"--map-user={os.getuid() or NOBODY}", f"--map-group={os.getgid() or NOBODY}", "--keep-caps"]
+    for kind in (ALONE, [*as_user, *ALONE]):
         if shutil.which("unshare") and shutil.which("ip") and \
                 subprocess.run(["unshare", *kind, "true"], stderr=subprocess.DEVNULL).returncode == 0:
             os.environ["PAGES_INSIDE"] = "1"

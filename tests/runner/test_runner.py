@@ -4,6 +4,7 @@ import contextlib, io, os, shutil, subprocess, sys, tempfile, textwrap, unittest
 import run
 from runner import shares
 from runner.record import Test
+from runner.schedule import Schedule
 
 PROGRAM = """
 import os, sys, time, unittest
@@ -142,6 +143,34 @@ class Runner(unittest.TestCase):
     def test_second_tries_within_a_test_are_counted(self):
         test = self.program("mutants", "print('\\nsecond try: script a.py')")
         self.assertEqual(self.play(test), (0, "2 passed, 0 failed, 1 retried"))
+
+    def test_long_tests_start_first_and_idle_cores_get_more(self):
+        schedule = Schedule(2, None)
+        schedule.add([self.program(f"w{n}", timeout=n) for n in range(1, 10)])
+        schedule.add([self.program(f"c{n}", suite="unit", timeout=10 + n) for n in range(3)])
+
+        def started(has_spare_time):
+            return " ".join(test.name for test in iter(lambda: schedule.take(has_spare_time), None))
+        self.assertEqual(started(False), "c2 w9 w8 w7 w6")
+        schedule.is_building = False
+        self.assertEqual(started(False), "c1")
+        self.assertEqual(started(True), "w5 w4 w3 w2")
+
+    def test_every_queued_test_runs_once_and_has_its_times_recorded(self):
+        tests = [self.program(f"t{n}", "time.sleep(0.2)", suite=("unit", "deploy")[n % 2]) for n in range(6)]
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.run_.schedule.start()
+            self.run_.submit(tests)
+            self.run_.schedule.finish()
+        with open(self.run_.times) as file:
+            _, *rows = (line.rstrip().split("\t") for line in file)
+        self.assertCountEqual([row[3:] for row in rows], [["passed", test.title] for test in tests])
+        self.assertGreaterEqual(min(float(row[1]) for row in rows), 0.2)
+
+    def test_a_quick_run_only_counts_the_omitted_tests(self):
+        self.run_.is_quick, self.run_.known = True, {"integration sound", "fuzz a", "fuzz b"}
+        self.play()
+        self.assertIn("share:\n  2 tests;", self.output)
 
     def test_the_seed_follows_from_the_tree(self):
         def commit(text):

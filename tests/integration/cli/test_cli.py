@@ -265,7 +265,8 @@ class Settings(Cli):
     def test_real_time_is_not_allowed(self):
         """Asked for without the right to it: said at once, and how to get it."""
         self.node.extra["GS_SCHEDULING"] = "realtime"
-        done = subprocess.run(["setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", PROGRAM, "serve"],
+        drop = ["setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice"] if os.geteuid() == 0 else []
+        done = subprocess.run([*drop, "prlimit", "--rtprio=0", PROGRAM, "serve"],
                               env=self.node.environment(), capture_output=True, text=True, timeout=20)
         self.one_line(done, done.returncode, "GS_SCHEDULING")
         self.assertNotEqual(done.returncode, 0)
