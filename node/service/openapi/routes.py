@@ -11,7 +11,9 @@ OUTSIDE = {"204", "404", "405", "500", "501"}
 INTEGER_MAX = 10 ** 18 - 1  # what a parameter's 18 digits hold
 FORMS = {"score": "GS_QUERY_SCORE", "time": "GS_QUERY_TIME", "version-or-time": "GS_QUERY_VERSION_OR_TIME"}
 # What is said of a parameter beside its form; anything else would be a promise that nobody checks.
-WORDS = {"type", "format", "description", "example", "default", "minimum", "maximum", "enum", "pattern"}
+WORDS = {"type", "format", "description", "example", "default"}
+# The types that a parameter may have, each with the constraints that the node checks for it.
+CHECKED: dict[str, set[str]] = {"boolean": set(), "integer": {"minimum", "maximum"}, "string": {"enum", "pattern"}}
 
 
 class Route(NamedTuple):
@@ -67,7 +69,9 @@ def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: 
         members.append(".required = true")
     if parameter["name"] in for_players:
         members.append(".for_players = true")
-    unknown = set(schema) - WORDS
+    if schema.get("type") not in CHECKED:
+        raise SystemExit(f"{where}: nothing checks the type of the parameter {parameter['name']}")
+    unknown = set(schema) - WORDS - CHECKED[schema["type"]]
     if unknown:
         raise SystemExit(f"{where}: nothing checks {', '.join(sorted(unknown))} of the parameter {parameter['name']}")
     if "x-form" in parameter:
@@ -75,6 +79,8 @@ def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: 
     elif schema.get("type") == "integer":
         members += [".form = GS_QUERY_INTEGER", f".min = {schema.get('minimum', 0)}",
                     f".max = {schema.get('maximum', INTEGER_MAX)}", f".absent = {schema.get('default', 0)}"]
+    elif schema["type"] == "boolean":
+        members += [".form = GS_QUERY_WORD", '.wanted = "true false"']
     elif "enum" in schema:
         members += [".form = GS_QUERY_WORD", f".wanted = {text(' '.join(schema['enum']))}"]
     elif "pattern" in schema:
