@@ -25,6 +25,8 @@ struct gs_past {
 struct gs_namer gs_past_namer(const struct gs_past *past);
 /* NULL if nobody goes by that origin. */
 const struct gs_origin_name *gs_past_origin(const struct gs_past *past, const gs_origin *origin);
+/* The region of an origin, without the suffix of an earlier incarnation; "" if the origin is unknown. Borrowed. */
+const char *gs_past_region(const struct gs_past *past, const gs_origin *origin);
 
 /* One record, read, checked and decoded. Zero-initialise; reusable; gs_past_record_close. */
 struct gs_past_record {
@@ -146,10 +148,13 @@ int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_
                     const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_problem *problem);
 void gs_past_state_close(struct gs_past_state *state);
 
-/* What `origin` had applied when it sealed its newest batch stamped up to the end of `ms`: the cut that this batch and
- * the deps so far name. `ret_cut_ms` is when that was. GS_ENOTFOUND: it had written nothing yet. GS_EGONE: that lies
- * before the log's base. `ret_cut` is zero-initialised by the caller. */
-int gs_past_region_cut(const struct gs_past *past, const gs_origin *origin, uint64_t ms, struct gs_vector *ret_cut,
+/* True if some origin has this name: a region's, or "region~XXXX" for one of its earlier incarnations. */
+bool gs_past_has_region(const struct gs_past *past, struct gs_slice name);
+/* What the named region had applied when it sealed its newest batch stamped up to the end of `ms`: the cut that this
+ * batch and the deps so far name. A region's name covers all of its incarnations. `ret_cut_ms` is when that was.
+ * GS_ENOTFOUND: it had written nothing yet. GS_EGONE: that lies before the log's base. `ret_cut` is zero-initialised by
+ * the caller. */
+int gs_past_region_cut(const struct gs_past *past, struct gs_slice name, uint64_t ms, struct gs_vector *ret_cut,
                        uint64_t *ret_cut_ms, struct gs_problem *problem);
 
 #endif

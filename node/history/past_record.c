@@ -26,6 +26,11 @@ static void write_name(const void *context, const gs_origin *origin, struct gs_b
     }
 }
 
+const char *gs_past_region(const struct gs_past *past, const gs_origin *origin) {
+    const struct gs_origin_name *name = gs_past_origin(past, origin);
+    return name != NULL ? name->region : "";
+}
+
 struct gs_namer gs_past_namer(const struct gs_past *past) {
     return (struct gs_namer){.write = write_name, .context = past};
 }

@@ -84,22 +84,64 @@ static bool lacks_deps(const struct gs_vector *cut, const struct gs_base *base) 
     return false;
 }
 
-int gs_past_region_cut(const struct gs_past *past, const gs_origin *origin, uint64_t ms, struct gs_vector *ret_cut,
+static bool has_name(const struct gs_origin_name *origin, struct gs_slice name) {
+    return gs_slice_is(name, origin->region) || gs_slice_is(name, origin->name);
+}
+
+bool gs_past_has_region(const struct gs_past *past, struct gs_slice name) {
+    bool found = false;
+    for (uint32_t i = 0; i < past->origin_count && !found; i++) {
+        found = has_name(&past->origins[i], name);
+    }
+    return found;
+}
+
+/* Sets walk->origin to the incarnation that sealed the region's newest batch by `ms`, and finds that batch's last
+ * event. */
+static int find_writer(struct walk *walk, const struct gs_base *base, struct gs_slice name, uint64_t ms,
+                       uint64_t *ret_seq) {
+    const struct gs_origin_name *writer = NULL;
+    gs_hlc newest = 0;
+    bool is_truncated = false; /* retention may have removed such a batch of some incarnation */
+    for (uint32_t i = 0; i < walk->past->origin_count; i++) {
+        const struct gs_origin_name *candidate = &walk->past->origins[i];
+        if (!has_name(candidate, name)) {
+            continue;
+        }
+        const uint64_t removed = gs_vector_seq(&base->heads, &candidate->origin);
+        uint64_t seq = 0;
+        walk->origin = &candidate->origin;
+        int error = find_last(walk, ms, &seq);
+        error = error == 0 && seq > removed ? read_at(walk, seq) : error;
+        if (error != 0) {
+            return error;
+        }
+        if (seq <= removed) {
+            is_truncated = is_truncated || removed > 0;
+        } else if (writer == NULL || walk->head.clock_last > newest) {
+            writer = candidate;
+            newest = walk->head.clock_last;
+            *ret_seq = seq;
+        }
+    }
+    if (is_truncated && (writer == NULL || (!writer->is_latest && newest < base->clock))) {
+        return is_gone(walk, base);
+    }
+    walk->origin = writer != NULL ? &writer->origin : NULL;
+    return writer != NULL ? 0 : GS_ENOTFOUND;
+}
+
+int gs_past_region_cut(const struct gs_past *past, struct gs_slice name, uint64_t ms, struct gs_vector *ret_cut,
                        uint64_t *ret_cut_ms, struct gs_problem *problem) {
-    struct walk walk = {.past = past, .origin = origin, .problem = problem};
+    struct walk walk = {.past = past, .problem = problem};
     struct gs_base base = {0};
     uint64_t seq = 0;
     int error = past->reader->methods->base(past->reader, &base);
-    uint64_t first = gs_vector_seq(&base.heads, origin) + 1; /* the first event after the base */
-    error = error == 0 ? find_last(&walk, ms, &seq) : error;
-    if (error == 0 && first > 1 && seq < first) {
-        error = is_gone(&walk, &base);
-    }
+    error = error == 0 ? find_writer(&walk, &base, name, ms, &seq) : error;
+    error = error == 0 ? read_at(&walk, seq) : error;
+    uint64_t first = error == 0 ? gs_vector_seq(&base.heads, walk.origin) + 1 : 0; /* the first event after the base */
     if (error == 0) {
-        error = seq == 0 ? GS_ENOTFOUND : read_at(&walk, seq);
-    }
-    if (error == 0) {
-        struct gs_head own = {.origin = *origin, .seq = seq, .hash = walk.head.hash};
+        struct gs_head own = {.origin = *walk.origin, .seq = seq, .hash = walk.head.hash};
         *ret_cut_ms = gs_hlc_ms(walk.head.clock_last);
         error = gs_vector_set(ret_cut, &own);
     }

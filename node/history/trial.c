@@ -36,7 +36,7 @@ struct walk {
     size_t found_bytes;
 
     /* The record that is looked at. */
-    struct gs_buffer region; /* whose it is */
+    struct gs_slice region; /* whose it is */
     struct gs_buffer record;
     struct gs_arena events;
     struct gs_buffer versions; /* its version list, once it was needed */
@@ -147,7 +147,7 @@ static int ask_script(struct walk *walk, const struct gs_aggregate *state, const
                                          .id = change->aggregate_id,
                                          .actor = event->actor,
                                          .event_type = event->event_type,
-                                         .region = gs_slice_make(walk->region.bytes, walk->region.length),
+                                         .region = walk->region,
                                          .detached = event->detached};
     struct gs_problem cause = {0};
     int error = gs_check_run(walk->trial->scripts, walk->script, &judged, violations, &cause);
@@ -271,9 +271,8 @@ static int take_record(struct walk *walk) {
     error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &walk->events, &events);
     if (error == 0 && walk->script != NULL) { /* which may ask for data, and for the region */
-        struct gs_namer namer = gs_past_namer(&walk->past);
-        walk->region.length = 0;
-        namer.write(namer.context, &head.origin, &walk->region);
+        const char *region = gs_past_region(&walk->past, &head.origin);
+        walk->region = gs_slice_make(region, strlen(region));
         error = gs_record_attach(&record, events, head.count);
     }
     if (error != 0) {
@@ -428,7 +427,6 @@ static void close_walk(struct walk *walk) {
     if (walk->scripts != NULL) {
         walk->trial->scripts->close(walk->scripts);
     }
-    gs_buffer_close(&walk->region);
     gs_buffer_close(&walk->record);
     gs_buffer_close(&walk->versions);
     gs_version_vector_close(&walk->vector);

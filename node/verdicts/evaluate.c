@@ -146,8 +146,7 @@ void gs_evaluator_pass(struct gs_evaluator *evaluator, const struct gs_event *ev
 static int run_check(const struct gs_evaluator *evaluator, const struct gs_event *event,
                      const struct gs_event_change *change, const struct gs_rules *rules,
                      const struct gs_aggregate *state, struct gs_violations *violations) {
-    const struct gs_origin_name *writer = gs_past_origin(evaluator->past, &change->delta.origin);
-    const char *region = writer != NULL ? writer->region : "";
+    const char *region = gs_past_region(evaluator->past, &change->delta.origin);
     const struct gs_check_case judged = {.aggregate = state,
                                          .schema = &rules->schema,
                                          .delta = &change->delta,

@@ -115,13 +115,12 @@ static bool make_change(const struct ruling *ruling, const struct gs_finding *fi
 struct gs_command *gs_verdict_command(const struct gs_past *past, const struct gs_breach *breach,
                                       const struct gs_event *event, bool compensated, const char *reason,
                                       struct gs_write **ret_write, struct gs_write_change **ret_changes) {
-    const struct gs_origin_name *writer = gs_past_origin(past, &breach->event.origin);
     for (uint32_t i = 0; reason != NULL && i < event->change_count; i++) {
         reason = event->changes[i].seal != GS_SEAL_NONE ? GS_PERSONAL_DETAIL : reason;
     }
     const struct ruling ruling = {.breach = breach,
                                   .event = event,
-                                  .region = writer != NULL ? writer->region : "",
+                                  .region = gs_past_region(past, &breach->event.origin),
                                   .done = compensated ? "compensated" : "flagged",
                                   .reason = reason};
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);

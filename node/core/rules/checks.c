@@ -223,9 +223,8 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     if (rules == NULL || rules->check.length == 0 || core->config.scripts == NULL || !is_event) {
         return 0;
     }
-    struct gs_buffer region = {0};
+    const char *region = core->origins.self->region;
     struct gs_problem cause = {0};
-    gs_registry_write_name(core, &core->origins.self->origin, &region);
     const struct gs_check_case judged = {.aggregate = target->aggregate,
                                          .schema = &rules->schema,
                                          .delta = delta,
@@ -234,18 +233,14 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
                                          .id = change->aggregate_id,
                                          .actor = target->write->actor,
                                          .event_type = target->write->event_type,
-                                         .region = gs_slice_make(region.bytes, region.length),
+                                         .region = gs_slice_make(region, strlen(region)),
                                          .detached = target->write->detached};
-    int error = region.failed;
-    if (error == 0) {
-        error = rules->script == NULL ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
+    int error = rules->script == NULL ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
                                       : gs_check_run(core->config.scripts, rules->script, &judged, violations, &cause);
-    }
     if (error == GS_ECHECK) {
         core->stats.checks_failed++;
         gs_problem_set(problem, error, "", "the check of \"%.*s\" failed: %s", (int)change->aggregate_type.length,
                        (const char *)change->aggregate_type.bytes, cause.detail);
     }
-    gs_buffer_close(&region);
     return error;
 }

@@ -69,26 +69,15 @@ static int read_wanted(const struct gs_request *request, struct wanted *wanted, 
     return 0;
 }
 
-/* The origin that goes by a name of the API. */
-static const struct gs_origin_name *find_region(const struct gs_past *past, struct gs_slice name) {
-    for (uint32_t i = 0; i < past->origin_count; i++) {
-        if (gs_slice_is(name, past->origins[i].name)) {
-            return &past->origins[i];
-        }
-    }
-    return NULL;
-}
-
 /* Turns "as REGION at TIME" into a cut. A region that had written nothing by then had the empty cut, as far as anybody
  * can know. */
 static int resolve_region(const struct gs_look *look, struct wanted *wanted, struct gs_fault *fault) {
-    const struct gs_origin_name *origin = find_region(&look->past, wanted->as);
-    if (origin == NULL) {
+    if (!gs_past_has_region(&look->past, wanted->as)) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "as",
                               "this region has received no events from a region with this name");
     }
-    int error = gs_past_region_cut(&look->past, &origin->origin, wanted->point.ms, &wanted->cut, &wanted->cut_ms,
-                                   &fault->problem);
+    int error =
+        gs_past_region_cut(&look->past, wanted->as, wanted->point.ms, &wanted->cut, &wanted->cut_ms, &fault->problem);
     if (error == GS_EGONE) {
         return gs_look_gone(look, wanted->type, wanted->id, fault);
     }

@@ -25,11 +25,19 @@ struct page {
     bool more;
 };
 
+/* A violation names only the region, whereas the event may name an earlier incarnation, as in "eu-west~1a2b". */
+static bool fits_region(const struct gs_request *request, struct gs_slice verdict) {
+    struct gs_slice rest = gs_query_text(request, "region");
+    struct gs_slice region = {0};
+    return rest.length == 0 ||
+           (gs_slice_next(&rest, '~', &region) && gs_slice_compare(region, gs_map_text(verdict, "region")) == 0);
+}
+
 static bool fits(const struct gs_request *request, struct gs_slice verdict) {
-    static const char *const members[][2] = {
-        {"type", "aggregateType"}, {"id", "aggregateId"}, {"region", "region"}, {"actor", "actor"}};
+    static const char *const members[][2] = {{"type", "aggregateType"}, {"id", "aggregateId"}, {"actor", "actor"}};
     struct gs_slice type = gs_map_text(verdict, "aggregateType");
-    bool shown = gs_principal_covers(request->principal, type, gs_map_text(verdict, "aggregateId"));
+    bool shown = gs_principal_covers(request->principal, type, gs_map_text(verdict, "aggregateId")) &&
+                 fits_region(request, verdict);
     for (size_t i = 0; i < sizeof members / sizeof members[0] && shown; i++) {
         struct gs_slice wanted = gs_query_text(request, members[i][0]);
         shown = wanted.length == 0 || gs_slice_compare(wanted, gs_map_text(verdict, members[i][1])) == 0;

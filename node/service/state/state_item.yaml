@@ -26,7 +26,7 @@
         in: query
         description: >-
           A region name. Returns the state as it was in that region, and requires `at`. The state includes the events
-          that the named region had applied when it wrote its last log batch up to that time.
+          that the named region had applied when it wrote its last log batch up to that time, in any incarnation.
         schema: {$ref: "#/components/schemas/Region"}
       - name: newest
         in: query
