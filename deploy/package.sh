@@ -76,9 +76,9 @@ fill() { # TREE
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
     cp "$root"/docs/{operations,runbook,alerts,configuration,upgrading,high-availability,postgresql,shards}.md \
         "$root"/deploy/{prometheus/*.yml,grafana/globalstate.json,haproxy.cfg,patroni.yml} \
-        "$root"/deploy/router.{sh,awk,cfg} "$tree/usr/share/doc/globalstate/"
+        "$root"/deploy/router.{sh,awk,cfg} "$root/CHANGELOG.md" "$tree/usr/share/doc/globalstate/"
     printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
-        "upgrading.md in this directory describes how to upgrade to this version." \
+        "See CHANGELOG.md and upgrading.md in this directory." \
         "$maintainer" "$(date -R -r "$binary")" | gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"
 }
 
