@@ -1,7 +1,8 @@
 """Measures Global State, Redis and PostgreSQL with one load generator, in turns, and prints a Markdown table.
 
-A run of all rows also writes the table to docs/performance.md, and the headline figures to README.md. The report of
-each turn goes to stderr. The exit status is 1 if a request or a client failed; a missed target does not change it.
+Each realistic row writes its block of docs/performance.md as soon as it ends, and updates the sizing table of
+docs/capacity.md and the figures in README.md. The small rows share one table, which only a run of all of them writes.
+The report of each turn goes to stderr. The exit status is 1 if a row, a request or a client failed.
 The servers store their data under TMPDIR, which must be on the disk that you want to measure."""
 from __future__ import annotations
 
@@ -14,16 +15,21 @@ import subprocess
 import sys
 import tempfile
 import time
+import traceback
 from typing import Callable
 
 import sizing
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
-from benchmark_table import Results, Turn, failures, split_page, summary, table, write_page
+from benchmark_table import Results, Turn, failures, split_page, table, targets, write_page
+from realistic_games import Stage
+from realistic_rows import CLIENTS, LONG, REALISTIC, headline
 from support.http_client import token
 
 ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
 PAGE, README = os.path.join(ROOT, "docs", "performance.md"), os.path.join(ROOT, "README.md")
+MEASUREMENTS = {**REALISTIC, **LONG}
+GROUPS = {"realistic": list(REALISTIC), "small": list(ROWS)}
 SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 60
 DEFERRED_INTERVALS = 5  # A node starts its deferred checkpoints up to two seconds after heavy traffic has ended.
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
@@ -35,15 +41,19 @@ SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
 }
 
 
+def write_tokens(path: str, count: int) -> None:
+    with open(path, "w", encoding="ascii") as file:
+        for number in range(count):
+            print(token(f"client-{number}", "state:read state:write events:read events:write",
+                        exp=int(time.time()) + 86400), file=file)
+
+
 class Benchmark:
-    def __init__(self, options: argparse.Namespace, cases: list[Case], directory: str) -> None:
-        self.options = options
+    """Runs the cases of the small rows."""
+
+    def __init__(self, options: argparse.Namespace, cases: list[Case], tokens: str) -> None:
+        self.options, self.tokens = options, tokens
         self.results: Results = {case: [] for case in cases}
-        self.tokens = os.path.join(directory, "tokens")
-        with open(self.tokens, "w", encoding="ascii") as file:
-            for number in range(max(case.clients for case in cases)):
-                print(token(f"client-{number}", "state:read state:write events:write", exp=int(time.time()) + 86400),
-                      file=file)
 
     def start(self, stack: contextlib.ExitStack, server: str, players: int) -> Side:
         side = SERVERS[server.partition("/")[0]](stack, self.options.program)
@@ -143,10 +153,53 @@ def conditions(options: argparse.Namespace) -> str:
             f"`--seconds`: {options.seconds:g}.\n")
 
 
+def page_of(options: argparse.Namespace, block: str) -> str | None:
+    """The file that receives a block, which is a realistic row's name or "" for the table of the small rows."""
+    if options.page:
+        return str(options.page)
+    is_whole = options.scale == 1 and (block or set(ROWS) <= set(options.rows))
+    return PAGE if is_whole and not options.no_page else None
+
+
+def publish(options: argparse.Namespace, text: str, block: str = "") -> None:
+    print(text, flush=True)
+    if page := page_of(options, block):
+        write_page(page, text, block)
+        if sizing.PERFORMANCE.samefile(page):
+            sizing.update_page()
+            try:
+                write_page(README, headline(sizing.PERFORMANCE))
+            except sizing.MissingFigure as missing:
+                print(f"README.md was not updated: {missing}", file=sys.stderr)
+
+
+def run_realistic(options: argparse.Namespace, name: str, tokens: str) -> bool:
+    """Returns whether the row and all its requests succeeded. The other rows run in either case."""
+    begun = time.monotonic()
+    try:
+        with contextlib.ExitStack() as stack:
+            stage = Stage(options, tokens, stack)
+            text = MEASUREMENTS[name](stage)
+    except Exception:
+        traceback.print_exc()
+        return False
+    failed = failures(stage.turns)
+    publish(options, text + (f"\nFailures: {', '.join(failed)}.\n" if failed else ""), name)
+    print(f"{name}: {time.monotonic() - begun:.0f} s", file=sys.stderr)
+    return not failed
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/bench/run.sh", description=__doc__, allow_abbrev=False,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rows", default=",".join(ROWS), help="a comma-separated selection of: " + ", ".join(ROWS))
+    parser.add_argument("--rows", default=",".join(GROUPS),
+                        help="a comma-separated selection of rows and groups (both groups). "
+                             + "".join(f"The group {name}: {', '.join(rows)}. " for name, rows in GROUPS.items())
+                             + f"In no group: {', '.join(LONG)}")
+    parser.add_argument("--soak-minutes", type=float, default=30, help="the duration of the row soak (30)")
+    parser.add_argument("--scale", type=float, default=1,
+                        help="shrinks the sizes, rates and waits of the realistic rows, for a trial that does not "
+                             "change the manual (1)")
     parser.add_argument("--seconds", type=float, default=3,
                         help="the duration of a turn (3); 1.5 times as long with 10,000 clients, half as long with "
                              "PostgreSQL or three regions, and a quarter as long with batches or one client")
@@ -159,22 +212,22 @@ def parse_options() -> argparse.Namespace:
     pages.add_argument("--page", help="writes the table only to this file, even for a selection of rows")
     pages.add_argument("--no-page", action="store_true", help="writes no file")
     options = parser.parse_args()
-    options.rows = options.rows.split(",")
+    options.rows = list(dict.fromkeys(row for name in options.rows.split(",") for row in GROUPS.get(name, [name])))
     for name in options.rows:
-        if name not in ROWS:
-            parser.error(f"--rows: unknown row {name!r}; the rows are {', '.join(ROWS)}")
+        if name not in ROWS and name not in MEASUREMENTS:
+            parser.error(f"--rows: unknown row {name!r}; the rows are {', '.join([*MEASUREMENTS, *ROWS])}")
+    if not 0 < options.scale <= 1 or not 0 < options.soak_minutes <= 240:
+        parser.error("--scale must be above 0 and at most 1, and --soak-minutes above 0 and at most 240")
     if options.rounds < 1 or options.seconds < 0.01 or options.patience < 0.01:
         parser.error("--rounds must be at least 1, and --seconds and --patience at least 0.01")
     for name in ("program", "load"):
         if not os.access(getattr(options, name) or "", os.X_OK):
             parser.error(f"--{name} must name an executable file")
         setattr(options, name, os.path.abspath(getattr(options, name)))
-    options.readme = None
-    if set(options.rows) == set(ROWS) and not options.page and not options.no_page:
-        options.page, options.readme = PAGE, README
     try:
-        for path in filter(None, (options.page, options.readme)):
-            split_page(path)
+        for block in {name if name in MEASUREMENTS else "" for name in options.rows}:
+            if page := page_of(options, block):
+                split_page(page, block)
     except (OSError, ValueError) as error:
         parser.error(str(error))
     return options
@@ -185,24 +238,25 @@ def main() -> int:
     rows = [row for name, row in ROWS.items() if name in options.rows]
     cases = list(dict.fromkeys(case for row in rows for case in (row.case, row.baseline) if case))
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    needed = max(case.clients for case in cases) + 500
+    listeners = CLIENTS if {"sessions", "soak"} & set(options.rows) else 1000
+    clients = max([64, int(listeners * options.scale), *(case.clients for case in cases)])
+    needed = clients + 500
     if files < needed:
         sys.exit(f"these rows need {needed} open files for each process, but the limit (ulimit -Hn) is {files}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     with tempfile.TemporaryDirectory(prefix="gs-bench-") as directory:
-        if options.readme and output_of("stat", "-f", "-c", "%T", directory) in ("tmpfs", "ramfs"):
+        is_for_manual = PAGE in (page_of(options, name if name in MEASUREMENTS else "") for name in options.rows)
+        if is_for_manual and output_of("stat", "-f", "-c", "%T", directory) in ("tmpfs", "ramfs"):
             sys.exit(f"{tempfile.gettempdir()} is in memory, so writes would not be durable; set TMPDIR to a disk")
-        benchmark = Benchmark(options, cases, directory)
+        tokens = os.path.join(directory, "tokens")
+        write_tokens(tokens, clients)
+        succeeded = [run_realistic(options, name, tokens) for name in options.rows if name in MEASUREMENTS]
+        benchmark = Benchmark(options, cases, tokens)
         benchmark.run()
-    text = table(rows, benchmark.results) + "\n" + conditions(options)
-    print(text, end="")
-    if options.page:
-        write_page(options.page, text)
-        if sizing.PERFORMANCE.samefile(options.page):
-            sizing.update_page()
-    if options.readme:
-        write_page(options.readme, summary(ROWS, benchmark.results))
-    return 1 if any(map(failures, benchmark.results.values())) else 0
+    if rows:
+        publish(options, table(rows, benchmark.results) + "\n" + conditions(options))
+        print(targets(rows, benchmark.results), end="", file=sys.stderr)
+    return 0 if all(succeeded) and not any(map(failures, benchmark.results.values())) else 1
 
 
 if __name__ == "__main__":

@@ -35,6 +35,10 @@ class Side:
         """How many writes the server itself has counted."""
         raise NotImplementedError
 
+    def state_bytes(self) -> int:
+        """The memory of the stored data, by the server's own count."""
+        raise NotImplementedError
+
     def wait_replicated(self) -> None:
         """Returns when every replica has every write."""
 
@@ -59,7 +63,7 @@ class NodeSide(Side):
 
     def __init__(self, stack: contextlib.ExitStack, program: str, regions: int = 1, postgres: bool = False) -> None:
         super().__init__()
-        server = stack.enter_context(Postgres(**POSTGRES_SETTINGS)) if postgres else None
+        self.postgres = server = stack.enter_context(Postgres(**POSTGRES_SETTINGS)) if postgres else None
         self.cluster = stack.enter_context(Cluster(program, REGIONS[:regions], GS_HTTP_THREADS=None,
                                                    GS_SYNC_INTERVAL=None,
                                                    DATABASE_URL=server.create("bench") if server else None))
@@ -72,6 +76,12 @@ class NodeSide(Side):
 
     def stored_writes(self) -> int:
         return int(self.node.status()["counters"]["eventsLocal"])
+
+    def metric(self, name: str) -> float:
+        return float(self.node.call("GET", "/metrics").body.decode().split(f"\n{name} ")[1].split()[0])
+
+    def state_bytes(self) -> int:
+        return int(self.metric("gs_aggregate_bytes"))
 
     def wait_replicated(self) -> None:
         self.cluster.wait_converged(120)
@@ -119,6 +129,9 @@ class RedisSide(Side):
         if self.postgres:
             return int(self.postgres.query("SELECT count(*) FROM history")[0][0])
         return int(self.redis.run("INFO", "commandstats").partition("cmdstat_hincrby:calls=")[2].split(",")[0] or 0)
+
+    def state_bytes(self) -> int:
+        return int(self.redis.run("INFO", "memory").split("used_memory:")[1].split()[0])
 
 
 def wait_stored(side: Side, count: int) -> None:

@@ -7,7 +7,6 @@ from typing import Any
 
 from benchmark_rows import Case, Row
 
-BEGIN, END = "<!-- begin: tests/bench/run.sh -->\n", "<!-- end: tests/bench/run.sh -->\n"
 FAILURES = {"errors": "error responses", "unanswered": "requests without a response",
             "rejectedClients": "clients rejected", "disconnectedClients": "clients disconnected",
             "unansweredClients": "clients left waiting", "unnotifiedClients": "clients not notified"}
@@ -78,44 +77,44 @@ def compare(row: Row, results: Results) -> tuple[str, str]:
         ratio = divide(median(turns, "perSecond"), median(baseline, "perSecond"))
         target, met = f"≥ {row.target:g}", ratio >= row.target
     met = met and not failures(turns + baseline)
-    return "" if ratio is None else f"{ratio:.2f}", f"{target}: {'met' if met else 'missed'}"
+    label = "CPU: " if row.kind == "cpu" else ""
+    return "" if ratio is None else f"{label}{ratio:.2f}", f"{target}: {'met' if met else 'missed'}"
 
 
 def table(rows: list[Row], results: Results) -> str:
-    lines = ["| workload | Global State | CPU | baseline | CPU | ratio | target |", "|---|---|---|---|---|---|---|"]
+    lines = ["| workload | Global State | CPU | baseline | CPU | ratio |", "|---|---|---|---|---|---|"]
     for row in rows:
         cells = [row.title]
         for case in (row.case, row.baseline):
             cells.append(figure(row.kind, case, results[case]) if case else "")
             cells.append(f"{cpu_us(case, results[case]):.0f} µs" if case and row.kind != "disk" else "")
-        lines.append("| " + " | ".join([*cells, *compare(row, results)]) + " |")
+        lines.append("| " + " | ".join([*cells, compare(row, results)[0]]) + " |")
     return "\n".join(lines) + "\n"
 
 
-def summary(rows: dict[str, Row], results: Results) -> str:
-    """The headline figures of the README."""
-    def rate_of(name: str) -> str:
-        return rate(rows[name].case, results[rows[name].case])
-
-    clients = results[rows["http-clients"].case]
-    return (f"- One node serves {rate_of('reads')} reads/s or {rate_of('writes')} durable writes/s to 64 HTTP clients,"
-            f" and {rate_of('pipelined')} durable writes/s\n  over four WebSockets.\n"
-            "- With 10,000 HTTP clients that send 15,000 requests/s in total, the p99 latency is "
-            f"{milliseconds(median(clients, 'p99Ms'))}.\n"
-            + ("  Failures: " + ", ".join(failures(clients)) + ".\n" if failures(clients) else ""))
+def targets(rows: list[Row], results: Results) -> str:
+    """For the developer who runs the benchmark. The manual has no targets."""
+    return "".join(f"{row.title}: {compare(row, results)[1]}\n" for row in rows if row.target is not None)
 
 
-def split_page(path: str) -> tuple[str, str]:
-    """The text up to and including the first marker, and the text from the second marker on."""
+def markers(row: str = "") -> tuple[str, str]:
+    """The lines that surround a generated block. Each realistic row has a block of its own."""
+    command = "tests/bench/run.sh" + (f" --rows {row}" if row else "")
+    return f"<!-- begin: {command} -->\n", f"<!-- end: {command} -->\n"
+
+
+def split_page(path: str, row: str = "") -> tuple[str, str, str]:
+    """The text up to and including the first marker, the block, and the text from the second marker on."""
+    begin, end = markers(row)
     with open(path, encoding="utf-8") as file:
-        before, begin, rest = file.read().partition(BEGIN)
-    _, end, after = rest.partition(END)
-    if not end:
-        raise ValueError(f"{path} needs the lines {BEGIN.strip()} and {END.strip()}")
-    return before + begin, end + after
+        before, _, rest = file.read().partition(begin)
+    block, found, after = rest.partition(end)
+    if not found:
+        raise ValueError(f"{path} needs the lines {begin.strip()} and {end.strip()}")
+    return before + begin, block, end + after
 
 
-def write_page(path: str, text: str) -> None:
-    before, after = split_page(path)
+def write_page(path: str, text: str, row: str = "") -> None:
+    before, _, after = split_page(path, row)
     with open(path, "w", encoding="utf-8") as file:
         file.write(before + text + after)

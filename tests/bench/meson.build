@@ -15,4 +15,5 @@ test('sizing', python3, args: [files('sizing.py'), '--check'], suite: 'tidy')
 # The benchmark measures only builds without sanitizers.
 if get_option('b_sanitize') == 'none'
   test('benchmark', python3, args: [files('test_benchmark.py'), globalstate_exe, bench_load], suite: 'integration', timeout: 300)
+  test('benchmark_realistic', python3, args: [files('test_realistic.py'), globalstate_exe, bench_load], suite: 'integration', timeout: 400)
 endif

@@ -14,17 +14,24 @@ import re
 import sys
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
-CAPACITY, PERFORMANCE = DOCS / "capacity.md", DOCS / "performance.md"
+CAPACITY, LIMITS, PERFORMANCE = DOCS / "capacity.md", DOCS / "limits.md", DOCS / "performance.md"
 PLAYERS = (10_000, 1_000_000, 10_000_000)
 SHARDS_MAX = REGIONS_MAX = 64
 # A shard is planned with at most the players and the connections that the benchmarks cover.
 SHARD_PLAYERS, SHARD_CONNECTIONS = 1_000_000, 10_000
 DAY_SECONDS = 86_400
+MACHINE_CORES = 2
+KEYS_IN_MEMORY = 1_000_000  # the default of GS_REQUESTS_IN_MEMORY
+
+
+class MissingFigure(Exception):
+    """The manual lacks a figure, or has it twice."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Game:
     """The assumptions. Each is also a command-line option."""
+    state_kb: float = 7
     regions: int = 3
     online_percent: float = 10
     writes_per_minute: float = 6
@@ -34,7 +41,8 @@ class Game:
     utilization_percent: float = 50
 
     def describe(self) -> str:
-        return (f"- The players are spread evenly over {self.regions} regions, and {self.online_percent:g}% of them are"
+        return (f"- A player's state is {self.state_kb:g} KB of JSON.\n"
+                f"- The players are spread evenly over {self.regions} regions, and {self.online_percent:g}% of them are"
                 " online at the peak, each with a WebSocket.\n"
                 f"- An online player causes {self.writes_per_minute:g} durable writes and {self.reads_per_minute:g}"
                 " reads per minute.\n"
@@ -47,7 +55,7 @@ def figure(page: pathlib.Path, pattern: str) -> float:
     """The number at the one place where the page matches `pattern`, in which # stands for that number."""
     found = re.findall(pattern.replace("#", r"([\d,.]*\d)"), page.read_text(encoding="utf-8"), re.MULTILINE)
     if len(found) != 1:
-        sys.exit(f"{page.name} has {len(found)} figures that match {pattern!r}; sizing.py needs exactly one")
+        raise MissingFigure(f"{page.name} has {len(found)} figures that match {pattern!r}, instead of one")
     return float(found[0].replace(",", ""))
 
 
@@ -67,24 +75,43 @@ def size(count: float) -> str:
     return in_units(count, ("bytes", "KB", "MB", "GB", "TB", "PB"))
 
 
+def by_size(relative_size: float, tenth: float, whole: float) -> float:
+    """A cost that was measured for the realistic player and for a tenth of it, extended along a straight line."""
+    return max(min(tenth, whole), whole + max(0, whole - tenth) * (relative_size - 1) / 0.9)
+
+
+def sustained_writes(relative_size: float) -> float:
+    """The writes per second of one machine. The CPU times include the checkpoints, and the measured rate does not."""
+    rate, cpu_us, thread_us = (cell(PERFORMANCE, "purchases, PostgreSQL", column) for column in (1, 3, 4))
+    # A larger state adds its work to every write, whether or not writes share a commit.
+    tenth_us, whole_us = (cell(PERFORMANCE, row, 1) for row in ("minimal, a tenth of the size", "default"))
+    more_us = max(0, by_size(relative_size, tenth_us, whole_us) - whole_us)
+    return 1e6 / (max(1e6 / rate, cpu_us / MACHINE_CORES, thread_us) + more_us / MACHINE_CORES)
+
+
 def estimate(game: Game, players: int) -> dict[str, str]:
+    relative_size = game.state_kb / figure(PERFORMANCE, r"players of # KB make")
     online = players * game.online_percent / 100
     writes = online * game.writes_per_minute / 60
     local_requests = (writes + online * game.reads_per_minute / 60) / game.regions
     daily_writes = writes * game.mean_percent / 100 * DAY_SECONDS
     utilization = game.utilization_percent / 100
-    shard_writes = cell(PERFORMANCE, "PostgreSQL: 100,000 players", 1) * utilization
+    shard_writes = sustained_writes(relative_size) * utilization
     shards = math.ceil(max(writes / shard_writes, players / SHARD_PLAYERS, online / game.regions / SHARD_CONNECTIONS))
     router_cores = local_requests * cell(PERFORMANCE, "one shard, saturated", 3) / 1e6 / utilization
 
+    cached_kb = by_size(relative_size,
+                        *(cell(PERFORMANCE, row, 4) for row in ("minimal, a tenth of the size", "minimal")))
+    socket_kb = figure(PERFORMANCE, r"^\| 10,000 WebSocket clients \|[^|]* # KB")
+    key_memory = min(KEYS_IN_MEMORY, daily_writes / shards) * figure(PERFORMANCE, r"key takes # bytes of memory")
     memory = (players * 2 * cell(CAPACITY, "an aggregate evicted from the cache (twice as much if it has a "
                                            "[home](homes.md))", 1)
-              + online * 1000 * cell(CAPACITY, "a cached aggregate with 20 fields", 1)
-              + online / game.regions * 1000 * figure(PERFORMANCE, r"^\| 10,000 WebSocket clients \|[^|]* # KB"))
+              + online * 1000 * cached_kb + online / game.regions * 1000 * (socket_kb + game.state_kb))
     stored = (cell(CAPACITY, "one event per request, with `Idempotency-Key`", 2)
               + figure(CAPACITY, r"commit with no other takes about # bytes more"))
-    key = figure(CAPACITY, r"idempotency key takes another # bytes")
-    disk = daily_writes * (stored * game.retention_days + key)
+    key = figure(LIMITS, r"idempotency key is stored for .* uses about # bytes of disk")
+    player_disk = 1000 * relative_size * figure(PERFORMANCE, r"A new player takes # KB on disk")
+    disk = daily_writes * (stored * game.retention_days + key) + players * player_disk
     with_3, with_16 = (cell(CAPACITY, "bytes sent to each peer for an event with its own commit", i) for i in (1, 2))
     sent = (with_3 + (with_16 - with_3) * (game.regions - 3) / (16 - 3)) * (game.regions - 1) / game.regions
     return {
@@ -94,6 +121,7 @@ def estimate(game: Game, players: int) -> dict[str, str]:
         "machines in all regions": f"{2 * shards * game.regions:,}",
         "proxy or router cores per region": f"{math.ceil(router_cores):,}",
         "memory per machine for states and connections": size(memory / shards),
+        "memory per machine for idempotency keys": size(key_memory),
         "disk per machine": size(disk / shards),
         "disk per region, with the standbys": size(2 * disk),
         "replication sent by each region, at the peak": in_units(8 * writes * sent,
@@ -118,7 +146,13 @@ def with_block(page: pathlib.Path, script: str, block: str) -> str:
 
 
 def current_page() -> str:
-    return with_block(CAPACITY, "sizing.py", report(Game(), PLAYERS))
+    """The rows of the benchmark can run separately, so the table's inputs can be incomplete."""
+    try:
+        block = report(Game(), PLAYERS)
+    except MissingFigure as missing:
+        print(f"the sizing table cannot be computed: {missing}", file=sys.stderr)
+        block = Game().describe() + "\nThe table needs the figures of `tests/bench/run.sh --rows realistic`.\n"
+    return with_block(CAPACITY, "sizing.py", block)
 
 
 def update_page() -> None:
@@ -146,7 +180,10 @@ def main() -> None:
     if options.write:
         update_page()
     elif not options.check:
-        print(report(game, options.players), end="")
+        try:
+            print(report(game, options.players), end="")
+        except MissingFigure as missing:
+            sys.exit(f"{missing}; run tests/bench/run.sh --rows realistic")
     elif current_page() != CAPACITY.read_text(encoding="utf-8"):
         sys.exit("the sizing table in docs/capacity.md is out of date; run tests/bench/sizing.py --write")
 

@@ -17,8 +17,9 @@ import unittest
 
 from benchmark_rows import ROWS
 from benchmark_sides import RedisSide
-from benchmark_table import BEGIN, END, FAILURES, summary, table
+from benchmark_table import FAILURES, compare, markers, table
 
+BEGIN, END = markers()
 PROGRAM, LOAD = map(os.path.abspath, sys.argv[1:3])
 
 
@@ -189,6 +190,21 @@ class LoadGenerator(unittest.TestCase):
         self.assertEqual(report["status"], 1)
         self.assertTrue(report["unnotifiedClients"] or report["unanswered"])
 
+    def test_separate_listener_must_be_notified_of_every_write(self):
+        def run(merged, patience):
+            def serve(stream, _):
+                upgrade(stream)
+                read_frame(stream)
+                send_frame(stream, {"snapshot": {"id": "me", "items": [], "more": False}})
+                send_frame(stream, {"change": {"id": "me", **state("p0"), "merged": merged}})
+                read(stream, 1)
+            with mock(serve) as listener, http(lambda _, __, path: (200, state(path))) as port:
+                return run_load("http", port, "--listener", listener, "--clients", 1, "--requests", 3, "--items", 9,
+                                patience=patience)
+        self.expect(run(3, 120), successes=3, changes=1, status=0)
+        report = run(2, 0.5)
+        self.assertTrue(report["unnotifiedClients"] or report["unanswered"])
+
     def test_redis_and_postgres_must_both_succeed(self):
         with contextlib.ExitStack() as stack:
             side = RedisSide(stack, history=True)
@@ -213,7 +229,8 @@ def turn(per_second, **members):
 class Table(unittest.TestCase):
     def line(self, name, turns, baseline=()):
         row = ROWS[name]
-        return table([row], {row.case: turns, row.baseline: list(baseline)}).splitlines()[2].split(" | ", 1)[1]
+        results = {row.case: turns, row.baseline: list(baseline)}
+        return table([row], results).splitlines()[2].split(" | ", 1)[1] + f" {compare(row, results)[1]} |"
 
     def test_medians_ratios_and_targets(self):
         redis = [turn(10000)] * 3
@@ -229,11 +246,10 @@ class Table(unittest.TestCase):
         self.assertEqual(self.line("websocket-clients", [turn(1), turn(1, p99Ms=None, unansweredClients=7), turn(1)]),
                          "p99 9.0 ms, 2.0 KB; 7 clients left waiting | 20 µs |  |  |  | < 25 ms, < 20 KB: missed |")
 
-    def test_every_row_and_the_summary_are_rendered(self):
+    def test_every_row_is_rendered(self):
         results = {case: [turn(4200)] for row in ROWS.values() for case in (row.case, row.baseline) if case}
         self.assertEqual([line.count("|") for line in table(list(ROWS.values()), results).splitlines()],
-                         [8] * (len(ROWS) + 2))
-        self.assertIn("4,200 durable writes/s", summary(ROWS, results))
+                         [7] * (len(ROWS) + 2))
 
     def test_run_replaces_only_the_text_between_the_markers(self):
         with tempfile.NamedTemporaryFile("w+", encoding="utf-8") as page:
@@ -243,9 +259,9 @@ class Table(unittest.TestCase):
                                    PROGRAM, "--load", LOAD, "--rows", "writes", "--rounds", "1", "--seconds", "0.2",
                                    "--patience", "120", "--page", page.name], capture_output=True, text=True)
             page.seek(0)
-            self.assertEqual(page.read(), f"before\n{BEGIN}{done.stdout}{END}after\n", done.stderr)
+            self.assertEqual(page.read(), f"before\n{BEGIN}{done.stdout[:-1]}{END}after\n", done.stderr)
         # On a loaded machine, the node may reject writes as overload; the table and the exit status must then agree.
-        self.assertRegex(done.stdout, r"\| writes \| [\d,]+/s[^|]* \| \d+ µs \| [\d,]+/s \| \d+ µs \| [\d.]+ \| ≥")
+        self.assertRegex(done.stdout, r"\| writes \| [\d,]+/s[^|]* \| \d+ µs \| [\d,]+/s \| \d+ µs \| [\d.]+ \|\n")
         self.assertEqual(done.returncode, int("error responses" in done.stdout), done.stderr)
 
 

@@ -1,0 +1,267 @@
+"""The rows that measure realistic players and the costs around them. Each returns its block of docs/performance.md.
+
+README.md describes the method. sizing.py and `headline` read figures from these blocks by their labels.
+"""
+from __future__ import annotations
+
+import itertools
+import math
+import random
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Callable, Sequence
+
+import cache_hits
+from benchmark_meters import resident_bytes, thread_us
+from benchmark_sides import NodeSide, RedisSide, wait_quiet
+from benchmark_table import Turn, divide, median, milliseconds, split_page
+from realistic_games import Game, Stage, player_json
+from sizing import cell
+from support.realistic import ITEMS, PRICE
+from support.redis import Redis
+from support.waits import wait_for
+
+CLIENTS = 10_000
+WRITE_PERCENT, REQUESTS_PER_CLIENT = 17, 1.205  # per second: at least 2,000 writes and 10,000 reads in total
+SESSION_SECONDS = 40  # long enough to include checkpoints
+WRITES_PER_CHECKPOINT = 4  # of one player
+
+
+def markdown(head: Sequence[str], *rows: Sequence[str]) -> str:
+    first, *others = ("| " + " | ".join(row) + " |\n" for row in (head, *rows))
+    return first + "|---" * len(head) + "|\n" + "".join(others)
+
+
+def p99(turn: Turn) -> str:
+    return milliseconds(median([turn], "p99Ms"))
+
+
+def metered(stage: Stage, games: dict[str, Game],
+            arguments: Callable[[Game], list[object]]) -> dict[str, dict[str, float]]:
+    """The cost of a write on each server. The servers take turns, and then wait for their checkpoints together."""
+    sides = [game.side for game in games.values()]
+    stage.settle(*sides)
+    idle = dict(zip(games, stage.idle_meters(*sides)))
+    memory = {name: game.bytes_per_player() for name, game in games.items()}
+    turns = {name: game.play_metered("--requests", WRITES_PER_CHECKPOINT * game.players, *arguments(game))
+             for name, game in games.items()}
+    stage.settle(*sides)
+    for game in games.values():
+        game.meter.stop()
+    return {name: {**game.meter.per_write(idle[name], max(1, turns[name]["writes"])), "memory": memory[name],
+                   "p99": median([turns[name]], "p99Ms")} for name, game in games.items()}
+
+
+def cost(stage: Stage) -> str:
+    players, rate = stage.scaled(500), max(100, stage.scaled(1000))
+    games = {"default": Game(stage, stage.node(), players),
+             "minimal": Game(stage, stage.node(), players, minimal=True),
+             "minimal, a tenth of the size": Game(stage, stage.node(), players, ITEMS // 10, minimal=True),
+             "default, PostgreSQL": Game(stage, stage.node(postgres=True), players),
+             "default, three regions": Game(stage, stage.node(regions=3), players),
+             "Redis script": Game(stage, RedisSide(stage.stack), players)}
+    costs = metered(stage, games, lambda game: ["--clients", players, "--rate", rate, *game.listeners])
+    for name, game in games.items():
+        spent = game.gold_spent(players - 1)
+        if spent != WRITES_PER_CHECKPOINT * PRICE and all(t["successes"] == t["requests"] for t in stage.turns):
+            raise RuntimeError(f"{name}: {WRITES_PER_CHECKPOINT} purchases cost {spent} gold")
+    rows = [[name, f"{one['cpu']:,.0f} µs", f"{one['busiest']:,.0f} µs", f"{one['disk'] / 1000:.1f} KB",
+             f"{one['memory'] / 1000:.1f} KB", milliseconds(one["p99"])] for name, one in costs.items()]
+    for title, name, base in (("default ÷ Redis", "default", "Redis script"),
+                              ("minimal ÷ Redis", "minimal", "Redis script"),
+                              ("full size ÷ a tenth", "minimal", "minimal, a tenth of the size")):
+        rows.append([title, *(f"{divide(value, costs[base][key]):.2f}" for key, value in costs[name].items())])
+    return (f"{players:,} players of {len(player_json(ITEMS)) / 1000:.1f} KB make {rate:,} purchases per second, "
+            "and each has a listener.\n\n"
+            + markdown(["workload", "CPU per write", "busiest thread", "written to disk", "memory per player", "p99"],
+                       *rows))
+
+
+def saturation(stage: Stage) -> str:
+    players, clients = stage.scaled(1000), stage.scaled(64)
+    games = {"purchases, SQLite": Game(stage, stage.node(), players),
+             "purchases, PostgreSQL": Game(stage, stage.node(postgres=True), players),
+             "purchases, three regions": Game(stage, stage.node(regions=3), players),
+             "purchases, Redis": Game(stage, RedisSide(stage.stack), players)}
+    rows = []
+    for name, one in metered(stage, games, lambda _: ["--clients", clients]).items():
+        turn = games[name].play("--clients", clients, "--seconds", stage.options.seconds)
+        wait_quiet([games[name].side], 10 * stage.options.scale)
+        rows.append([name, f"{math.ceil(turn['perSecond']):,}/s", p99(turn), f"{one['cpu']:,.0f} µs",
+                     f"{one['busiest']:,.0f} µs"])
+    return markdown([f"{clients} clients, {players:,} players", "rate", "p99", "CPU per write", "busiest thread"],
+                    *rows)
+
+
+def play_sessions(stage: Stage, seconds: float, samples: int) -> tuple[Turn, list[int]]:
+    """Returns the report, and the node's resident memory at the end of each of `samples` equal periods."""
+    side = stage.node()
+    game = Game(stage, side, stage.scaled(CLIENTS))
+    stage.settle(side)
+    resident = []
+
+    def sample() -> None:
+        for _ in range(samples):
+            time.sleep(seconds / samples)
+            resident.append(resident_bytes(side.pids[0]))
+
+    return stage.load(*side.target(websocket=True), *game.purchases, "--listen", "--clients", game.players, "--rate",
+                      game.players * REQUESTS_PER_CLIENT, "--writes", WRITE_PERCENT, "--seconds", seconds,
+                      during=sample), resident
+
+
+def sessions(stage: Stage) -> str:
+    turn, resident = play_sessions(stage, max(1, SESSION_SECONDS * stage.options.scale), 20)
+    clients, writes = stage.scaled(CLIENTS), turn["writes"] / turn["seconds"]
+    return markdown(["workload", "clients", "writes/s", "reads/s", "p99", "memory per client and player"],
+                    ["sessions", f"{clients:,}", f"{writes:,.0f}", f"{turn['perSecond'] - writes:,.0f}", p99(turn),
+                     f"{max(resident) / clients / 1000:.1f} KB"])
+
+
+def soak(stage: Stage) -> str:
+    minutes = stage.options.soak_minutes
+    turn, resident = play_sessions(stage, 60 * minutes, 10)
+    return (f"Over {minutes:g} minutes of this load, the p99 latency is {p99(turn)}.\n\n"
+            + markdown(["minute", *(f"{minutes * (at + 1) / len(resident):g}" for at in range(len(resident)))],
+                       ["resident MB", *(f"{count / 1e6:,.0f}" for count in resident)]))
+
+
+def population(stage: Stage) -> str:
+    side = stage.node()
+    game = Game(stage, side, stage.scaled(100_000))
+    stage.settle(side)
+    resident, evicted = resident_bytes(side.pids[0]), side.metric("gs_cold_aggregates")
+    turn = game.play("--clients", stage.scaled(64), "--requests", game.players)
+    return markdown(["players", "time to create", "resident memory", "evicted aggregates", "purchases", "p99"],
+                    [f"{game.players:,}", f"{game.creation['seconds']:,.0f} s", f"{resident / 1e9:.2f} GB",
+                     f"{evicted:,.0f}", f"{turn['perSecond']:,.0f}/s", p99(turn)])
+
+
+def hit_rate(stage: Stage) -> str:
+    side, redis = stage.node(), stage.stack.enter_context(Redis())
+    players = Game(stage, side, stage.scaled(3000)).players
+    wait_quiet([side], 10, 2)
+    total = side.state_bytes()
+    budget = max(1 << 20, total // 10)
+    side.node.extra.update(GS_L1_BYTES=str(budget), REDIS_URL=redis.url)
+    wait_for("the history index", lambda: side.metric("gs_store_records_behind") == 0, 120)
+    stored = side.disk_bytes()  # Its restart applies the settings.
+    wait_for("the eviction", lambda: side.state_bytes() <= budget, 120)
+    weights = list(itertools.accumulate(1 / rank for rank in range(1, players + 1)))
+    draw = random.Random(1)
+    reads = draw.choices(draw.sample(range(players), players), cum_weights=weights, k=20 * players)
+    cache_hits.read(side.node, reads[:len(reads) // 2])
+    levels = cache_hits.read(side.node, reads[len(reads) // 2:])
+    counts = [levels["l1"], levels["l2"], levels["l1"] + levels["l2"], levels["l3"]]
+    return (f"The memory budget is {budget / total:.0%} of what {players:,} players need. A new player takes "
+            f"{stored / players / 1000:.1f} KB on disk.\n\n"
+            + markdown(["served by", "memory", "Redis", "either cache", "SQLite"],
+                       ["share of reads", *(f"{count / levels.total():.1%}" for count in counts)]))
+
+
+def longest_step_ms(side: NodeSide, is_over: threading.Event) -> float:
+    """The most CPU time that the core thread uses while one small write waits for its response."""
+    core, client, longest = Path(f"/proc/{side.pids[0]}/task/{side.pids[0]}"), side.node.client(timeout=120), 0.0
+    while not is_over.is_set():
+        before = thread_us(core)
+        response = client.call("PATCH", "/state/bystander/one", {"ops": [{"op": "increment", "path": "/n", "by": 1}]})
+        assert response.status == 200, response
+        longest = max(longest, thread_us(core) - before)
+    client.close()
+    return longest / 1000
+
+
+def reward(stage: Stage) -> str:
+    side = stage.node()
+    players = Game(stage, side, stage.scaled(1000)).players
+    events = [{"aggregateType": "player", "aggregateId": f"p{number}", "eventType": "rewarded",
+               "ops": [{"op": "increment", "path": "/xp", "by": 1}]} for number in range(players)]
+    wait_quiet([side], 10 * stage.options.scale)
+    rounds = []
+    for _ in range(stage.options.rounds):
+        is_over = threading.Event()
+        with ThreadPoolExecutor(1) as pool:
+            longest = pool.submit(longest_step_ms, side, is_over)
+            try:
+                response = side.node.call("POST", "/events", {"events": events})
+                assert response.status == 201, response
+                stage.sleep(2.5)
+            finally:
+                is_over.set()
+        rounds.append({"ms": longest.result()})
+    return (f"During and after a batch that rewards {players:,} players, another client's write waits behind at most\n"
+            f"{milliseconds(median(rounds, 'ms'))} of the core thread's work.\n")
+
+
+def idle(stage: Stage) -> str:
+    sides = {"node": stage.node(), "Redis": RedisSide(stage.stack)}
+    stage.sleep(3)
+    return markdown(["idle server", "wake-ups per second", "CPU per second"],
+                    *([name, f"{meter.per_second('wakeups'):,.0f}", milliseconds(meter.per_second("cpu") / 1000)]
+                      for name, meter in zip(sides, stage.idle_meters(*sides.values()))))
+
+
+def keys(stage: Stage) -> str:
+    count, resident = stage.scaled(200_000), []
+    for flags in (["--keyed"], []):
+        side = stage.node()
+        stage.load(*side.target(websocket=True), "--clients", 4, "--depth", stage.scaled(64), "--requests", count,
+                   *flags)
+        wait_quiet([side], 10 * stage.options.scale)
+        resident.append(resident_bytes(side.pids[0]))
+    return f"A recent idempotency key takes {max(0, resident[0] - resident[1]) / count:,.0f} bytes of memory.\n"
+
+
+# The bytes of all WAL records since a position, and of those that change delta_log, its TOAST table or their indexes.
+WAL_BYTES = """
+WITH heaps AS (SELECT unnest(ARRAY[oid, reltoastrelid]) AS id FROM pg_class WHERE relname LIKE 'delta\\_log%'),
+     files AS (SELECT id FROM heaps UNION SELECT indexrelid FROM pg_index JOIN heaps ON indrelid = id)
+SELECT sum(record_length), sum(record_length) FILTER (
+    WHERE split_part(split_part(block_ref, '/', 3), ' ', 1) IN (SELECT pg_relation_filenode(id)::text FROM files))
+FROM pg_get_wal_records_info('{}', pg_current_wal_flush_lsn())"""
+
+
+def stores(stage: Stage) -> str:
+    players, sides = stage.scaled(100_000), [stage.node(), stage.node(postgres=True)]
+    server = sides[1].postgres
+    assert server is not None
+    server.query("CREATE EXTENSION pg_walinspect", "bench")
+    for side in sides:
+        stage.fill(side, players, "--clients", "2")
+    stage.settle(*sides)
+    server.query("SELECT pg_create_physical_replication_slot('retains_the_wal', true)")
+    position = server.query("SELECT pg_current_wal_flush_lsn()")[0][0]
+    turns = []
+    for side, other in (sides, sides[::-1]):
+        with other.paused():
+            turns.append(stage.load(*side.target(), "--players", players, "--requests", players, "--clients",
+                                    stage.scaled(64)))
+    stage.settle(*sides)
+    total, log = (int(count) / turns[1]["writes"] for count in server.query(WAL_BYTES.format(position), "bench")[0])
+    sqlite, postgres = (turn["perSecond"] for turn in turns)
+    return (f"Over {players:,} small players, PostgreSQL takes {round(postgres, -2):,.0f} writes/s and SQLite "
+            f"{round(sqlite, -2):,.0f}, a ratio of {postgres / sqlite:.2f}.\nA write adds {total:,.0f} bytes to "
+            f"PostgreSQL's write-ahead log, {total / log:.1f} times the {log:,.0f} bytes for the event log alone.\n")
+
+
+def headline(page: Path) -> str:
+    """The figures of the README, from the blocks of the page."""
+    clients, writes, reads, latency, memory = (cell(page, "sessions", column) for column in range(1, 6))
+    failed = "".join(f"- Row `{row}`: {line}\n" for row in ("sessions", "saturation", "cost")
+                     for line in split_page(str(page), row)[1].splitlines() if line.startswith("Failures: "))
+    return ("A player has about 7 KB of state, and a write is a purchase that changes three of its fields.\n"
+            f"- {clients:,.0f} clients, each listening to its own player, make {writes:,.0f} durable writes and "
+            f"{reads:,.0f} reads per second at a\n  p99 latency of {latency:,.1f} ms. The node uses {memory:.1f} KB of "
+            "memory for each client and its player.\n"
+            f"- One node takes up to {cell(page, 'purchases, SQLite', 1):,.0f} purchases per second.\n"
+            f"- At 1,000 per second, a purchase takes {cell(page, 'default ÷ Redis', 1):.1f} times the CPU time of an "
+            f"equivalent Redis script, or {cell(page, 'minimal ÷ Redis', 1):.1f} times\n  if the client receives only "
+            "the changes.\n" + failed)
+
+
+Measurement = Callable[[Stage], str]
+REALISTIC: dict[str, Measurement] = {"cost": cost, "sessions": sessions, "saturation": saturation, "hit-rate": hit_rate,
+                                     "keys": keys, "reward": reward, "idle": idle, "stores": stores}
+LONG: dict[str, Measurement] = {"soak": soak, "population": population}  # They run only if they are named.

@@ -1,0 +1,44 @@
+"""The realistic player of the benchmark and of the instruction budgets: its schema, its state, and a typical write."""
+from __future__ import annotations
+
+from typing import Any
+
+from support.waits import wait_for
+
+ITEMS = 200  # With this many inventory entries, the state has about 7 KB of JSON.
+GOLD, PRICE = 1_000_000, 5
+SCHEMA = {"writes": "home", "closed": True, "fields": {
+    "/name": {"type": "register", "value": "string", "maxLength": 32, "required": True},
+    "/level": {"type": "max", "max": 100},
+    "/gold": {"type": "bounded_counter", "min": 0, "initial": GOLD},
+    "/xp": {"type": "counter", "maxGain": {"by": 10_000_000, "perSeconds": 60}},
+    "/bag/*/count": {"type": "counter", "max": 1_000_000},
+    "/bag/*/level": {"type": "register", "value": "integer"},
+    "/quests/*": {"type": "register", "value": "string"},
+    "/stats/*": {"type": "counter"},
+    "/friends": {"type": "set", "maxSize": 1000}}}
+
+
+def player(items: int = ITEMS) -> dict[str, Any]:
+    """All collections grow in proportion to `items`. The schema supplies the gold."""
+    def scaled(count: int) -> range:
+        return range(count * items // ITEMS)
+
+    return {"name": "Ada Lovelace", "level": 12, "xp": 1200,
+            "bag": {f"i{n:04}": {"count": 1 + n % 9, "level": 1 + n % 5} for n in range(items)},
+            "quests": {f"quest-{n:03}": "done" for n in scaled(30)},
+            "stats": {f"stat-{n:03}": 100 + n for n in scaled(20)},
+            "friends": [f"p{n * 37:07}" for n in scaled(20)]}
+
+
+def purchase(item: int) -> dict[str, Any]:
+    """The body of a PATCH. The load generator sends the same one."""
+    changes = {"/gold": -PRICE, f"/bag/i{item:04}/count": 1, "/xp": 10}
+    return {"ops": [{"op": "increment", "path": path, "by": by} for path, by in changes.items()]}
+
+
+def install_schema(client: Any) -> None:
+    """Returns when the type `player` accepts writes. `client` is a node, or a client of one."""
+    response = client.call("PUT", "/schema/player", SCHEMA)
+    assert response.status in (200, 201), response
+    wait_for("the regions agree on homes", lambda: b'"agreed":true' in client.call("GET", "/schema/player").body, 120)
