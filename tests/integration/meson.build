@@ -160,6 +160,7 @@ endif
 # The budgets hold for the default compiler and optimization level.
 if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and get_option('optimization') == '2' and cc.get_id() == 'gcc' and host_machine.cpu_family() == 'x86_64'
   process_tests += [['instructions', files('budgets/test_instructions.py'), [], 400]]
+  process_tests += [['realistic_instructions', files('budgets/test_realistic_instructions.py'), [], 400]]
 endif
 foreach t : process_tests
   test(t[0], python3, args: [t[1], globalstate_exe] + t[2], suite: 'integration', timeout: t[3])

@@ -1,0 +1,67 @@
+"""Budgets for the instructions of a realistic player's purchase at two sizes, counted by callgrind.
+
+usage: test_realistic_instructions.py GLOBALSTATE
+
+support/instructions.py describes the method. Each purchase of a round changes another player, so no two share the work
+that follows a change. "core" covers every step of the core until that work has ended. It omits signatures, and
+checkpoints, which depend on the clock. The budgets are for GCC 12 at -O2, with about 30% of headroom.
+"""
+import contextlib
+import sys
+import unittest
+import uuid
+
+from support import realistic
+from support.instructions import Profiler, count_parts, read_calls
+from support.waits import wait_for
+
+PROGRAM = sys.argv.pop(1)
+PLAYERS, ROUNDS = 8, 3
+RESPONSES = {"default": ({}, 200), "minimal": ({"Prefer": "return=minimal"}, 204)}
+BUDGETS = {  # by inventory entries and response
+    (20, "default"): {"front": 87_000, "core": 550_000},
+    (20, "minimal"): {"front": 87_000, "core": 350_000},
+    (200, "default"): {"front": 87_000, "core": 3_900_000},
+    (200, "minimal"): {"front": 87_000, "core": 1_600_000},
+}
+
+
+class RealisticInstructions(unittest.TestCase):
+    def setUp(self):
+        self.profiler = Profiler(self.enterContext(contextlib.ExitStack()), PROGRAM)
+        self.call = self.profiler.client.call
+        realistic.install_schema(self.profiler.client)
+
+    def settle(self):
+        """Returns the profile up to the end of the compaction, which is the last work to follow a change."""
+        wait_for("the compaction", lambda: b"\ngs_uncompacted_aggregates 0\n" in self.call("GET", "/metrics").body, 120,
+                 every=0.5)
+        return self.profiler.mark()
+
+    def count_round(self, paths, headers, status):
+        for number, path in enumerate(paths):
+            key = {"Idempotency-Key": str(uuid.uuid4())}
+            self.assertEqual(self.call("PATCH", path, realistic.purchase(number), headers | key).status, status)
+        requests = self.profiler.mark()
+        calls = read_calls(requests) + read_calls(self.settle())
+        steps, *excluded = (sum(count for (_, callee), count in calls.items() if callee == name)
+                            for name in ("gs_core_step", "gs_sign", "gs_keep_consider"))
+        return {"front": count_parts(requests)["front"], "core": steps - sum(excluded)}
+
+    def test_budgets(self):
+        for (items, response), budgets in BUDGETS.items():
+            paths = [f"/state/player/p{items}-{number}" for number in range(PLAYERS)]
+            for path in paths if response == "default" else []:
+                self.assertEqual(self.call("PUT", path, realistic.player(items)).status, 201)
+            self.settle()
+            rounds = [self.count_round(paths, *RESPONSES[response]) for _ in range(ROUNDS)]
+            counts = {part: min(one[part] for one in rounds) // PLAYERS for part in budgets}
+            print(f"instructions of a purchase, {items} items, {response} response: {counts}", file=sys.stderr)
+            for part, budget in budgets.items():
+                with self.subTest(items=items, response=response, part=part):
+                    self.assertLessEqual(counts[part], budget)
+                    self.assertGreater(counts[part], 0, "a function was renamed")
+
+
+if __name__ == "__main__":
+    unittest.main()
