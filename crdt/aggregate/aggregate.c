@@ -1,5 +1,6 @@
 #include "crdt/aggregate/impl.h"
 #include "crdt/dots/root.h"
+#include "crdt/packed/pages.h"
 #include "crdt/types/type.h"
 
 struct gs_aggregate *gs_aggregate_new(const struct gs_memory *memory) {
@@ -13,10 +14,8 @@ struct gs_aggregate *gs_aggregate_new(const struct gs_memory *memory) {
 
 void gs_aggregate_free(struct gs_aggregate *aggregate) {
     if (aggregate) {
-        gs_parts_drop(aggregate);
+        gs_aggregate_erase(aggregate);
         struct gs_memory own = aggregate->memory;
-        gs_dot_map_close(&aggregate->root, &own);
-        gs_context_close(&aggregate->context, &own);
         gs_memory_free(&own, aggregate, sizeof(*aggregate));
     }
 }
@@ -40,6 +39,7 @@ bool gs_aggregate_is_erased(const struct gs_aggregate *aggregate) {
 void gs_aggregate_erase(struct gs_aggregate *aggregate) {
     gs_parts_drop(aggregate);
     gs_dot_map_close(&aggregate->root, &aggregate->memory);
+    gs_packing_close(aggregate);
     gs_context_close(&aggregate->context, &aggregate->memory);
     *aggregate = (struct gs_aggregate){.memory = aggregate->memory, .is_erased = true};
 }
@@ -53,6 +53,7 @@ int gs_aggregate_join(struct gs_aggregate *aggregate, const struct gs_aggregate 
         return 0;
     }
     gs_parts_drop(aggregate);
+    aggregate->may_have_garbage = true;
     struct gs_joining joining = {.memory = &aggregate->memory, .mine = &aggregate->context, .theirs = &other->context};
     int error = gs_dot_map_join(&aggregate->root, &other->root, &joining);
     if (error == 0) {
@@ -76,7 +77,7 @@ struct gs_aggregate *gs_aggregate_clone(const struct gs_aggregate *aggregate, co
 }
 
 int gs_aggregate_write_json(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
-    gs_root_write_json(&aggregate->root, out);
+    gs_root_write_json(&aggregate->root, NULL, 0, out);
     return out->failed;
 }
 

@@ -4,6 +4,7 @@
  * arrived never will; then each change takes away what it supersedes and adds its own dot, unless the context has that
  * dot already (it was superseded on its own, earlier, out of order); last, the context takes the events of d. */
 #include "crdt/aggregate/impl.h"
+#include "crdt/types/type.h"
 
 #include <stdlib.h>
 
@@ -90,12 +91,19 @@ static int claim(struct gs_aggregate *aggregate, const struct gs_delta *delta) {
     return error;
 }
 
+/* Only a change that cancels increments or edits a list leaves metadata that compaction removes. */
+static bool may_leave_garbage(const struct gs_change *change) {
+    return change->cleared_count > 0 || change->mark_count > 0 || change->once ||
+           gs_type_of_kind((int)change->kind) == GS_TYPE_LIST;
+}
+
 static int apply_changes(struct gs_aggregate *aggregate, const struct gs_delta *delta) {
     int error = claim(aggregate, delta);
     struct gs_applying applying = {.memory = &aggregate->memory, .seen = &aggregate->context, .clock = delta->clock};
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         applying.change = &delta->changes[i];
         applying.dot = (gs_dot){.origin = delta->origin, .at = {delta->seq, delta->changes[i].index}};
+        aggregate->may_have_garbage = aggregate->may_have_garbage || may_leave_garbage(applying.change);
         if (aggregate->parts) {
             gs_parts_touch(aggregate, applying.change);
         }

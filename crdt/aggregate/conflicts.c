@@ -140,7 +140,10 @@ static int visit_types(struct visiting *visiting, const struct gs_path *path, co
 
 static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, uint32_t depth) {
     int result = 0;
-    for (struct gs_field *f = NULL; result == 0 && (f = gs_level_next_shown(map, f, depth));) {
+    for (struct gs_field *f = NULL; result == 0 && (f = gs_dot_map_next_unpacked_shown(map, f));) {
+        if (depth == 0 && gs_expiry_is_name(gs_field_name(f))) {
+            continue;
+        }
         visiting->names[depth] = gs_field_name(f);
         struct gs_path path = {.depth = depth + 1, .names = visiting->names};
         result = visit_types(visiting, &path, map, f);

@@ -12,7 +12,9 @@ bool gs_origin_decode(struct gs_decoding *decoding, gs_origin *ret_origin) {
     if (reader->error != 0) {
         return false;
     }
-    decoding->used[number] = true;
+    if (decoding->used) {
+        decoding->used[number] = true;
+    }
     *ret_origin = decoding->origins[number];
     return true;
 }
@@ -204,6 +206,7 @@ static int decode(const void *bytes, size_t length, const struct gs_memory *memo
     struct gs_reader reader;
     gs_reader_init(&reader, bytes, length);
     reader.nodes_left = UINT32_MAX; /* a state may be larger than a value; its length bounds it */
+    aggregate->may_have_garbage = true;
     decode_state(aggregate, &reader, context_only);
     int error = context_only ? reader.error : gs_reader_finish(&reader);
     if (error != 0) {

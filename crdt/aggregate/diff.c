@@ -83,7 +83,7 @@ static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struc
     struct gs_slice key = {0};
     struct gs_slice value = {0};
     bool has_key = false;
-    if (left == 0 && reader.error == 0 && gs_ordered_count(&map->fields) > GS_OPS_PER_EVENT_MAX) {
+    if (left == 0 && reader.error == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX) {
         return gs_op_list_push(&diffing->list, GS_OP_SET, path, object); /* all at once */
     }
     /* Also where it has presence: the ops may be for a later state, in which somebody has unset it. */

@@ -32,7 +32,7 @@ int gs_origins_add(struct gs_origins *origins, struct gs_memory *memory, const g
     if (at < origins->count && gs_origin_equal(&origins->list[at], origin)) {
         return 0;
     }
-    if (gs_array_grow(memory, &origins->list, origins->count, &origins->capacity, 16, sizeof(*origin)) != 0) {
+    if (gs_array_grow(memory, &origins->list, origins->count, &origins->capacity, 4, sizeof(*origin)) != 0) {
         return GS_ENOMEM;
     }
     memmove(&origins->list[at + 1], &origins->list[at], (origins->count - at) * sizeof(*origin));

@@ -2,6 +2,7 @@
 
 #include "crdt/aggregate/impl.h"
 #include "crdt/dots/root.h"
+#include "crdt/schema/alias.h"
 #include "crdt/types/board.h"
 
 #include <globalstate/json.h>
@@ -28,21 +29,12 @@ struct collection {
     struct gs_slice array;
 };
 
-struct gs_shown_name {
-    struct gs_slice name;
-    const struct gs_field *field;
-};
-
-static int compare_names(const void *a, const void *b) {
-    return gs_slice_compare(((const struct gs_shown_name *)a)->name, ((const struct gs_shown_name *)b)->name);
-}
-
 /* The fields of the root, renamed ones under all their names. */
 static int list_root(const struct gs_aggregate *aggregate, const struct gs_schema *schema, struct gs_arena *arena,
                      struct collection *collection) {
     const struct gs_dot_map *root = &aggregate->root;
     uint32_t renames = schema ? schema->rename_count : 0;
-    size_t room = gs_ordered_count(&root->fields) + (size_t)renames * GS_SCHEMA_NAMES_MAX + 1;
+    size_t room = gs_dot_map_count(root) + (size_t)renames * GS_SCHEMA_NAMES_MAX + 1;
     struct gs_shown_name *names = gs_arena_alloc(arena, room * sizeof(*names));
     uint32_t count = 0;
     if (!names) {
@@ -51,19 +43,7 @@ static int list_root(const struct gs_aggregate *aggregate, const struct gs_schem
     for (const struct gs_field *f = NULL; (f = gs_root_next_shown(root, f));) {
         names[count++] = (struct gs_shown_name){.name = gs_field_name(f), .field = f};
     }
-    for (uint32_t i = 0; i < renames; i++) {
-        const struct gs_rename *rename = &schema->renames[i];
-        for (uint32_t j = 0; j < rename->count; j++) {
-            struct gs_slice name = rename->names[j];
-            const struct gs_field *stored = gs_dot_map_shown(root, gs_rename_resolve(rename, aggregate, name));
-            if (stored && !gs_dot_map_shown(root, name)) {
-                names[count++] = (struct gs_shown_name){.name = name, .field = stored};
-            }
-        }
-    }
-    if (count > 0) {
-        qsort(names, count, sizeof(*names), compare_names);
-    }
+    count = gs_schema_list_aliases(schema, aggregate, names, count);
     collection->names = names;
     collection->type = GS_TYPE_MAP;
     collection->total = count;
@@ -147,7 +127,8 @@ static void write_some(const struct collection *collection, uint32_t from, uint3
 static bool find_name(const struct collection *collection, struct gs_slice name, uint32_t *ret_place) {
     const struct gs_shown_name key = {.name = name};
     const struct gs_shown_name *found =
-        collection->total > 0 ? bsearch(&key, collection->names, collection->total, sizeof(key), compare_names) : NULL;
+        collection->total > 0 ? bsearch(&key, collection->names, collection->total, sizeof(key), gs_shown_name_compare)
+                              : NULL;
     if (found) {
         *ret_place = (uint32_t)(found - collection->names);
     }

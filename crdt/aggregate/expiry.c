@@ -23,7 +23,7 @@ bool gs_aggregate_expiry(const struct gs_aggregate *aggregate, struct gs_expiry 
 }
 
 static bool has_only_rights(const struct gs_dot_map *map) {
-    bool only = map->presence.count == 0;
+    bool only = map->presence.count == 0 && !map->pages;
     for (const struct gs_field *f = NULL; only && (f = gs_dot_map_next_alive(map, f));) {
         only =
             f->type == GS_TYPE_MAP ? has_only_rights(f->store.map) : f->type == GS_TYPE_BOUNDED_COUNTER && !f->presence;

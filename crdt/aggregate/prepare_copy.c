@@ -86,7 +86,7 @@ static int copy_below(struct gs_dot_map *copy, const struct gs_dot_map *map, str
 
 static int copy_way(struct gs_dot_map *copy, const struct gs_dot_map *map, struct looking looking) {
     int error = copy_below(copy, map, looking);
-    bool has_more = map->presence.count > 0;
+    bool has_more = map->presence.count > 0 || map->pages;
     for (const struct gs_field *f = NULL; !has_more && (f = gs_dot_map_next_alive(map, f));) {
         has_more = !gs_dot_map_find(copy, gs_field_name(f), f->type);
     }

@@ -19,7 +19,7 @@ static int make_map(struct gs_preparing *preparing, const struct gs_path *path) 
 /* Names that the map shows and the object lacks, copied: unsetting them frees the fields. */
 static int list_surplus(struct gs_preparing *preparing, const struct gs_dot_map *map, uint32_t depth,
                         struct gs_slice object, struct gs_slice **ret_names, uint32_t *ret_count) {
-    uint32_t count = gs_ordered_count(&map->fields);
+    uint32_t count = gs_dot_map_count(map);
     struct gs_slice *names = gs_arena_alloc(preparing->arena, ((size_t)count + 1) * sizeof(*names));
     if (!names) {
         return GS_ENOMEM;
@@ -96,8 +96,7 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
     }
     int error = 0;
     bool is_part = preparing->left < SIZE_MAX; /* which brings nothing back */
-    if (map && count == 0 && gs_ordered_count(&map->fields) > GS_OPS_PER_EVENT_MAX &&
-        !(is_part && find_expiry(path, map))) {
+    if (map && count == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX && !(is_part && find_expiry(path, map))) {
         return empty_at_once(preparing, path, map);
     }
     if (!map || (count == 0 && map->presence.count == 0)) {

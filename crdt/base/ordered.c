@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-enum { FIRST_CAPACITY = 4, SCANNED_MAX = 64 /* items among which comparing pointers beats comparing keys */ };
+enum { FIRST_CAPACITY = 4 };
 
 static uint32_t chunk_count(const struct gs_ordered *ordered) {
     return ordered->chunks ? ordered->chunk_count : 1;
@@ -93,14 +93,24 @@ void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn c
 }
 
 void *gs_ordered_after_item(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key,
-                            const void *item) {
-    const struct gs_ordered_chunk *chunk = &ordered->one;
-    for (uint32_t i = 0; !ordered->chunks && chunk->count <= SCANNED_MAX && i < chunk->count; i++) {
-        if (chunk->items[i] == item) {
-            return i + 1 < chunk->count ? chunk->items[i + 1] : NULL;
-        }
+                            const void *item, uint32_t *hint) {
+    uint32_t c = *hint / GS_ORDERED_CHUNK < chunk_count(ordered) ? *hint / GS_ORDERED_CHUNK : 0;
+    const struct gs_ordered_chunk *chunk = chunk_peek(ordered, c);
+    uint32_t index = *hint % GS_ORDERED_CHUNK;
+    if (index < chunk->count && chunk->items[index] == item) {
+        index++;
+    } else if (chunk->count > 0 && chunk->items[0] == item) {
+        index = 1;
+    } else if (index == 0 || index > chunk->count || chunk->items[index - 1] != item) { /* else: a repeated call */
+        c = find_chunk(ordered, compare, key);
+        index = find_index(chunk_peek(ordered, c), compare, key, true);
     }
-    return gs_ordered_after(ordered, compare, key);
+    struct gs_ordered_cursor cursor = {.ordered = ordered, .chunk = c, .index = index};
+    void *next = gs_ordered_next(&cursor);
+    if (next) {
+        *hint = cursor.chunk * GS_ORDERED_CHUNK + cursor.index - 1;
+    }
+    return next;
 }
 
 void *gs_ordered_last(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key, bool or_equal) {

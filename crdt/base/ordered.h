@@ -40,9 +40,10 @@ void *gs_ordered_find(const struct gs_ordered *ordered, gs_ordered_compare_fn co
 
 /* The least item greater than `key`, or NULL. Safe to step with while items are inserted and removed. */
 void *gs_ordered_after(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key);
-/* The same for the key of `item`; faster if the item is in a small collection. */
+/* The same for the key of `item`, without a search while a caller iterates. `*hint` may have any value, and is set to
+ * the position of the result. */
 void *gs_ordered_after_item(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key,
-                            const void *item);
+                            const void *item, uint32_t *hint);
 
 /* The greatest item less than `key`, or equal to it if `or_equal`; NULL if there is none. */
 void *gs_ordered_last(const struct gs_ordered *ordered, gs_ordered_compare_fn compare, const void *key, bool or_equal);

@@ -1,5 +1,6 @@
 #include "crdt/dots/dot_map.h"
 
+#include "crdt/packed/pages.h"
 #include "crdt/types/type.h"
 
 #include <stddef.h>
@@ -27,12 +28,34 @@ void gs_dot_map_close(struct gs_dot_map *map, struct gs_memory *memory) {
         gs_field_free(field, memory);
     }
     gs_ordered_close(&map->fields, memory);
+    gs_pages_close(map, memory);
     gs_dot_set_close(&map->presence, memory);
     map->shown_count = 0;
 }
 
+static void unpack_all(const struct gs_dot_map *map) {
+    if (map->pages) {
+        gs_pages_unpack(map, (struct gs_slice){0}, NULL);
+    }
+}
+
 struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice name, int type) {
-    return gs_ordered_find(&map->fields, compare_field, &(struct field_key){.name = name, .type = type});
+    const struct field_key key = {.name = name, .type = type};
+    struct gs_field *field = gs_ordered_find(&map->fields, compare_field, &key);
+    if (field || !map->pages) {
+        return field;
+    }
+    gs_pages_unpack(map, name, &name);
+    return gs_ordered_find(&map->fields, compare_field, &key);
+}
+
+uint32_t gs_dot_map_count(const struct gs_dot_map *map) {
+    return gs_ordered_count(&map->fields) + (map->pages ? map->pages->fields : 0);
+}
+
+struct gs_ordered_cursor gs_dot_map_cursor(const struct gs_dot_map *map) {
+    unpack_all(map);
+    return (struct gs_ordered_cursor){.ordered = &map->fields};
 }
 
 struct gs_ordered_cursor gs_dot_map_seek(const struct gs_dot_map *map, struct gs_slice name, int type) {
@@ -44,8 +67,7 @@ struct gs_field *gs_dot_map_find_alive(const struct gs_dot_map *map, struct gs_s
     return field && gs_field_is_alive(field) ? field : NULL;
 }
 
-/* An empty one that is in no map. */
-static struct gs_field *new_field(struct gs_memory *memory, struct gs_slice name, int type) {
+struct gs_field *gs_field_new(struct gs_memory *memory, struct gs_slice name, int type) {
     struct gs_field *field = gs_memory_alloc(memory, offsetof(struct gs_field, name) + name.length);
     if (!field) {
         return NULL;
@@ -80,20 +102,11 @@ struct gs_field *gs_dot_map_obtain(struct gs_dot_map *map, struct gs_memory *mem
     if (field) {
         return field;
     }
-    field = new_field(memory, name, type);
+    field = gs_field_new(memory, name, type);
     if (!field) {
         return NULL;
     }
     if (gs_dot_map_attach(map, memory, field) != 0) {
-        gs_field_free(field, memory);
-        return NULL;
-    }
-    return field;
-}
-
-struct gs_field *gs_dot_map_append(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type) {
-    struct gs_field *field = new_field(memory, name, type);
-    if (field && gs_ordered_append(&map->fields, memory, field) != 0) {
         gs_field_free(field, memory);
         return NULL;
     }
@@ -107,18 +120,29 @@ void gs_dot_map_prune(struct gs_dot_map *map, struct gs_memory *memory, struct g
     }
 }
 
-struct gs_field *gs_dot_map_next(const struct gs_dot_map *map, const struct gs_field *field) {
+struct gs_field *gs_dot_map_next_unpacked(const struct gs_dot_map *map, const struct gs_field *field) {
     if (!field) {
         return gs_ordered_next(&(struct gs_ordered_cursor){.ordered = &map->fields});
     }
     struct field_key key = key_of(field);
-    return gs_ordered_after_item(&map->fields, compare_field, &key, field);
+    /* Several threads may read an aggregate that is in no packer. */
+    uint32_t hint = __atomic_load_n(&map->hint, __ATOMIC_RELAXED);
+    struct gs_field *next = gs_ordered_after_item(&map->fields, compare_field, &key, field, &hint);
+    if (next) {
+        __atomic_store_n(&((struct gs_dot_map *)map)->hint, hint, __ATOMIC_RELAXED);
+    }
+    return next;
+}
+
+struct gs_field *gs_dot_map_next(const struct gs_dot_map *map, const struct gs_field *field) {
+    unpack_all(map);
+    return gs_dot_map_next_unpacked(map, field);
 }
 
 /* The least field from `field` on that is alive. */
 static struct gs_field *first_alive(const struct gs_dot_map *map, struct gs_field *field) {
     while (field && !gs_field_is_alive(field)) {
-        field = gs_dot_map_next(map, field);
+        field = gs_dot_map_next_unpacked(map, field);
     }
     return field;
 }
@@ -134,13 +158,18 @@ static struct gs_field *if_named(struct gs_field *field, struct gs_slice name) {
 struct gs_field *gs_dot_map_next_named(const struct gs_dot_map *map, struct gs_slice name,
                                        const struct gs_field *field) {
     struct field_key key = {.name = name, .type = field ? field->type : -1};
+    struct gs_field *next = if_named(gs_ordered_after(&map->fields, compare_field, &key), name);
+    if (next || field || !map->pages) {
+        return next;
+    }
+    gs_pages_unpack(map, name, &name);
     return if_named(gs_ordered_after(&map->fields, compare_field, &key), name);
 }
 
 /* Looks at fields of that name only: behind it may lie 100,000 that are cancelled and still remembered. */
 static struct gs_field *next_type(const struct gs_dot_map *map, struct gs_slice name, const struct gs_field *before) {
     struct gs_field *field =
-        before ? if_named(gs_dot_map_next(map, before), name) : gs_dot_map_next_named(map, name, NULL);
+        before ? if_named(gs_dot_map_next_unpacked(map, before), name) : gs_dot_map_next_named(map, name, NULL);
     while (field && !gs_field_is_alive(field)) {
         field = gs_dot_map_next_named(map, name, field);
     }
@@ -177,12 +206,17 @@ struct gs_field *gs_dot_map_next_type(const struct gs_dot_map *map, const struct
     return next_type(map, gs_field_name(field), field);
 }
 
-struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struct gs_field *field) {
-    struct gs_field *next = gs_dot_map_next(map, field);
+struct gs_field *gs_dot_map_next_unpacked_shown(const struct gs_dot_map *map, const struct gs_field *field) {
+    struct gs_field *next = gs_dot_map_next_unpacked(map, field);
     while (field && if_named(next, gs_field_name(field))) {
-        next = gs_dot_map_next(map, next);
+        next = gs_dot_map_next_unpacked(map, next);
     }
     return first_alive(map, next);
+}
+
+struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struct gs_field *field) {
+    unpack_all(map);
+    return gs_dot_map_next_unpacked_shown(map, field);
 }
 
 uint32_t gs_dot_map_count_shown(struct gs_dot_map *map) {
@@ -193,13 +227,13 @@ uint32_t gs_dot_map_count_shown(struct gs_dot_map *map) {
 }
 
 bool gs_dot_map_is_empty(const struct gs_dot_map *map) {
-    return map->presence.count == 0 && map->season == 0 && gs_ordered_is_empty(&map->fields);
+    return map->presence.count == 0 && map->season == 0 && !map->pages && gs_ordered_is_empty(&map->fields);
 }
 
 bool gs_dot_map_is_alive(const struct gs_dot_map *map) {
     struct gs_ordered_cursor cursor = {.ordered = &map->fields};
     const struct gs_field *field = NULL;
-    bool alive = map->presence.count > 0;
+    bool alive = map->presence.count > 0 || map->pages;
     while (!alive && (field = gs_ordered_next(&cursor))) {
         alive = gs_field_is_alive(field);
     }
@@ -211,6 +245,7 @@ int gs_dot_map_join(struct gs_dot_map *map, const struct gs_dot_map *other, cons
     if (gs_dot_set_join(&map->presence, &other->presence, joining) != 0) {
         return GS_ENOMEM;
     }
+    unpack_all(other);
     /* Fields of ours that the other lacks are joined with the empty store: what the other has seen goes. */
     struct gs_field *next = gs_dot_map_next(map, NULL);
     while (next) {

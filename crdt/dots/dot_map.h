@@ -3,7 +3,9 @@
  *
  * A field that holds nothing is pruned. A field may hold something and yet not be alive: bookkeeping such as cancelled
  * counter marks, which only the full encoding shows. Nesting is bounded by GS_PATH_DEPTH_MAX wherever fields are
- * created. */
+ * created.
+ *
+ * Fields may be packed (crdt/packed). A lookup unpacks the name, and an iteration unpacks the whole map. */
 #ifndef GS_CRDT_DOT_MAP_H
 #define GS_CRDT_DOT_MAP_H
 
@@ -13,14 +15,17 @@
 
 #include <globalstate/delta.h>
 
+struct gs_pages;
 struct gs_ranking;
 
 struct gs_dot_map {
     struct gs_dot_set presence;
-    struct gs_ordered fields;   /* of struct gs_field, owned, by (name, type) */
+    struct gs_ordered fields;   /* of struct gs_field, owned, by (name, type); without the packed ones */
+    struct gs_pages *pages;     /* owned: the packed fields, or NULL; a leaderboard has none */
     struct gs_ranking *ranking; /* owned by the type: of a large leaderboard's members; else NULL */
     uint32_t season;            /* of a leaderboard: all of its fields are of it */
     uint32_t shown_count;       /* cached by gs_dot_map_count_shown; 0: unknown */
+    uint32_t hint;              /* where the last iteration stands (gs_ordered_after_item) */
 };
 
 /* What a field holds; which member, its type says. Zero is the empty store, except for a map and a leaderboard. */
@@ -52,6 +57,8 @@ static inline struct gs_slice gs_field_name(const struct gs_field *field) {
 bool gs_field_is_alive(const struct gs_field *field);
 /* True if it holds nothing at all, bookkeeping included. */
 bool gs_field_is_empty(const struct gs_field *field);
+/* An empty field that is in no map; NULL when out of memory. */
+struct gs_field *gs_field_new(struct gs_memory *memory, struct gs_slice name, int type);
 void gs_field_free(struct gs_field *field, struct gs_memory *memory);
 /* field := field ⊔ other; `other` NULL: the empty one. 0 or GS_ENOMEM (then partly done). */
 int gs_field_join_with(struct gs_field *field, const struct gs_field *other, const struct gs_joining *joining);
@@ -61,10 +68,12 @@ void gs_field_retain(struct gs_field *field, struct gs_memory *memory, const str
 void gs_dot_map_close(struct gs_dot_map *map, struct gs_memory *memory);
 /* The field, alive or not, or NULL. */
 struct gs_field *gs_dot_map_find(const struct gs_dot_map *map, struct gs_slice name, int type);
-/* Stands before that field, or where it would be. */
+/* The number of fields, alive or not. */
+uint32_t gs_dot_map_count(const struct gs_dot_map *map);
+/* A cursor over all fields. */
+struct gs_ordered_cursor gs_dot_map_cursor(const struct gs_dot_map *map);
+/* Stands before that field, or where it would be, among the fields that are not packed. */
 struct gs_ordered_cursor gs_dot_map_seek(const struct gs_dot_map *map, struct gs_slice name, int type);
-/* A new field behind all that are there, for who reads them in their order; NULL when out of memory. */
-struct gs_field *gs_dot_map_append(struct gs_dot_map *map, struct gs_memory *memory, struct gs_slice name, int type);
 /* The field if it is alive, or NULL. */
 struct gs_field *gs_dot_map_find_alive(const struct gs_dot_map *map, struct gs_slice name, int type);
 /* The field, created empty if need be; NULL when out of memory. gs_dot_map_prune it if nothing gets into it. */
@@ -93,6 +102,9 @@ int gs_dot_map_copy_named(struct gs_dot_map *map, struct gs_memory *memory, cons
 struct gs_field *gs_dot_map_next_type(const struct gs_dot_map *map, const struct gs_field *field);
 /* The next name's shown field (the first name's if NULL), or NULL. */
 struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struct gs_field *field);
+/* As gs_dot_map_next and gs_dot_map_next_shown, but they skip the packed fields. */
+struct gs_field *gs_dot_map_next_unpacked(const struct gs_dot_map *map, const struct gs_field *field);
+struct gs_field *gs_dot_map_next_unpacked_shown(const struct gs_dot_map *map, const struct gs_field *field);
 /* The number of names that are shown. The first call counts them. Applying changes maintains the result and a join
  * discards it, so the map must not be edited in another way afterwards. */
 uint32_t gs_dot_map_count_shown(struct gs_dot_map *map);

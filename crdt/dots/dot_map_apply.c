@@ -121,7 +121,7 @@ static const struct gs_field *collect_next(struct gs_ordered_cursor *cursor, str
 
 int gs_dot_map_collect(const struct gs_dot_map *map, struct gs_collecting *collecting, struct gs_cleared *ret_cleared) {
     uint32_t dot_count = map->presence.count;
-    size_t room = (size_t)gs_ordered_count(&map->fields) + 1;
+    size_t room = (size_t)gs_dot_map_count(map) + 1;
     size_t most = collecting->left / GS_COLLECTED_NODE + 2;
     room = room < most ? room : most;
     struct gs_cleared *children = gs_arena_alloc(collecting->arena, room * sizeof(*children));
@@ -133,7 +133,7 @@ int gs_dot_map_collect(const struct gs_dot_map *map, struct gs_collecting *colle
     }
     uint32_t count = 0;
     int error = 0;
-    struct gs_ordered_cursor cursor = {.ordered = &map->fields};
+    struct gs_ordered_cursor cursor = gs_dot_map_cursor(map);
     while (collecting->left > 0 && collect_next(&cursor, collecting, &children[count], &error) && error == 0) {
         count++;
     }

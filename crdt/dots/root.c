@@ -21,5 +21,5 @@ struct gs_field *gs_root_next_shown(const struct gs_dot_map *root, const struct 
 }
 
 bool gs_root_is_alive(const struct gs_dot_map *root) {
-    return root->presence.count > 0 || gs_root_next_shown(root, NULL);
+    return root->presence.count > 0 || root->pages || gs_root_next_shown(root, NULL);
 }

@@ -42,7 +42,7 @@ static int clean_part(struct gs_aggregate *aggregate, struct gs_range *part, con
     return error;
 }
 
-int gs_aggregate_compact_parts(struct gs_aggregate *aggregate, bool keep_places, size_t most, size_t *spent) {
+static int compact_parts(struct gs_aggregate *aggregate, bool keep_places, size_t most, size_t *spent) {
     const struct gs_compacting compacting = {
         .memory = &aggregate->memory, .stable = &aggregate->context, .all = true, .keep_places = keep_places};
     int error = gs_aggregate_refresh(aggregate, most, spent);
@@ -63,4 +63,13 @@ int gs_aggregate_compact_parts(struct gs_aggregate *aggregate, bool keep_places,
         }
     }
     return error == 0 && aggregate->parts->stale ? GS_EBUSY : error;
+}
+
+int gs_aggregate_compact_parts(struct gs_aggregate *aggregate, bool keep_places, size_t most, size_t *spent) {
+    if (keep_places && !aggregate->may_have_garbage) {
+        return 0;
+    }
+    int error = compact_parts(aggregate, keep_places, most, spent);
+    aggregate->may_have_garbage = error != 0;
+    return error;
 }

@@ -2,6 +2,7 @@
  * its shape follows from the state alone and a change leaves all other nodes as they are (Auvolat & Taïani, "Merkle
  * Search Trees", SRDS 2019). Made of the parts, or without them in one walk. */
 #include "crdt/aggregate/state_format.h"
+#include "crdt/packed/pages.h"
 #include "crdt/parts/parts.h"
 
 #include <sodium.h>
@@ -134,21 +135,25 @@ static uint64_t count_entries(const struct gs_dot_map *map, uint64_t count) {
     struct gs_ordered_cursor cursor = {.ordered = &map->fields};
     const struct gs_field *field = NULL;
     count += map->presence.count > 0 || map->season > 0;
+    count += map->pages ? map->pages->entries : 0;
     while (count <= GS_PARTS_ENTRIES && (field = gs_ordered_next(&cursor))) {
-        if (!gs_type_is_walked(field->type)) {
-            count += gs_field_is_alive(field);
-            continue;
-        }
-        count += field->presence != NULL;
-        count = field->type == GS_TYPE_SET ? count + gs_ordered_count(&field->store.elements)
-                                           : count_entries(field->store.map, count);
+        count = gs_field_add_entries(field, count);
     }
     return count;
 }
 
+uint64_t gs_field_add_entries(const struct gs_field *field, uint64_t count) {
+    if (!gs_type_is_walked(field->type)) {
+        return count + gs_field_is_alive(field);
+    }
+    count += field->presence != NULL;
+    return field->type == GS_TYPE_SET ? count + gs_ordered_count(&field->store.elements)
+                                      : count_entries(field->store.map, count);
+}
+
 bool gs_aggregate_has_fingerprint(const struct gs_aggregate *aggregate) {
     const struct gs_parts *parts = aggregate->parts;
-    if (gs_aggregate_bytes(aggregate) < GS_PARTS_BYTES_MIN) {
+    if (!aggregate->packing && gs_aggregate_bytes(aggregate) < GS_PARTS_BYTES_MIN) {
         return false;
     }
     return (parts && !parts->stale ? parts->entries : count_entries(&aggregate->root, 0)) > GS_PARTS_ENTRIES;

@@ -1,6 +1,7 @@
 #include "crdt/parts/walk.h"
 
 #include "crdt/aggregate/impl.h"
+#include "crdt/packed/pages.h"
 
 #include <string.h>
 
@@ -61,7 +62,26 @@ static int walk_field(struct walk *walk, const struct gs_field *field, struct gs
     return result;
 }
 
+/* Unpacks the fields of the map that are within the walk's range. */
+static void unpack_range(const struct walk *walk, const struct gs_dot_map *map, struct gs_slice from) {
+    size_t length = walk->key.length;
+    struct gs_slice until = walk->until;
+    int type = 0;
+    bool ends_here = until.length > length && until.bytes[length] == GS_KEY_BELOW &&
+                     (length == 0 || memcmp(until.bytes, walk->key.bytes, length) == 0);
+    struct gs_slice first = from.length > 0 ? gs_key_take(&from, &type) : from;
+    struct gs_slice last = {0};
+    if (ends_here) {
+        until = gs_slice_make(until.bytes + length, until.length - length);
+        last = gs_key_take(&until, &type);
+    }
+    gs_pages_unpack(map, first, ends_here ? &last : NULL);
+}
+
 static int walk_fields(struct walk *walk, const struct gs_dot_map *map, struct gs_slice from) {
+    if (map->pages) {
+        unpack_range(walk, map, from);
+    }
     struct gs_ordered_cursor cursor = {.ordered = &map->fields};
     const struct gs_field *first = NULL;
     const struct gs_field *field = NULL;
@@ -132,7 +152,7 @@ static void encode_head(const struct gs_item *item, const struct gs_encoding *en
     if (item->map) {
         gs_write_array(encoding->out, 2);
         encode_own(item, encoding);
-        gs_write_array(encoding->out, gs_ordered_count(&item->map->fields));
+        gs_write_array(encoding->out, gs_dot_map_count(item->map));
     } else if (item->field) {
         gs_write_array(encoding->out, 2 * gs_ordered_count(&item->field->store.elements));
     }

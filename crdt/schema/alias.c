@@ -1,4 +1,6 @@
 /* Renamed fields between clients and the state: paths, ops and documents may use any name, and documents show all. */
+#include "crdt/schema/alias.h"
+#include "crdt/aggregate/impl.h"
 #include "crdt/encoding/number.h"
 
 #include <globalstate/fields.h>
@@ -180,18 +182,39 @@ int gs_schema_add_names(const struct gs_schema *schema, struct gs_slice map, str
     return list ? out->failed : GS_ENOMEM;
 }
 
+int gs_shown_name_compare(const void *a, const void *b) {
+    return gs_slice_compare(((const struct gs_shown_name *)a)->name, ((const struct gs_shown_name *)b)->name);
+}
+
+uint32_t gs_schema_list_aliases(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
+                                struct gs_shown_name *names, uint32_t count) {
+    const struct gs_dot_map *root = &aggregate->root;
+    for (uint32_t i = 0; schema && i < schema->rename_count; i++) {
+        const struct gs_rename *rename = &schema->renames[i];
+        for (uint32_t j = 0; j < rename->count; j++) {
+            struct gs_slice name = rename->names[j];
+            const struct gs_field *stored = gs_dot_map_shown(root, gs_rename_resolve(rename, aggregate, name));
+            if (stored && !gs_dot_map_shown(root, name)) {
+                names[count++] = (struct gs_shown_name){.name = name, .field = stored};
+            }
+        }
+    }
+    if (count > 0) {
+        qsort(names, count, sizeof(*names), gs_shown_name_compare);
+    }
+    return count;
+}
+
 int gs_schema_write_json(const struct gs_schema *schema, const struct gs_aggregate *aggregate, struct gs_buffer *out) {
     if (!has_renames(schema)) {
         return gs_aggregate_write_json(aggregate, out);
     }
-    struct gs_buffer value = {0};
-    struct gs_buffer shown = {0};
-    int error = gs_aggregate_write_value(aggregate, &value);
-    error = error != 0 ? error : gs_schema_add_names(schema, gs_slice_make(value.bytes, value.length), &shown);
-    if (error == 0) {
-        gs_json_write(gs_slice_make(shown.bytes, shown.length), out);
+    size_t size = (size_t)schema->rename_count * GS_SCHEMA_NAMES_MAX * sizeof(struct gs_shown_name);
+    struct gs_shown_name *aliases = gs_memory_alloc(NULL, size);
+    if (!aliases) {
+        return GS_ENOMEM;
     }
-    gs_buffer_close(&value);
-    gs_buffer_close(&shown);
-    return error != 0 ? error : out->failed;
+    gs_root_write_json(&aggregate->root, aliases, gs_schema_list_aliases(schema, aggregate, aliases, 0), out);
+    gs_memory_free(NULL, aliases, size);
+    return out->failed;
 }

@@ -128,6 +128,10 @@ static bool is_alive(const union gs_store *store) {
     return on || count_alive(&store->counter) > 0;
 }
 
+static bool is_settled(const union gs_store *store) {
+    return !store->counter.once && count_alive(&store->counter) == store->counter.count;
+}
+
 /* A tally that the other side has seen (its newest increment is in the other's context) and yet does not hold was
  * cancelled there, and its marks dropped since. */
 static bool was_dropped(const struct gs_tally *tally, const struct gs_counter *other, const struct gs_context *seen) {
@@ -551,6 +555,7 @@ const struct gs_type_ops gs_type_counter = {
     .is_alive = is_alive,
     .join = join,
     .compact = compact,
+    .is_settled = is_settled,
     .write_value = write_value,
     .write_json = write_json,
     .encode = encode,

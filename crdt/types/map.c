@@ -3,6 +3,7 @@
  * with the path to it. One name with two types is a conflict (type_precedence): both are kept, the least type number is
  * shown. Store: struct gs_dot_map. */
 #include "crdt/dots/root.h"
+#include "crdt/packed/pages.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
@@ -23,18 +24,6 @@ static void write_fields(const struct gs_dot_map *map, next_fn next, struct gs_b
     }
 }
 
-static void write_fields_json(const struct gs_dot_map *map, next_fn next, struct gs_buffer *out) {
-    const char *separator = "{";
-    for (struct gs_field *f = next(map, NULL); f; f = next(map, f)) {
-        gs_buffer_text(out, separator);
-        gs_json_write_string(f->name, f->name_length, out);
-        gs_buffer_byte(out, ':');
-        gs_field_ops(f)->write_json(&f->store, out);
-        separator = ",";
-    }
-    gs_buffer_text(out, *separator == '{' ? "{}" : "}");
-}
-
 /* The fields that are shown, one after the other: of each name the first that is alive. */
 static const struct gs_field *step(struct gs_ordered_cursor *cursor, const struct gs_field *before) {
     const struct gs_field *field = gs_ordered_next(cursor);
@@ -47,7 +36,7 @@ static const struct gs_field *step(struct gs_ordered_cursor *cursor, const struc
 
 static uint32_t count_entries(const union gs_store *store) {
     struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
-    uint32_t count = 0;
+    uint32_t count = store->map->pages ? store->map->pages->fields : 0;
     for (const struct gs_field *f = NULL; (f = step(&cursor, f));) {
         count++;
     }
@@ -55,7 +44,7 @@ static uint32_t count_entries(const union gs_store *store) {
 }
 
 static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
-    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
     struct gs_slice name;
     uint32_t place = 0;
     if (!gs_text_read(value, &name) || !gs_dot_map_shown(store->map, name)) {
@@ -77,7 +66,7 @@ void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, stru
 }
 
 static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
-    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
     const struct gs_field *field = NULL;
     for (uint32_t i = 0; i < from + count && (field = step(&cursor, field)); i++) {
         if (i >= from) {
@@ -88,7 +77,7 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
 
 /* The key is the name before the gap. */
 static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
-    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
     const struct gs_field *last = step(&cursor, NULL);
     for (uint32_t i = 1; i < place; i++) {
         last = step(&cursor, last);
@@ -97,7 +86,7 @@ static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *
 }
 
 static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
-    struct gs_ordered_cursor cursor = {.ordered = &store->map->fields};
+    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
     uint32_t place = 0;
     for (const struct gs_field *f = NULL; (f = step(&cursor, f)) && gs_slice_compare(gs_field_name(f), key) <= 0;) {
         place++;
@@ -113,16 +102,57 @@ static void write_value(const union gs_store *store, struct gs_buffer *out) {
     write_fields(store->map, gs_dot_map_next_shown, out);
 }
 
+void gs_map_write_member(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out) {
+    gs_buffer_byte(out, ',');
+    gs_json_write_string(name.bytes, name.length, out);
+    gs_buffer_byte(out, ':');
+    gs_field_ops(field)->write_json(&field->store, out);
+}
+
+/* Merges the unpacked fields, the packed ones and the aliases. The first member's comma becomes the opening brace. */
+static void write_object(const struct gs_dot_map *map, bool is_root, const struct gs_shown_name *aliases,
+                         uint32_t alias_count, struct gs_buffer *out) {
+    struct gs_ordered_cursor cursor = {.ordered = &map->fields};
+    struct gs_slot slot = {0};
+    size_t begin = out->length;
+    for (const struct gs_field *field = step(&cursor, NULL); field || alias_count > 0;) {
+        struct gs_shown_name member;
+        if (alias_count > 0 && (!field || gs_slice_compare(aliases->name, gs_field_name(field)) < 0)) {
+            member = *aliases++;
+            alias_count--;
+        } else {
+            member = (struct gs_shown_name){.name = gs_field_name(field), .field = field};
+            field = step(&cursor, field);
+        }
+        if (map->pages) {
+            gs_pages_copy(map->pages, GS_PAGE_JSON, &slot, &member.name, out);
+        }
+        if (!is_root || !gs_expiry_is_name(member.name)) {
+            gs_map_write_member(member.name, member.field, out);
+        }
+    }
+    if (map->pages) {
+        gs_pages_copy(map->pages, GS_PAGE_JSON, &slot, NULL, out);
+    }
+    if (out->length > begin) {
+        out->bytes[begin] = '{';
+    } else {
+        gs_buffer_byte(out, '{');
+    }
+    gs_buffer_byte(out, '}');
+}
+
 static void write_json(const union gs_store *store, struct gs_buffer *out) {
-    write_fields_json(store->map, gs_dot_map_next_shown, out);
+    write_object(store->map, false, NULL, 0, out);
 }
 
 void gs_root_write_value(const struct gs_dot_map *root, struct gs_buffer *out) {
     write_fields(root, gs_root_next_shown, out);
 }
 
-void gs_root_write_json(const struct gs_dot_map *root, struct gs_buffer *out) {
-    write_fields_json(root, gs_root_next_shown, out);
+void gs_root_write_json(const struct gs_dot_map *root, const struct gs_shown_name *aliases, uint32_t alias_count,
+                        struct gs_buffer *out) {
+    write_object(root, true, aliases, alias_count, out);
 }
 
 static bool has(const union gs_store *store, struct gs_slice value) {

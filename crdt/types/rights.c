@@ -79,16 +79,15 @@ static int visit_counter(struct visiting *visiting, const struct gs_path *path, 
 
 static int visit_map(struct visiting *visiting, const struct gs_dot_map *map, uint32_t depth) {
     int result = 0;
-    for (struct gs_field *f = gs_dot_map_next_alive(map, NULL); f && result == 0; f = gs_dot_map_next_alive(map, f)) {
+    for (struct gs_field *f = NULL; result == 0 && (f = gs_dot_map_next_unpacked_shown(map, f));) {
         visiting->names[depth] = gs_field_name(f);
         struct gs_path path = {.depth = depth + 1, .names = visiting->names};
-        if (f->type == GS_TYPE_MAP) {
-            /* Of one name the map comes first, and paths before those that they begin. */
-            struct gs_field *counter = gs_dot_map_find_alive(map, gs_field_name(f), GS_TYPE_BOUNDED_COUNTER);
-            result = counter ? visit_counter(visiting, &path, counter) : 0;
-            result = result != 0 ? result : visit_map(visiting, f->store.map, depth + 1);
-        } else if (f->type == GS_TYPE_BOUNDED_COUNTER && !gs_dot_map_find_alive(map, gs_field_name(f), GS_TYPE_MAP)) {
-            result = visit_counter(visiting, &path, f);
+        /* Of one name the map comes first, and paths before those that they begin. */
+        for (const struct gs_field *g = f; g && result == 0; g = gs_dot_map_next_type(map, g)) {
+            result = g->type == GS_TYPE_BOUNDED_COUNTER ? visit_counter(visiting, &path, g) : 0;
+        }
+        if (result == 0 && f->type == GS_TYPE_MAP) {
+            result = visit_map(visiting, f->store.map, depth + 1);
         }
     }
     return result;

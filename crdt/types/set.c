@@ -113,6 +113,11 @@ static bool has(const union gs_store *store, struct gs_slice value) {
     return gs_elements_find_same(&store->elements, value) != NULL;
 }
 
+static bool is_settled(const union gs_store *store) {
+    (void)store;
+    return true;
+}
+
 const struct gs_type_ops gs_type_set = {
     .name = "set",
     .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
@@ -125,6 +130,7 @@ const struct gs_type_ops gs_type_set = {
     .is_alive = is_alive,
     .join = join,
     .retain = retain,
+    .is_settled = is_settled,
     .entries = &places,
     .write_value = write_value,
     .write_json = write_json,

@@ -13,6 +13,10 @@ bool gs_store_fun_is_alive(const union gs_store *store) {
     return store->fun.count > 0;
 }
 
+bool gs_store_fun_is_settled(const union gs_store *store) {
+    return store->fun.count <= 1;
+}
+
 int gs_store_fun_join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining) {
     return gs_dot_fun_join(&store->fun, &other->fun, joining);
 }

@@ -1,5 +1,6 @@
 /* The functions that maps and leaderboards share: a DotMap as a store. */
 #include "crdt/delta/path.h"
+#include "crdt/packed/pages.h"
 #include "crdt/types/type.h"
 
 #include <string.h>
@@ -34,11 +35,11 @@ void gs_store_map_retain(union gs_store *store, struct gs_memory *memory, const 
 
 void gs_store_map_compact(union gs_store *store, const struct gs_compacting *compacting) {
     struct gs_dot_map *map = store->map;
-    struct gs_field *next = gs_dot_map_next(map, NULL);
+    struct gs_field *next = gs_dot_map_next_unpacked(map, NULL);
     map->shown_count = 0;
     while (next) {
         struct gs_field *field = next;
-        next = gs_dot_map_next(map, field);
+        next = gs_dot_map_next_unpacked(map, field);
         if (gs_field_ops(field)->compact) {
             gs_field_ops(field)->compact(&field->store, compacting);
         }
@@ -61,7 +62,7 @@ void gs_field_encode_name(const struct gs_field *field, struct gs_buffer *out) {
     gs_write_uint(out, field->type);
 }
 
-static void encode_field(const struct gs_field *field, const struct gs_encoding *encoding) {
+void gs_field_encode(const struct gs_field *field, const struct gs_encoding *encoding) {
     gs_field_encode_name(field, encoding->out);
     gs_field_ops(field)->encode(&field->store, encoding);
     if (field->presence) {
@@ -100,8 +101,20 @@ void gs_store_map_encode(const union gs_store *store, const struct gs_encoding *
     gs_write_array(out, 2);
     gs_store_map_encode_own(map, encoding);
     size_t at = out->length;
+    struct gs_slot slot = {0};
+    if (map->pages && (encoding->used || !gs_packing_has_origins(map->pages->packing, encoding->origins))) {
+        cursor = gs_dot_map_cursor(map);
+    }
     for (; (field = next_encoded(&cursor, encoding->form)); count++) {
-        encode_field(field, encoding);
+        if (map->pages) {
+            struct gs_slice name = gs_field_name(field);
+            gs_pages_copy(map->pages, GS_PAGE_STATE, &slot, &name, out);
+        }
+        gs_field_encode(field, encoding);
+    }
+    if (map->pages) {
+        gs_pages_copy(map->pages, GS_PAGE_STATE, &slot, NULL, out);
+        count += map->pages->fields;
     }
     put_count(count, at, out);
 }
@@ -138,6 +151,38 @@ static void decode_presence(struct gs_field *field, struct gs_decoding *decoding
     }
 }
 
+struct gs_field *gs_field_decode(struct gs_decoding *decoding, bool (*holds)(int type)) {
+    struct gs_reader *reader = decoding->reader;
+    uint32_t length = gs_read_array(reader, UINT32_MAX);
+    struct gs_slice name = gs_read_str(reader, GS_NAME_BYTES_MAX);
+    int type = (int)gs_read_u32(reader, UINT8_MAX);
+    if (reader->error != 0) {
+        return NULL;
+    }
+    bool fits = holds ? length == 3 && holds(type) : (length == 3 || length == 4) && gs_type_find(type);
+    if (!fits || !gs_name_valid(name)) {
+        gs_reader_fail(reader, GS_EFORMAT);
+        return NULL;
+    }
+    struct gs_field *field = gs_field_new(decoding->memory, name, type);
+    if (!field) {
+        gs_reader_fail(reader, GS_ENOMEM);
+        return NULL;
+    }
+    gs_field_ops(field)->decode(&field->store, decoding);
+    if (length > 3) {
+        decode_presence(field, decoding);
+    }
+    if (gs_field_is_empty(field)) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+    if (reader->error != 0) {
+        gs_field_free(field, decoding->memory);
+        return NULL;
+    }
+    return field;
+}
+
 void gs_store_map_decode(union gs_store *store, struct gs_decoding *decoding, bool (*holds)(int type)) {
     struct gs_reader *reader = decoding->reader;
     gs_read_array_exact(reader, 2);
@@ -154,28 +199,17 @@ void gs_store_map_decode(union gs_store *store, struct gs_decoding *decoding, bo
     const struct gs_field *before = NULL;
     decoding->depth++;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
-        uint32_t length = gs_read_array(reader, UINT32_MAX);
-        struct gs_slice name = gs_read_str(reader, GS_NAME_BYTES_MAX);
-        int type = (int)gs_read_u32(reader, UINT8_MAX);
-        if (reader->error != 0) {
-            break;
-        }
-        bool fits = holds ? length == 3 && holds(type) : (length == 3 || length == 4) && gs_type_find(type);
-        if (!fits || !gs_name_valid(name) || !in_order(before, name, type)) {
-            gs_reader_fail(reader, GS_EFORMAT);
-            break;
-        }
-        struct gs_field *field = gs_dot_map_append(store->map, decoding->memory, name, type);
+        struct gs_field *field = gs_field_decode(decoding, holds);
         if (!field) {
-            gs_reader_fail(reader, GS_ENOMEM);
             break;
         }
-        gs_field_ops(field)->decode(&field->store, decoding);
-        if (length > 3) {
-            decode_presence(field, decoding);
-        }
-        if (gs_field_is_empty(field)) {
-            gs_reader_fail(reader, GS_EFORMAT);
+        int error = in_order(before, gs_field_name(field), field->type)
+                        ? gs_ordered_append(&store->map->fields, decoding->memory, field)
+                        : GS_EFORMAT;
+        if (error != 0) {
+            gs_field_free(field, decoding->memory);
+            gs_reader_fail(reader, error);
+            break;
         }
         before = field;
     }

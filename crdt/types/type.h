@@ -181,7 +181,7 @@ struct gs_decoding {
     struct gs_reader *reader;
     struct gs_memory *memory;
     const gs_origin *origins;
-    bool *used; /* by number: something refers to this origin */
+    bool *used; /* by number, NULL if nobody asks: something refers to this origin */
     uint32_t origin_count;
     bool is_unsorted; /* the origins; nor need all be used */
     const struct gs_context *context;
@@ -284,6 +284,8 @@ struct gs_type_ops {
 
     /* Drops bookkeeping; values and canonical form stay. Optional. */
     void (*compact)(union gs_store *store, const struct gs_compacting *compacting);
+    /* True if the store has no conflict, rights or bookkeeping, so that it may be packed. Optional: never. */
+    bool (*is_settled)(const union gs_store *store);
 
     const struct gs_type_entries *entries; /* of collections; optional */
     /* True if this value is in what is shown: an element, a member, a name. Optional: the shown value is searched. */
@@ -368,6 +370,9 @@ struct gs_dot_set *gs_field_obtain_presence(struct gs_field *field, struct gs_me
 void gs_state_encode_head(const struct gs_aggregate *aggregate, uint32_t version, const struct gs_origins *origins,
                           struct gs_buffer *out);
 void gs_field_encode_name(const struct gs_field *field, struct gs_buffer *out);
+/* A whole field. Decoding returns one that is in no map, or NULL after an error; `holds` as for gs_store_map_decode. */
+void gs_field_encode(const struct gs_field *field, const struct gs_encoding *encoding);
+struct gs_field *gs_field_decode(struct gs_decoding *decoding, bool (*holds)(int type));
 void gs_context_encode(const struct gs_context *context, const struct gs_encoding *encoding);
 /* Dots of a state encoding. */
 void gs_dots_encode(const gs_dot *dots, uint32_t count, const struct gs_encoding *encoding);
@@ -394,10 +399,20 @@ gs_dot gs_dot_read_key(struct gs_reader *reader);
 
 /* Appends {"key":…,"value":…} of a map's field, under the name that it is shown by. */
 void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out);
+/* Appends ,"name":value. */
+void gs_map_write_member(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out);
 
 /* What an aggregate shows, written as a map is: of its root, without what is the aggregate's own (expiry.h). */
 void gs_root_write_value(const struct gs_dot_map *root, struct gs_buffer *out);
-void gs_root_write_json(const struct gs_dot_map *root, struct gs_buffer *out);
+
+struct gs_shown_name {
+    struct gs_slice name;
+    const struct gs_field *field;
+};
+
+/* `aliases` are further members, sorted by name; the root shows none of these names itself. */
+void gs_root_write_json(const struct gs_dot_map *root, const struct gs_shown_name *aliases, uint32_t alias_count,
+                        struct gs_buffer *out);
 
 /* The store of maps and leaderboards: functions that they share. */
 int gs_store_map_open(union gs_store *store, struct gs_memory *memory);
@@ -421,10 +436,11 @@ int gs_store_map_clear(union gs_store *store, const struct gs_cleared *cleared, 
 #define GS_STORE_FUN_METHODS                                                                           \
     .close = gs_store_fun_close, .is_empty = gs_store_fun_is_empty, .is_alive = gs_store_fun_is_alive, \
     .join = gs_store_fun_join, .retain = gs_store_fun_retain, .encode = gs_store_fun_encode,           \
-    .collect = gs_store_fun_collect, .clear = gs_store_fun_clear
+    .collect = gs_store_fun_collect, .clear = gs_store_fun_clear, .is_settled = gs_store_fun_is_settled
 void gs_store_fun_close(union gs_store *store, struct gs_memory *memory);
 bool gs_store_fun_is_empty(const union gs_store *store);
 bool gs_store_fun_is_alive(const union gs_store *store);
+bool gs_store_fun_is_settled(const union gs_store *store);
 int gs_store_fun_join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining);
 void gs_store_fun_retain(union gs_store *store, struct gs_memory *memory, const struct gs_context *seen);
 void gs_store_fun_encode(const union gs_store *store, const struct gs_encoding *encoding);

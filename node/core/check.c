@@ -95,7 +95,7 @@ static bool cells_are_counted(const struct gs_core *core) {
          it = gs_table_next(&core->cells.table, it)) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
         count++;
-        bytes += cell->aggregate != NULL ? gs_aggregate_bytes(cell->aggregate) : 0;
+        bytes += cell->aggregate != NULL ? cell->warm->counted_bytes : 0;
         cold += cell->aggregate == NULL ? 1 : 0;
         unclean += cell->unclean ? 1 : 0;
         dirty += cell->dirty ? 1 : 0;
@@ -121,6 +121,10 @@ static bool requests_are_chained(const struct gs_core *core) {
     }
     return count == core->idempotency.table.count;
 }
+
+/* Unlike the others, it also applies to a step that has failed, or that ends with a reload. */
+static const struct gs_invariant fields_unpack = {
+    "fields-unpack", "there is enough memory to unpack a field of an aggregate, and its bytes are intact"};
 
 static const struct {
     struct gs_invariant invariant;
@@ -171,6 +175,9 @@ static const struct {
 };
 
 const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_check depth) {
+    if (core->cells.packer.error != 0) {
+        return &fields_unpack;
+    }
     if (core->mode.recovering || core->mode.must_reload) {
         return NULL; /* what was read so far is no whole yet, or goes with this core */
     }

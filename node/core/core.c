@@ -34,6 +34,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/state/packing.h"
 #include "node/core/volatile/volatile.h"
 
 #include <stdlib.h>
@@ -53,6 +54,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
         return GS_ENOMEM;
     }
     core->config = *config;
+    core->cells.packer.is_eager = config->packs_eagerly;
     gs_keep_policy_fill(&core->config.keep);
     core->now_ms = config->now_ms;
     core->mode.recovering = true;
@@ -244,6 +246,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_erasures_step(core, update);
         error = error == 0 && update->erased_count > 0 ? strip_records(core) : error;
     }
+    gs_packing_step(core);
+    error = error != 0 ? error : core->cells.packer.error;
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
         !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted) {
         error = gs_group_seal(core, update);
@@ -284,7 +288,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     error = error != 0 ? error : failed;
     update->next_mono_ms = gs_modules_deadline(core);
     core->members.due_mono_ms = core->mode.recovering ? 0 : update->next_mono_ms;
-    if (core->mode.broken == NULL && error == 0 && !core->mode.recovering && !update->reload) {
+    if (core->mode.broken == NULL && !core->mode.recovering &&
+        ((error == 0 && !update->reload) || core->cells.packer.error != 0)) {
         core->mode.broken = gs_core_check(core, GS_CHECK_STEP);
     }
     if (core->mode.broken != NULL) {

@@ -150,6 +150,7 @@ core_lib = static_library(
     'state/idempotency.c',
     'state/ledger.c',
     'state/ledger_read.c',
+    'state/packing.c',
     'state/strip.c',
     'turns/claim.c',
     'turns/turns.c',

@@ -39,6 +39,7 @@
 #include "node/core/state/expiry.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/core/state/packing.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
@@ -80,6 +81,7 @@ static const struct module modules[] = {
     {.deadline = gs_members_deadline, .close = gs_members_close},
     {.tick = gs_scrub_tick, .deadline = gs_scrub_deadline},
     {.tick = gs_digest_tick, .deadline = gs_digest_deadline, .close = gs_digest_close},
+    {.tick = gs_digest_offer},
     {.tick = gs_damage_tick},
     {.tick = gs_bootstrap_tick, .deadline = gs_bootstrap_deadline, .close = gs_bootstrap_close},
     {.tick = gs_compares_tick, .close = gs_compares_close},
@@ -102,6 +104,7 @@ static const struct module modules[] = {
     {.deadline = gs_keep_deadline},
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},
     {.deadline = gs_compact_deadline},
+    {.deadline = gs_packing_deadline},
     {.close = gs_rules_close},
     {.close = close_judging},
     {.deadline = gs_indexes_deadline, .close = gs_indexes_close},

@@ -27,6 +27,7 @@
 #include <globalstate/aggregate.h>
 #include <globalstate/json.h>
 #include <globalstate/once.h>
+#include <globalstate/packer.h>
 #include <globalstate/rights.h>
 
 #include <inttypes.h>
@@ -55,6 +56,7 @@ struct driver {
     struct gs_context stable; /* what every replica has applied, with nothing on its way */
     bool settled;             /* bookkeeping may have been dropped: only canonical bytes can be compared */
     struct gs_buffer out;
+    struct gs_packer packer;
 };
 
 struct words {
@@ -754,8 +756,20 @@ static void run_line(struct driver *driver, char *line) {
     say(driver, "usage: see the head of driver.c");
 }
 
+/* Every second replica is packed before each command. */
+static void pack_replicas(struct driver *driver) {
+    for (int i = 0; i < REPLICAS_MAX; i += 2) {
+        if (driver->replicas[i].state != NULL) {
+            gs_packer_add(&driver->packer, driver->replicas[i].state, driver);
+        }
+    }
+    while (driver->packer.count > 0) {
+        gs_packer_pack_oldest(&driver->packer, &(size_t){0});
+    }
+}
+
 int main(void) {
-    struct driver driver = {.deltas = NULL};
+    struct driver driver = {.packer.is_eager = true};
     char *line = NULL;
     size_t capacity = 0;
     ssize_t length;
@@ -764,9 +778,10 @@ int main(void) {
             line[length - 1] = 0;
         }
         driver.out.length = 0;
+        pack_replicas(&driver);
         run_line(&driver, line);
         gs_buffer_byte(&driver.out, '\n');
-        if (driver.out.failed != 0) {
+        if (driver.out.failed != 0 || driver.packer.error != 0) {
             return 1;
         }
         fwrite(driver.out.bytes, 1, driver.out.length, stdout);

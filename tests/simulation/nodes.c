@@ -25,6 +25,8 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
         .cluster = world->cluster,
         .keys = node->keys,
         .trust = &world->trust,
+        .packs_eagerly =
+            (world->plan.seed + (uint64_t)(node - world->nodes)) % 2 == 0, /* packed and unpacked replicas must agree */
         .max_skew_ms = 60000,
         .sync_interval_ms = 500,
         .ack_interval_ms = 1500,

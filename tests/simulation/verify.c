@@ -186,12 +186,10 @@ void sim_check_repair(struct sim_world *world) {
     char *text = run(world, asker, GS_SYNC_VERIFY);
     expect(world, text, "\"converged\":true");
     free(text);
-    size_t bytes = gs_aggregate_bytes(cell->aggregate);
     if (world->failed || !flip(world, cell)) {
         return;
     }
-    damaged->core->stats.aggregate_bytes +=
-        gs_aggregate_bytes(cell->aggregate) - bytes;                             /* its size is not the damage, … */
+    gs_cell_account(damaged->core, cell);                                        /* its size is not the damage, … */
     (void)gs_indexes_follow(damaged->core, gs_cell_type(cell), gs_cell_id(cell), /* … nor what it is found under */
                             gs_aggregate_exists(cell->aggregate) ? cell->aggregate : NULL, false);
     world->flipped = true;

@@ -482,6 +482,9 @@ uint64_t core_seq(const struct core_fixture *fixture, const gs_origin *origin) {
 
 void core_take_tree(struct core_fixture *fixture, struct gs_digest_tree *ret_tree) {
     struct gs_digest_trees trees;
+    while (!gs_digest_prepare_flush(fixture->core)) {
+        assert_int_equal(gs_digest_tick(fixture->core, &fixture->update), 0);
+    }
     assert_int_equal(gs_digest_take(fixture->core, &trees), 0);
     gs_digest_tree_share(ret_tree, &trees.own);
     gs_digest_trees_close(&trees);

@@ -1,12 +1,15 @@
 /* The digest of a core: it says what memory holds at a vector, is never ahead of the disk, and cuts find what lies
  * beyond them. */
 #include "gossip/attestation.h"
+#include "node/core/check.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/replica.h"
 #include "node/model/command.h"
 #include "tests/unit/core_fixture.h"
+
+#include <stdio.h>
 
 static int open_linked(void **state) {
     struct core_fixture *fixture = calloc(1, sizeof *fixture);
@@ -307,6 +310,94 @@ static void test_scrubbing_is_for_what_is_old(void **state) {
     assert_int_equal(gs_scrub_begin(fixture->core), 2);
 }
 
+enum { PLAYERS = 40, PLAYERS_PER_STEP_MAX = 16 };
+
+/* Each has about 70 KB when it is packed. */
+static void write_players(struct core_fixture *fixture) {
+    struct gs_buffer ops = {0};
+    for (int i = 0; i < 500; i++) {
+        gs_buffer_printf(&ops, "%c{'op':'set','path':'/bag/i%d','value':'%050d'}", i == 0 ? '[' : ',', i, i);
+    }
+    gs_buffer_append(&ops, "]", 2);
+    fixture->core->config.keep.behind_ms = UINT32_MAX; /* a checkpoint would hash them */
+    for (int i = 0; i < PLAYERS; i++) {
+        char id[16];
+        snprintf(id, sizeof id, "p%d", i);
+        core_write(fixture, id, (const char *)ops.bytes);
+    }
+    gs_buffer_close(&ops);
+}
+
+static void test_players_are_hashed_on_demand_in_steps(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_digest *digest = &fixture->core->digest;
+    int answered = 0;
+    write_players(fixture);
+    core_tick(fixture, 1);
+    core_settle(fixture);
+    struct gs_command *command = ask_digest(fixture, &answered);
+    assert_in_range(digest->dirty_count, PLAYERS, PLAYERS + 1);
+    while (answered == 0) {
+        uint64_t before = digest->dirty_count;
+        assert_int_equal(fixture->update.next_mono_ms, fixture->mono_ms + 1);
+        core_tick(fixture, 1);
+        assert_in_range(before - digest->dirty_count, 1, (1 + answered) * PLAYERS_PER_STEP_MAX);
+    }
+    assert_int_equal(command->error, 0);
+    assert_digest_is_memory(fixture, &digest->tree);
+    gs_command_free(command);
+}
+
+static void test_a_digest_is_answered_although_the_backlog_stays(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    write_players(fixture);
+    struct gs_command *command = ask_digest(fixture, &answered);
+    for (int tick = 0; tick < PLAYERS && answered == 0; tick++) {
+        for (int i = 0; i < PLAYERS + 1; i++) {
+            gs_digest_changed(fixture->core, fixture->core->digest.oldest);
+        }
+        core_tick(fixture, 1);
+        core_settle(fixture);
+    }
+    assert_int_equal(answered, 1);
+    gs_command_free(command);
+}
+
+static void test_players_are_scrubbed_in_steps(void **state) {
+    struct core_fixture *fixture = *state;
+    int steps = 0;
+    write_players(fixture);
+    for (int i = 0; i < 2; i++) {
+        core_tick(fixture, GS_SCRUB_FRESH_MS / 2);
+        core_settle(fixture);
+    }
+    assert_int_equal(gs_digest_flush(fixture->core), 0);
+    assert_int_equal(gs_scrub_begin(fixture->core), 1);
+    for (; gs_scrub_busy(fixture->core); steps++) {
+        assert_int_equal(gs_scrub_step(fixture->core), 0);
+    }
+    assert_in_range(steps, PLAYERS / PLAYERS_PER_STEP_MAX + 1, PLAYERS);
+}
+
+/* Such a step may have computed its response from a state with missing fields. */
+static void test_a_failure_to_unpack_withholds_the_step(void **state) {
+    struct core_fixture *fixture = *state;
+    struct gs_update update = {0};
+    int answered = 0;
+    struct gs_command *write = core_write_new(1, &answered);
+    core_write_set(write, 0, "a", "[{'op':'increment','path':'/n','by':1}]");
+    fixture->core->cells.packer.error = GS_ENOMEM;
+    const struct gs_core_event event = {
+        .type = GS_CORE_COMMAND, .command = write, .now_ms = fixture->now_ms, .mono_ms = fixture->mono_ms};
+    assert_int_equal(gs_core_step(fixture->core, &event, &update), GS_ENOMEM);
+    assert_string_equal(update.broken->name, "fields-unpack");
+    assert_true(update.halt && !update.has_commit);
+    assert_int_equal(write->error, GS_ESHUTDOWN);
+    gs_update_clear(&update);
+    gs_command_free(write);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_follows_writes_of_all_regions, open_linked, close_linked),
@@ -318,6 +409,11 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_cut_of_long_ago, open_linked, close_linked),
         cmocka_unit_test_setup_teardown(test_statement_is_signed, open_linked, close_linked),
         cmocka_unit_test_setup_teardown(test_scrubbing_is_for_what_is_old, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_players_are_hashed_on_demand_in_steps, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_a_digest_is_answered_although_the_backlog_stays, open_linked,
+                                        close_linked),
+        cmocka_unit_test_setup_teardown(test_players_are_scrubbed_in_steps, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_a_failure_to_unpack_withholds_the_step, open_linked, close_linked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -113,7 +113,7 @@ static void test_replayed_leaves_follow_a_start(void **state) {
         left = fixture->core->digest.dirty_count;
     }
     assert_int_equal(left, 0);
-    assert_false(fixture->core->digest.begins);
+    assert_false(fixture->core->digest.hurries);
 }
 
 int main(void) {

@@ -62,7 +62,6 @@ void gs_cold_follow(struct gs_core *core, struct gs_cell *cell) {
         return;
     }
     gs_evict_use(&cell->warm->recent);
-    gs_evict_resize(place_of(core, cell), &cell->warm->recent, bytes);
 }
 
 void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
@@ -100,7 +99,7 @@ static void let_go(struct gs_core *core, struct gs_cell *cell) {
     gs_digest_leaves(core, cell);
     gs_evict_remove(place_of(core, cell), &cell->warm->recent, cell->is_passing ? 0 : cell->entry.hash);
     cell->is_passing = false;
-    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+    core->stats.aggregate_bytes -= cell->warm->counted_bytes;
     core->stats.cold++;
     core->stats.cold_left++;
     gs_cell_cool(cell);
@@ -118,6 +117,9 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
             let_go(core, cell);
         } else {
             core->cold.is_pressed = core->cold.is_pressed || cell->behind;
+            if (cell->dirty && !cell->behind) { /* no checkpoint is going to hash it */
+                gs_digest_expedite(core, cell);
+            }
             gs_evict_spare(recent, &cell->warm->recent);
         }
     }
@@ -145,10 +147,10 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
     *ret_marks = (struct gs_keep_marks){
         .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
     int error = gs_aggregate_visit_rights(cell->aggregate, look_at_rights, ret_marks);
-    if (error == 0 && cell->dirty && gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) {
-        error = gs_digest_refresh(core, cell); /* it takes long, and would be done again soon */
+    if (error == 0 && cell->dirty) {
+        error = gs_digest_refresh(core, cell);
     }
-    if (error == 0 && !cell->dirty && gs_digest_tree_find(tree, &path, &leaf)) {
+    if (error == 0 && gs_digest_tree_find(tree, &path, &leaf)) {
         ret_marks->leaf = leaf.hash;
     } else if (error == 0) {
         error = gs_digest_hash_cell(core, tree, cell, &ret_marks->leaf);

@@ -93,7 +93,7 @@ static int warm(struct gs_core *core, struct gs_cell *cell, struct gs_slice stat
     cell->is_passing = true;
     cell->unreadable = false;
     cell->warm->level = level;
-    core->stats.aggregate_bytes += gs_aggregate_bytes(aggregate);
+    gs_cell_account(core, cell);
     core->stats.cold--;
     core->stats.cold_loaded++;
     gs_compact_changed(core, cell);

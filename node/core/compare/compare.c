@@ -384,7 +384,7 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
     if (error != 0) {
         return error == GS_EBUSY ? 0 : error;
     }
-    core->digest.wanted = false;
+    core->digest.wanted = core->digest.waiting_count > 0;
     error = gs_givings_sealed(core, &trees);
     error = error != 0 ? error : gs_compares_take(core, &trees, update);
     gs_digest_trees_close(&trees);

@@ -3,6 +3,7 @@
 #include "node/base/local_memory.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/digest/whole.h"
+#include "node/core/log/group.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -12,7 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DIGESTS_PER_TICK = 1024, BEGIN_MS = 5 /* between ticks after a start */ };
+enum {
+    STEP_KIB = GS_STEP_BYTES / 1024,
+    PROMPT_KIB_MAX = 4,               /* hashing a larger aggregate costs more than the write that changed it */
+    BACKLOG_KIB_MAX = 256 * STEP_KIB, /* bounds the time for which a flush waits */
+    HURRY_ROUNDS = 3,                 /* a flush waits for this multiple of the backlog that it finds */
+    BUSY_MS = 1                       /* between ticks that have work left */
+};
 
 void gs_digest_open(struct gs_core *core) {
     gs_digest_key(&core->config.cluster, core->digest.tree.key);
@@ -70,14 +77,51 @@ void gs_digest_returned(struct gs_core *core, struct gs_cell *cell) {
     digest->oldest = cell;
 }
 
+uint16_t gs_digest_cost_kib(const struct gs_cell *cell) {
+    size_t kib = gs_aggregate_bytes(cell->aggregate) / 1024 + 1;
+    return (uint16_t)(kib < STEP_KIB / 2 ? kib : STEP_KIB / 2);
+}
+
+static void mark_clean(struct gs_digest *digest, struct gs_cell *cell) {
+    struct gs_warm *warm = cell->warm;
+    struct gs_dirty_queue *queue = warm->is_deferred ? &digest->deferred : &digest->prompt;
+    *(warm->dirty_older != NULL ? &warm->dirty_older->warm->dirty_newer : &queue->oldest) = warm->dirty_newer;
+    *(warm->dirty_newer != NULL ? &warm->dirty_newer->warm->dirty_older : &queue->newest) = warm->dirty_older;
+    digest->backlog_kib -= warm->dirty_kib;
+    digest->dirty_count--;
+    cell->dirty = false;
+}
+
+/* Puts the cell at the end of a queue. */
+static void mark_dirty(struct gs_digest *digest, struct gs_cell *cell, bool is_deferred) {
+    struct gs_warm *warm = cell->warm;
+    struct gs_dirty_queue *queue = is_deferred ? &digest->deferred : &digest->prompt;
+    if (cell->dirty) {
+        mark_clean(digest, cell);
+    }
+    warm->is_deferred = is_deferred;
+    warm->dirty_kib = gs_digest_cost_kib(cell);
+    warm->dirty_older = queue->newest;
+    warm->dirty_newer = NULL;
+    *(queue->newest != NULL ? &queue->newest->warm->dirty_newer : &queue->oldest) = cell;
+    queue->newest = cell;
+    digest->backlog_kib += warm->dirty_kib;
+    digest->dirty_count++;
+    cell->dirty = true;
+}
+
 void gs_digest_changed(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_digest *digest = &core->digest;
-    put_newest(digest, cell);
-    if (!cell->dirty) {
-        cell->dirty = true;
-        cell->warm->dirty_next = digest->dirty;
-        digest->dirty = cell;
-        digest->dirty_count++;
+    uint16_t kib = gs_digest_cost_kib(cell);
+    bool is_deferred = kib > PROMPT_KIB_MAX && gs_aggregate_bytes(cell->aggregate) < GS_LARGE_BYTES;
+    put_newest(&core->digest, cell);
+    if (!cell->dirty || cell->warm->dirty_kib != kib || cell->warm->is_deferred != is_deferred) {
+        mark_dirty(&core->digest, cell, is_deferred);
+    }
+}
+
+void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell) {
+    if (cell->warm->is_deferred) {
+        mark_dirty(&core->digest, cell, false);
     }
 }
 
@@ -153,18 +197,14 @@ static int take_restored(struct gs_digest *digest) {
     return error;
 }
 
-/* The first of the cells that have changed. */
-static int hash_first(struct gs_core *core) {
+static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = &core->digest;
-    struct gs_cell *cell = digest->dirty;
     gs_digest_path path = gs_digest_path_of(digest->tree.key, cell->entry.key);
     gs_hash hash;
     int error = gs_digest_hash_cell(core, &digest->tree, cell, &hash);
     error = error != 0 ? error : gs_digest_tree_set(&digest->tree, &path, cell->entry.key, &hash);
     if (error == 0) {
-        digest->dirty = cell->warm->dirty_next;
-        digest->dirty_count--;
-        cell->dirty = false;
+        mark_clean(digest, cell);
     }
     return error;
 }
@@ -172,27 +212,44 @@ static int hash_first(struct gs_core *core) {
 int gs_digest_flush(struct gs_core *core) {
     struct gs_digest *digest = &core->digest;
     int error = digest->restored_count > 0 ? take_restored(digest) : 0;
-    while (error == 0 && digest->dirty != NULL) {
-        error = hash_first(core);
+    while (error == 0 && digest->dirty_count > 0) {
+        error = update_leaf(core, digest->prompt.oldest != NULL ? digest->prompt.oldest : digest->deferred.oldest);
     }
+    digest->hurries = digest->cells_left = digest->parts_left = false;
     return error;
+}
+
+bool gs_digest_prepare_flush(struct gs_core *core) {
+    struct gs_digest *digest = &core->digest;
+    if (digest->backlog_kib <= STEP_KIB && !digest->parts_left) {
+        return true;
+    }
+    if (!digest->hurries) {
+        digest->hurries = true;
+        digest->hurry_kib = HURRY_ROUNDS * digest->backlog_kib;
+    }
+    return digest->hurry_kib == 0;
 }
 
 int gs_digest_start(struct gs_core *core) {
     struct gs_digest *digest = &core->digest;
-    digest->begins = digest->dirty != NULL;
+    (void)gs_digest_prepare_flush(core);
     return digest->restored_count > 0 ? take_restored(digest) : 0;
 }
 
 uint64_t gs_digest_deadline(const struct gs_core *core) {
     const struct gs_digest *digest = &core->digest;
-    return digest->begins ? core->mono_ms + BEGIN_MS : digest->parts_left ? digest->parts_mono_ms : UINT64_MAX;
+    bool may_offer = digest->wanted && !core->log.in_flight && gs_group_is_empty(core);
+    if (may_offer || digest->cells_left || (digest->hurries && digest->hurry_kib > 0)) {
+        return core->mono_ms + BUSY_MS;
+    }
+    return digest->parts_left ? digest->parts_mono_ms : UINT64_MAX;
 }
 
 /* 0 if a tick hashes the cell now; GS_EBUSY if a later one does. `spent`: what this one has done for parts. */
 static int take_turn(struct gs_core *core, struct gs_cell *cell, size_t *spent) {
     struct gs_digest *digest = &core->digest;
-    bool waits = gs_cell_waits(core, cell, digest->large_mono_ms);
+    bool waits = !digest->hurries && gs_cell_waits(core, cell, digest->large_mono_ms);
     if (waits && !gs_aggregate_has_parts(cell->aggregate)) {
         return GS_EBUSY;
     }
@@ -209,53 +266,57 @@ static int take_turn(struct gs_core *core, struct gs_cell *cell, size_t *spent) 
     return waits ? GS_EBUSY : 0;
 }
 
+/* What one tick has done. */
+struct tick_work {
+    uint64_t kib;
+    size_t part_bytes;
+};
+
+/* Hashes cells of the queue until the backlog is down to `goal_kib` or the tick's budget is used up. */
+static int hash_queue(struct gs_core *core, struct gs_dirty_queue *queue, uint64_t goal_kib, struct tick_work *work) {
+    struct gs_digest *digest = &core->digest;
+    struct gs_cell *cell = queue->oldest;
+    while (cell != NULL && digest->backlog_kib > goal_kib && work->kib < STEP_KIB) {
+        struct gs_cell *next = cell->warm->dirty_newer;
+        uint16_t share = 1; /* a cell that has to wait counts too, so that a hurry always ends */
+        int error = take_turn(core, cell, &work->part_bytes);
+        if (error == 0) {
+            share = cell->warm->dirty_kib;
+            error = update_leaf(core, cell);
+            work->kib += gs_aggregate_has_parts(cell->aggregate) ? PROMPT_KIB_MAX : gs_digest_cost_kib(cell);
+        }
+        if (error != 0 && error != GS_EBUSY) {
+            return error;
+        }
+        digest->hurry_kib -= share < digest->hurry_kib ? share : digest->hurry_kib;
+        cell = next;
+    }
+    return 0;
+}
+
 int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     struct gs_digest *digest = &core->digest;
-    struct gs_cell *waiting = NULL;
-    uint32_t hashed = 0;
-    size_t spent = 0;
+    struct tick_work work = {0};
     int error = digest->restored_count > 0 ? take_restored(digest) : 0;
     digest->parts_left = false;
-    while (error == 0 && digest->dirty != NULL && hashed < DIGESTS_PER_TICK) {
-        struct gs_cell *cell = digest->dirty;
-        int turn = take_turn(core, cell, &spent);
-        if (turn == GS_EBUSY) {
-            digest->dirty = cell->warm->dirty_next;
-            cell->warm->dirty_next = waiting;
-            waiting = cell;
-        } else {
-            error = turn != 0 ? turn : hash_first(core);
-            hashed++;
-        }
+    error = error != 0 ? error : hash_queue(core, &digest->prompt, 0, &work);
+    error = error != 0 ? error : hash_queue(core, &digest->deferred, digest->hurries ? 0 : BACKLOG_KIB_MAX, &work);
+    if (work.part_bytes > 0) {
+        digest->parts_mono_ms = core->mono_ms + 1 + work.part_bytes / GS_PARTS_BYTES_A_MS;
     }
-    if (spent > 0) {
-        digest->parts_mono_ms = core->mono_ms + 1 + spent / GS_PARTS_BYTES_A_MS;
-    }
-    digest->begins = digest->begins && hashed == DIGESTS_PER_TICK;
-    while (waiting != NULL) {
-        struct gs_cell *cell = waiting;
-        waiting = cell->warm->dirty_next;
-        cell->warm->dirty_next = digest->dirty;
-        digest->dirty = cell;
-    }
+    digest->cells_left = digest->backlog_kib > BACKLOG_KIB_MAX && work.kib >= STEP_KIB;
+    digest->hurries = digest->hurries && digest->dirty_count > 0;
     return error;
 }
 
 int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = &core->digest;
-    struct gs_cell **at = &digest->dirty;
     int error = digest->restored_count > 0 ? take_restored(digest) : 0;
-    while (*at != cell) {
-        at = &(*at)->warm->dirty_next;
-    }
-    *at = cell->warm->dirty_next;
-    cell->warm->dirty_next = digest->dirty;
-    digest->dirty = cell;
     if (!gs_aggregate_has_fingerprint(cell->aggregate)) {
         gs_cell_looked(core, cell, &digest->large_mono_ms);
     }
-    return error != 0 ? error : hash_first(core);
+    return error != 0 ? error : update_leaf(core, cell);
 }
 
 void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree) {
@@ -263,14 +324,12 @@ void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree) {
     gs_digest_tree_close(&digest->tree);
     digest->tree.root = tree->root;
     tree->root = NULL;
-    for (struct gs_cell **at = &digest->dirty; *at != NULL;) {
-        struct gs_cell *cell = *at;
-        if (gs_aggregate_has_fingerprint(cell->aggregate)) { /* its leaf may be of the other form */
-            at = &cell->warm->dirty_next;
-        } else {
-            *at = cell->warm->dirty_next;
-            cell->dirty = false;
-            digest->dirty_count--;
+    struct gs_cell *const firsts[] = {digest->prompt.oldest, digest->deferred.oldest};
+    for (size_t i = 0; i < sizeof firsts / sizeof firsts[0]; i++) {
+        for (struct gs_cell *cell = firsts[i]; cell != NULL; cell = cell->warm->dirty_newer) {
+            if (!gs_aggregate_has_fingerprint(cell->aggregate)) { /* else its leaf may be of the other form */
+                mark_clean(digest, cell);
+            }
         }
     }
     digest->changes_batch = digest->changes_own = digest->changes;

@@ -1,6 +1,6 @@
 /* The digest of a running core: its tree, kept up as cells change, and cuts of it.
  *
- * Changed cells are hashed behind the writes: a little at every tick, the rest when a tree is wanted. A tree is only
+ * Changed cells are hashed behind the writes: at a tick, or when their leaves are needed (README.md). A tree is only
  * ever taken where memory equals a version vector: when nothing is open or in flight, or at the seal of a group, and
  * then it is handed out once that group is stored. So a root never speaks of what could still be lost.
  *
@@ -33,12 +33,20 @@ struct gs_digest_trees {
     struct gs_digest_tree whole; /* `is_whole` unless nobody wanted it then, or it could not be made */
 };
 
+/* Cells whose leaves are out of date, in the order in which they became so. */
+struct gs_dirty_queue {
+    struct gs_cell *oldest, *newest;
+};
+
 struct gs_digest {
-    struct gs_digest_tree tree; /* as of the last flush */
-    struct gs_cell *dirty;      /* cells whose leaves are out of date; a list */
-    uint64_t dirty_count;
-    uint64_t large_mono_ms; /* until then no tick hashes all of a large one, … */
-    uint64_t parts_mono_ms; /* … nor any parts */
+    struct gs_digest_tree tree;     /* as of the last flush */
+    struct gs_dirty_queue prompt;   /* hashed by the next ticks */
+    struct gs_dirty_queue deferred; /* hashed when their leaves are needed */
+    uint64_t dirty_count;           /* of both */
+    uint64_t backlog_kib;           /* the work of hashing both */
+    uint64_t hurry_kib;             /* while `hurries`: the work after which a flush waits no longer */
+    uint64_t large_mono_ms;         /* until then no tick hashes all of a large one, … */
+    uint64_t parts_mono_ms;         /* … nor any parts */
     struct gs_fingerprinted fingerprinted;
     struct gs_cell *newest, *oldest; /* cells in memory, by their last change; a list */
     struct gs_digest_gone {
@@ -69,8 +77,9 @@ struct gs_digest {
     } looked[2];     /* what `changes` was at two moments, the older one first */
     bool wanted;     /* a tree must be taken at the next seal */
     bool taken;      /* … and was: it is the flying group's */
-    bool begins;     /* a start has left leaves to be hashed: ticks come soon until they are */
-    bool parts_left; /* so has a tick, of parts */
+    bool hurries;    /* a flush is waiting, so ticks hash every cell */
+    bool cells_left; /* the last tick has left the backlog above its limit */
+    bool parts_left; /* the last tick has left stale parts */
     struct gs_digest_trees sealed;
     struct gs_command **waiting; /* DIGEST commands; owned array */
     uint32_t waiting_count, waiting_capacity;
@@ -92,6 +101,13 @@ void gs_digest_returned(struct gs_core *core, struct gs_cell *cell);
 /* A cell has changed, a batch is complete. 0 or GS_ENOMEM. */
 void gs_digest_changed(struct gs_core *core, struct gs_cell *cell);
 int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool own);
+/* The work of hashing a cell that is in memory, as KiB of GS_STEP_BYTES: at least 1, and at most half a step. */
+uint16_t gs_digest_cost_kib(const struct gs_cell *cell);
+/* True if gs_digest_flush is short now. Otherwise the next ticks reduce the backlog, and the caller asks again. If
+ * writes add to the backlog faster than that, the result becomes true after a bounded amount of work. */
+bool gs_digest_prepare_flush(struct gs_core *core);
+/* Makes the next ticks hash this cell, which has changed. */
+void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell);
 /* Hashes all cells that have changed. 0 or GS_ENOMEM. */
 int gs_digest_flush(struct gs_core *core);
 /* Hashes some of them, so that few are left when a tree is wanted; large ones by parts, or rarely (cells.h). 0 or
@@ -121,14 +137,16 @@ uint64_t gs_scrub_deadline(const struct gs_core *core);
 int gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);
 
-/* The trees at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored; then gs_digest_stored is
- * going to hand one out. GS_ENOMEM. */
+/* The trees at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored, or too much is left to
+ * hash; then gs_digest_stored or gs_digest_offer is going to hand one out. GS_ENOMEM. */
 int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees);
 void gs_digest_trees_close(struct gs_digest_trees *trees);
 /* A group is sealed: memory is what its heads say. */
 int gs_digest_sealed(struct gs_core *core);
 /* The flying group is stored, core->log.stored says what it says: those who wait for a tree get it. */
 int gs_digest_stored(struct gs_core *core, struct gs_update *update);
+/* The same at a tick, if no commit is under way. */
+int gs_digest_offer(struct gs_core *core, struct gs_update *update);
 void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
 /* Visits the cells with an event beyond the cut, and those that are not in memory and may have one; stops at the first

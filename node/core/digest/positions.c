@@ -26,7 +26,7 @@ static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
 }
 
 int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
-    if (core->log.in_flight || !gs_group_is_empty(core)) {
+    if (core->log.in_flight || !gs_group_is_empty(core) || !gs_digest_prepare_flush(core)) {
         core->digest.wanted = true;
         return GS_EBUSY;
     }
@@ -35,7 +35,7 @@ int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
 
 int gs_digest_sealed(struct gs_core *core) {
     struct gs_digest *digest = &core->digest;
-    if (!digest->wanted) {
+    if (!digest->wanted || !gs_digest_prepare_flush(core)) {
         return 0;
     }
     gs_digest_trees_close(&digest->sealed);
@@ -99,7 +99,7 @@ int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
     if (digest->taken) {
         digest->taken = false;
         digest->sealed = (struct gs_digest_trees){0};
-    } else if (digest->wanted && gs_group_is_empty(core)) {
+    } else if (digest->wanted && gs_group_is_empty(core) && gs_digest_prepare_flush(core)) {
         digest->wanted = false;
         error = gs_digest_take(core, &trees);
         error = error != 0 ? error : gs_givings_sealed(core, &trees);
@@ -114,6 +114,10 @@ int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
     }
     gs_digest_trees_close(&trees);
     return error;
+}
+
+int gs_digest_offer(struct gs_core *core, struct gs_update *update) {
+    return core->log.in_flight ? 0 : gs_digest_stored(core, update);
 }
 
 void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update) {

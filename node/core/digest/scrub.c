@@ -8,8 +8,6 @@
 
 #include <string.h>
 
-enum { CELLS_PER_STEP = 512 };
-
 bool gs_scrub_busy(const struct gs_core *core) {
     return core->digest.scrub_last != 0;
 }
@@ -67,13 +65,14 @@ int gs_scrub_step(struct gs_core *core) {
         return 0;
     }
     size_t spent = 0;
-    for (int i = 0; i < CELLS_PER_STEP && digest->scrub != NULL && digest->scrub->warm->changed <= digest->scrub_last;
-         i++) {
+    size_t bytes = 0;
+    while (bytes < GS_STEP_BYTES && digest->scrub != NULL && digest->scrub->warm->changed <= digest->scrub_last) {
         struct gs_cell *cell = digest->scrub;
         int error = check_cell(core, cell, &spent);
         if (error != 0) {
             return error == GS_EBUSY ? 0 : error;
         }
+        bytes += (size_t)gs_digest_cost_kib(cell) * 1024;
         digest->scrub = cell->warm->changed_newer;
     }
     if (digest->scrub == NULL || digest->scrub->warm->changed > digest->scrub_last) {

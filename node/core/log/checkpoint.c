@@ -311,10 +311,9 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     if (error != 0) {
         return error == GS_ENOMEM ? error : GS_ECORRUPT;
     }
-    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = aggregate;
-    core->stats.aggregate_bytes += gs_aggregate_bytes(aggregate);
+    gs_cell_account(core, cell);
     note_kept(cell, state);
     cell->warm->kept_version = state->version;
     cell->warm->kept_bytes = (uint32_t)state->state.length;

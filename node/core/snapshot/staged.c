@@ -86,7 +86,7 @@ int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t p
         cell->warm->kept_version = cell->version;
         cell->kept_position = position;
         core->stats.aggregates++;
-        core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
+        gs_cell_account(core, cell);
         if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0) {
             return GS_ENOMEM;
         }

@@ -28,7 +28,7 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
     gs_expiry_forget(core, cell);
     gs_cold_forget(core, cell);
     core->stats.aggregates--;
-    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
+    core->stats.aggregate_bytes -= cell->warm->counted_bytes;
     gs_table_remove(&core->cells.table, &cell->entry);
     gs_cell_free(cell);
 }
@@ -58,13 +58,12 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
         absorbed = (struct gs_delta){.origin = delta->origin, .seq = delta->seq, .clock = delta->clock, .erases = true};
         delta = &absorbed;
     }
-    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
     struct gs_readers_watch readers =
         gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
                          cell->version > 0 ? cell->aggregate : NULL, delta);
     int error = gs_aggregate_apply(cell->aggregate, delta);
     gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
-    core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
+    gs_cell_account(core, cell);
     if (error != 0) {
         return error;
     }
@@ -107,12 +106,11 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
             return GS_ENOMEM;
         }
     } else {
-        core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
         gs_aggregate_free(cell->aggregate);
         cell->aggregate = aggregate;
     }
     cell->version = version;
-    core->stats.aggregate_bytes += gs_aggregate_bytes(aggregate);
+    gs_cell_account(core, cell);
     gs_cell_drop_view(core, cell);
     if (gs_cell_changed(core, cell) != 0) {
         return GS_ENOMEM;

@@ -90,6 +90,20 @@ void gs_cell_free(struct gs_cell *cell) {
     }
 }
 
+void gs_cell_recount(struct gs_core *core, struct gs_cell *cell) {
+    size_t bytes = gs_aggregate_bytes(cell->aggregate);
+    core->stats.aggregate_bytes = core->stats.aggregate_bytes - cell->warm->counted_bytes + bytes;
+    cell->warm->counted_bytes = bytes;
+    if (cell->warm->recent.queue != 0) {
+        gs_evict_resize(cell->is_passing ? &core->cold.passing : &core->cold.recent, &cell->warm->recent, bytes);
+    }
+}
+
+void gs_cell_account(struct gs_core *core, struct gs_cell *cell) {
+    gs_packer_add(&core->cells.packer, cell->aggregate, cell);
+    gs_cell_recount(core, cell);
+}
+
 struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct gs_cell *cell = gs_cell_find(core, type, id);
     if (cell != NULL || !gs_id_valid(type) || !gs_id_valid(id)) {
@@ -103,14 +117,13 @@ struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct g
         return NULL;
     }
     core->stats.aggregates++;
-    core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
+    gs_cell_recount(core, cell);
     return cell;
 }
 
 int gs_cell_refresh(struct gs_core *core, struct gs_cell *cell, size_t most, size_t *spent) {
-    core->stats.aggregate_bytes -= gs_aggregate_bytes(cell->aggregate);
     int error = gs_aggregate_refresh(cell->aggregate, most, spent);
-    core->stats.aggregate_bytes += gs_aggregate_bytes(cell->aggregate);
+    gs_cell_recount(core, cell);
     return error;
 }
 

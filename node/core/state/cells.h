@@ -10,6 +10,7 @@
 #include "node/model/view.h"
 
 #include <globalstate/aggregate.h>
+#include <globalstate/packer.h>
 
 struct gs_core;
 struct gs_update;
@@ -25,7 +26,8 @@ struct gs_warm {
     struct gs_cell *shown_older, *shown_newer;
     uint64_t changed; /* digest.c: number of its last change, 0: none yet; the list of cells by it */
     struct gs_cell *changed_older, *changed_newer;
-    struct gs_cell *dirty_next;                    /* digest.c: the list of cells whose leaf is out of date */
+    struct gs_cell *dirty_older, *dirty_newer;     /* digest.c: a queue of cells whose leaves are out of date */
+    size_t counted_bytes;                          /* its share of stats.aggregate_bytes */
     struct gs_cell *unclean_older, *unclean_newer; /* compact.c: those that changed since, by their last change */
     /* keep.c: the list of cells that are ahead of what is kept of them, by when they came to be. */
     uint64_t behind_position; /* the first event that is not kept comes after it */
@@ -40,6 +42,8 @@ struct gs_warm {
     struct gs_evict_entry recent;
     uint64_t loaded_mono_ms; /* 0: it was not, or has been used since */
     uint32_t kept_bytes;     /* of its kept state */
+    uint16_t dirty_kib;      /* digest.c: its share of the backlog */
+    bool is_deferred;        /* digest.c: which queue it is in */
     uint8_t level;           /* where it came from */
 };
 
@@ -86,6 +90,14 @@ enum { GS_LARGE_BYTES = 1024 * 1024, GS_LARGE_BYTES_A_MS = 500 };
 /* What works on its parts (globalstate/parts.h) does so in steps of a few milliseconds, and rests after each. */
 enum { GS_PARTS_STEP_BYTES = 256 * 1024, GS_PARTS_BYTES_A_MS = 64 * 1024 };
 
+/* The memory of aggregates that one step of a background task processes, which takes a millisecond or two. A step ends
+ * with the aggregate that exceeds it. */
+enum { GS_STEP_BYTES = 1024 * 1024 };
+
+/* Updates the memory statistics and the eviction policy with the present size of the cell's aggregate. */
+void gs_cell_recount(struct gs_core *core, struct gs_cell *cell);
+/* The same for an aggregate that is new or has changed, which may then be packed (packing.h). */
+void gs_cell_account(struct gs_core *core, struct gs_cell *cell);
 /* gs_aggregate_refresh, with the memory accounted for. */
 int gs_cell_refresh(struct gs_core *core, struct gs_cell *cell, size_t most, size_t *spent);
 
@@ -113,6 +125,8 @@ struct gs_cells {
     struct gs_cell *shown_oldest; /* the list of cells that cache a view */
     struct gs_cell *shown_newest;
     size_t shown_bytes;
+    struct gs_packer packer;
+    uint64_t packed_mono_ms;    /* when its queue was last empty */
     bool names_changed;         /* cached views contain outdated names of origins, fields or owner regions */
     struct gs_aggregate *empty; /* stands for any aggregate that was never written */
 };

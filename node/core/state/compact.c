@@ -77,7 +77,7 @@ static int clean(struct gs_core *core, struct gs_cell *cell, size_t *bytes) {
     size_t before = gs_aggregate_bytes(cell->aggregate);
     int error = gs_aggregate_compact_parts(cell->aggregate, true, *bytes + GS_PARTS_STEP_BYTES, bytes);
     size_t after = gs_aggregate_bytes(cell->aggregate);
-    core->stats.aggregate_bytes = core->stats.aggregate_bytes - before + after;
+    gs_cell_recount(core, cell);
     core->stats.compacted_bytes += before > after ? before - after : 0;
     core->stats.compacted += before > after ? 1 : 0;
     return error;

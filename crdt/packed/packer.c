@@ -1,0 +1,101 @@
+#include "crdt/aggregate/impl.h"
+#include "crdt/packed/pages.h"
+
+#include <globalstate/packer.h>
+
+enum {
+    GROWTH_BYTES_MIN = 4096,
+    GROWTH_SHARE = 8,
+    WORK_BYTES_MAX = 3 * 1024 * 1024, /* bounds one step */
+    UNPACKED_ENTRY_BYTES = 128        /* a typical size */
+};
+
+/* The memory that packing processes if it has to unpack everything first. */
+static size_t most_work(const struct gs_packing *packing) {
+    return packing->aggregate->memory.used + (size_t)packing->entries * UNPACKED_ENTRY_BYTES;
+}
+
+static void dequeue(struct gs_packing *packing) {
+    struct gs_packer *packer = packing->packer;
+    if (packing->is_queued) {
+        *(packing->older ? &packing->older->newer : &packer->oldest) = packing->newer;
+        *(packing->newer ? &packing->newer->older : &packer->newest) = packing->older;
+        packing->is_queued = false;
+        packer->count--;
+    }
+}
+
+void gs_packing_review(struct gs_packing *packing) {
+    struct gs_packer *packer = packing->packer;
+    size_t bytes = packing->aggregate->memory.used;
+    packing->least_bytes = bytes < packing->least_bytes ? bytes : packing->least_bytes;
+    size_t growth = bytes - packing->least_bytes;
+    bool is_due = packer->is_eager || (growth >= GROWTH_BYTES_MIN && growth >= packing->least_bytes / GROWTH_SHARE);
+    if (is_due && !packing->is_queued) {
+        packing->is_queued = true;
+        packing->older = packer->newest;
+        packing->newer = NULL;
+        *(packer->newest ? &packer->newest->newer : &packer->oldest) = packing;
+        packer->newest = packing;
+        packer->count++;
+    }
+}
+
+void gs_packer_add(struct gs_packer *packer, struct gs_aggregate *aggregate, void *owner) {
+    if (!aggregate->packing) {
+        bool is_worthwhile = packer->is_eager || aggregate->memory.used >= GROWTH_BYTES_MIN;
+        aggregate->packing = is_worthwhile ? gs_memory_alloc(&aggregate->memory, sizeof(struct gs_packing)) : NULL;
+        if (!aggregate->packing) {
+            return;
+        }
+        *aggregate->packing = (struct gs_packing){.aggregate = aggregate, .packer = packer, .owner = owner};
+    }
+    gs_packing_review(aggregate->packing);
+}
+
+void gs_packing_close(struct gs_aggregate *aggregate) {
+    if (aggregate->packing) {
+        dequeue(aggregate->packing);
+        gs_origins_close(&aggregate->packing->origins, &aggregate->memory);
+        gs_memory_free(&aggregate->memory, aggregate->packing, sizeof(struct gs_packing));
+        aggregate->packing = NULL;
+    }
+}
+
+static void unpack_tree(const struct gs_dot_map *map) {
+    struct gs_ordered_cursor cursor = gs_dot_map_cursor(map);
+    for (const struct gs_field *field = NULL; (field = gs_ordered_next(&cursor));) {
+        if (field->type == GS_TYPE_MAP) {
+            unpack_tree(field->store.map);
+        }
+    }
+}
+
+/* Makes the pages' numbering of origins that of the aggregate's encoding. */
+static int update_origins(struct gs_packing *packing) {
+    struct gs_aggregate *aggregate = packing->aggregate;
+    struct gs_origins origins = {0};
+    int error = gs_origins_collect(&origins, &aggregate->memory, aggregate, GS_ENCODE_FULL);
+    if (error == 0 && !gs_packing_has_origins(packing, &origins)) {
+        unpack_tree(&aggregate->root);
+        struct gs_origins old = packing->origins;
+        packing->origins = origins;
+        origins = old;
+    }
+    gs_origins_close(&origins, &aggregate->memory);
+    return error != 0 ? error : packing->packer->error;
+}
+
+void *gs_packer_pack_oldest(struct gs_packer *packer, size_t *spent) {
+    struct gs_packing *packing = packer->oldest;
+    if (!packing) {
+        return NULL;
+    }
+    if (most_work(packing) <= WORK_BYTES_MAX && update_origins(packing) == 0) {
+        *spent += packing->aggregate->memory.used;
+        gs_pages_pack(&packing->aggregate->root, packing);
+    }
+    packing->least_bytes = packing->aggregate->memory.used;
+    dequeue(packing);
+    return packing->owner;
+}

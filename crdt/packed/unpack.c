@@ -1,0 +1,54 @@
+/* Decodes packed fields into their map. Their slots stay, as vacant ones, until the page is rebuilt. */
+#include "crdt/aggregate/impl.h"
+#include "crdt/packed/pages.h"
+
+#include <globalstate/packer.h>
+
+static int unpack_slot(struct gs_dot_map *map, struct gs_page *page, uint32_t index) {
+    struct gs_packing *packing = map->pages->packing;
+    struct gs_slice bytes = gs_page_bytes(page, GS_PAGE_STATE, index, index + 1);
+    struct gs_reader reader;
+    struct gs_decoding decoding = {.reader = &reader,
+                                   .memory = &packing->aggregate->memory,
+                                   .origins = packing->origins.list,
+                                   .origin_count = packing->origins.count,
+                                   .context = &packing->aggregate->context};
+    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    struct gs_field *field = gs_field_decode(&decoding, NULL);
+    if (!field) {
+        return reader.error;
+    }
+    if (gs_dot_map_attach(map, decoding.memory, field) != 0) {
+        gs_field_free(field, decoding.memory);
+        return GS_ENOMEM;
+    }
+    uint32_t entries = (uint32_t)gs_field_add_entries(field, 0);
+    page->vacant |= UINT32_C(1) << index;
+    map->pages->fields--;
+    map->pages->entries -= entries;
+    packing->entries -= entries;
+    return 0;
+}
+
+void gs_pages_unpack(const struct gs_dot_map *map, struct gs_slice first, const struct gs_slice *last) {
+    struct gs_dot_map *own = (struct gs_dot_map *)map; /* its value does not change */
+    struct gs_pages *pages = own->pages;
+    struct gs_packing *packing = pages->packing;
+    int *error = &packing->packer->error;
+    for (struct gs_slot at = gs_pages_seek(pages, first); at.page < pages->count && *error == 0;) {
+        struct gs_page *page = pages->list[at.page];
+        if (last && gs_slice_compare(gs_page_name(page, at.index), *last) > 0) {
+            break;
+        }
+        if (!gs_page_is_vacant(page, at.index)) {
+            *error = unpack_slot(own, page, at.index);
+        }
+        if (++at.index == page->count) {
+            at = (struct gs_slot){.page = at.page + 1};
+        }
+    }
+    if (pages->fields == 0) {
+        gs_pages_close(own, &packing->aggregate->memory);
+    }
+    gs_packing_review(packing);
+}

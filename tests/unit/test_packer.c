@@ -1,0 +1,263 @@
+/* A packed aggregate must behave exactly like an unpacked one with the same events, in less memory. */
+#include "tests/unit/failing_memory.h"
+#include "tests/unit/random.h"
+#include "tests/unit/replica_fixture.h"
+
+#include <globalstate/fields.h>
+#include <globalstate/packer.h>
+#include <globalstate/parts.h>
+#include <globalstate/rights.h>
+
+#define ITEM "{'op':'increment','path':'/bag/i#/count','by':2},{'op':'set','path':'/bag/i#/level','value':#}"
+
+/* The same events are applied to `plain` and `packed`. */
+struct pair {
+    struct gs_packer packer;
+    struct gs_aggregate *plain, *packed;
+    struct gs_arena arena;
+    uint64_t seq;
+};
+
+static struct pair open_pair(const struct gs_memory *memory) {
+    return (struct pair){.plain = gs_aggregate_new(NULL), .packed = gs_aggregate_new(memory)};
+}
+
+static void close_pair(struct pair *pair) {
+    gs_aggregate_free(pair->plain);
+    gs_aggregate_free(pair->packed);
+    gs_arena_close(&pair->arena);
+    assert_int_equal(pair->packer.count, 0);
+}
+
+static size_t pack(struct pair *pair) {
+    size_t spent = 0;
+    gs_packer_add(&pair->packer, pair->packed, pair);
+    while (pair->packer.count > 0) {
+        assert_ptr_equal(gs_packer_pack_oldest(&pair->packer, &spent), pair);
+    }
+    return spent;
+}
+
+/* What each side makes of the same ops. */
+struct prepared {
+    struct gs_delta plain, packed;
+    int error;
+};
+
+/* Each # in `ops` stands for the number. */
+static struct prepared prepare(struct pair *pair, int origin, const char *ops, unsigned number) {
+    struct gs_buffer json = {0};
+    struct prepared result = {0};
+    struct gs_problem problem;
+    gs_buffer_byte(&json, '[');
+    for (; *ops; ops++) {
+        *ops == '#' ? gs_buffer_number(&json, number) : gs_buffer_byte(&json, (uint8_t)*ops);
+    }
+    gs_buffer_append(&json, "]", 2);
+    struct replica writer = {.state = pair->plain, .origin = origin_of(origin), .seq = pair->seq++};
+    result.error = replica_prepare(&writer, pair->seq, (const char *)json.bytes, &pair->arena, &result.plain, &problem);
+    writer.state = pair->packed;
+    assert_int_equal(
+        replica_prepare(&writer, pair->seq, (const char *)json.bytes, &pair->arena, &result.packed, &problem),
+        result.error);
+    gs_buffer_close(&json);
+    return result;
+}
+
+static void apply(struct pair *pair, struct prepared prepared) {
+    if (prepared.error == 0) {
+        assert_int_equal(gs_aggregate_apply(pair->plain, &prepared.plain), 0);
+        assert_int_equal(gs_aggregate_apply(pair->packed, &prepared.packed), 0);
+    }
+}
+
+static void fill(struct pair *pair, unsigned items) {
+    for (unsigned i = 0; i < items; i++) {
+        apply(pair, prepare(pair, 9, ITEM, i));
+    }
+}
+
+static int list_conflict(void *out, const struct gs_conflict *conflict) {
+    gs_path_write(&conflict->path, out);
+    return 0;
+}
+
+static int list_rights(void *out, const struct gs_rights *rights) {
+    gs_path_write(&rights->path, out);
+    return 0;
+}
+
+/* What a node computes from a whole aggregate for responses, digests and checkpoints. */
+static struct gs_buffer describe(const struct gs_aggregate *aggregate) {
+    const struct gs_slice bag = gs_slice_make("bag", 3);
+    struct gs_buffer out = {0};
+    gs_buffer_number(&out, gs_aggregate_exists(aggregate));
+    gs_buffer_number(&out, gs_aggregate_count_entries(aggregate, &(struct gs_path){.depth = 1, .names = &bag}));
+    assert_int_equal(gs_aggregate_write_json(aggregate, &out), 0);
+    assert_int_equal(gs_aggregate_visit_conflicts(aggregate, list_conflict, &out), 0);
+    assert_int_equal(gs_aggregate_visit_rights(aggregate, list_rights, &out), 0);
+    assert_int_equal(gs_aggregate_fingerprint(aggregate, &out), 0);
+    assert_int_equal(gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &out), 0);
+    return out;
+}
+
+static void assert_alike(const struct pair *pair) {
+    struct gs_buffer plain = describe(pair->plain);
+    struct gs_buffer packed = describe(pair->packed);
+    assert_int_equal(pair->packer.error, 0);
+    assert_int_equal(
+        gs_slice_compare(gs_slice_make(plain.bytes, plain.length), gs_slice_make(packed.bytes, packed.length)), 0);
+    gs_buffer_close(&plain);
+    gs_buffer_close(&packed);
+}
+
+static const char *draw_ops(struct random *random) {
+    static const char *const ops[] = {
+        ITEM,
+        ITEM,
+        "{'op':'unset','path':'/bag/i#'}",
+        "{'op':'unset','path':'/bag/i#/count'},{'op':'unset','path':'/r#'}",
+        "{'op':'set','path':'/bag/i#','value':{}}",
+        "{'op':'set','path':'/bag/i#/x','value':'a\\n'}",
+        "{'op':'add','path':'/bag/i#/x','value':#}",
+        "{'op':'insert','path':'/bag/i#/list','index':0,'value':1}",
+        "{'op':'create','path':'/bag/i#/stock','type':'bounded_counter'}",
+        "{'op':'increment','path':'/bag/i#/count','by':1,'once':'gift-#'}",
+        "{'op':'max','path':'/bag/i#-with-a-name-of-more-than-thirty-two-bytes','value':#}",
+        "{'op':'set','path':'/r#','value':true}",
+        "{'op':'increment','path':'/r#','by':1}",
+        "{'op':'expire','inSeconds':1#}",
+    };
+    return ops[random_below(random, sizeof ops / sizeof *ops)];
+}
+
+/* In each round, two origins write to the same names concurrently. Later origins sort before the earlier ones. */
+static void run_history(unsigned items, int rounds, int check_every) {
+    struct random random = {.state = items};
+    struct pair pair = open_pair(NULL);
+    fill(&pair, items);
+    for (int round = 0; round < rounds; round++) {
+        unsigned number = (unsigned)random_below(&random, items + 20);
+        struct prepared first = prepare(&pair, 9, draw_ops(&random), number);
+        struct prepared second = prepare(&pair, 8 - 4 * round / rounds, draw_ops(&random), number);
+        pair.packer.is_eager = round % 7 == 0;
+        pack(&pair);
+        apply(&pair, first);
+        apply(&pair, second);
+        pack(&pair);
+        if (round % 50 == 49) {
+            const struct gs_stability all = {.stable = gs_aggregate_context(pair.plain), .keep_places = true};
+            assert_int_equal(gs_aggregate_compact(pair.plain, &all), 0);
+            while (gs_aggregate_compact_parts(pair.packed, true, SIZE_MAX, &(size_t){0}) == GS_EBUSY) {
+                pack(&pair);
+            }
+        }
+        assert_int_equal(gs_aggregate_refresh(pair.packed, SIZE_MAX, &(size_t){0}), 0);
+        if (round % check_every == 0) {
+            assert_alike(&pair);
+        }
+    }
+    close_pair(&pair);
+}
+
+static void test_random_histories(void **state) {
+    (void)state;
+    run_history(10, 600, 1);
+    run_history(150, 600, 1);
+}
+
+static void test_random_history_with_parts(void **state) {
+    (void)state;
+    run_history(GS_PARTS_ENTRIES / 2 + 50, 200, 10);
+}
+
+/* Short set elements take so little memory when packed that the size no longer bounds the number of entries. */
+static void test_packing_keeps_the_kind_of_hash(void **state) {
+    (void)state;
+    struct pair pair = open_pair(NULL);
+    for (unsigned i = 0; i <= GS_PARTS_ENTRIES / 4; i++) {
+        assert_false(gs_aggregate_has_fingerprint(pair.packed));
+        apply(&pair, prepare(&pair, 9,
+                             "{'op':'add','path':'/#','value':1},{'op':'add','path':'/#','value':2},"
+                             "{'op':'add','path':'/#','value':3},{'op':'add','path':'/#','value':4}",
+                             i));
+        pack(&pair);
+    }
+    assert_true(gs_aggregate_bytes(pair.packed) < GS_PARTS_BYTES_MIN);
+    assert_true(gs_aggregate_has_fingerprint(pair.packed));
+    assert_alike(&pair);
+    close_pair(&pair);
+}
+
+static void test_writes_and_responses_leave_the_rest_packed(void **state) {
+    (void)state;
+    enum { ITEMS = 1000, WRITES = 300 };
+    struct pair pair = open_pair(NULL);
+    size_t spent = 0;
+    fill(&pair, ITEMS);
+    pack(&pair);
+    for (unsigned i = 0; i < WRITES; i++) {
+        apply(&pair, prepare(&pair, 9, ITEM, i * 37 % ITEMS));
+        assert_int_equal(gs_aggregate_compact_parts(pair.packed, true, SIZE_MAX, &spent), 0);
+        assert_alike(&pair);
+        assert_in_range(gs_aggregate_bytes(pair.packed), 1, gs_aggregate_bytes(pair.plain) / 3);
+        spent += pack(&pair);
+    }
+    assert_in_range(spent / WRITES, 1, 4096);
+    close_pair(&pair);
+}
+
+static void test_packing_without_memory_loses_nothing(void **state) {
+    (void)state;
+    bool has_failed = true;
+    for (uint64_t nth = 1; has_failed; nth++) {
+        struct failing_memory failing = {0};
+        const struct gs_memory memory = failing_memory(&failing);
+        struct pair pair = open_pair(&memory);
+        fill(&pair, 40);
+        pack(&pair);
+        for (unsigned i = 30; i < 70; i++) {
+            apply(&pair, prepare(&pair, 9, ITEM, i));
+        }
+        failing.fail_at = failing.count + nth;
+        pack(&pair);
+        has_failed = failing.count >= failing.fail_at;
+        failing.fail_at = 0;
+        assert_alike(&pair);
+        close_pair(&pair);
+        assert_int_equal(failing.live, 0);
+    }
+}
+
+static void test_unpacking_without_memory_is_reported(void **state) {
+    (void)state;
+    uint64_t nth = 1;
+    for (bool has_failed = true; has_failed; nth++) {
+        struct failing_memory failing = {0};
+        const struct gs_memory memory = failing_memory(&failing);
+        struct pair pair = open_pair(&memory);
+        struct gs_buffer value = {0};
+        fill(&pair, 20);
+        pack(&pair);
+        failing.fail_at = failing.count + nth;
+        assert_int_equal(gs_aggregate_write_value(pair.packed, &value), 0);
+        has_failed = failing.count >= failing.fail_at;
+        assert_int_equal(pair.packer.error, has_failed ? GS_ENOMEM : 0);
+        gs_buffer_close(&value);
+        close_pair(&pair);
+        assert_int_equal(failing.live, 0);
+    }
+    assert_true(nth > 20);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_random_histories),
+        cmocka_unit_test(test_random_history_with_parts),
+        cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
+        cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_packing_without_memory_loses_nothing),
+        cmocka_unit_test(test_unpacking_without_memory_is_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
