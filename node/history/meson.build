@@ -21,6 +21,7 @@ history_lib = static_library(
     'pool.c',
     'region_cut.c',
     'salvage.c',
+    'seasons.c',
     'trial.c', 'trial_start.c',
     'verify.c',
   ),

@@ -124,7 +124,7 @@ struct gs_past_state {
     gs_hlc updated;                 /* the greatest clock among them */
     uint64_t current;               /* the aggregate's version in this look */
     uint64_t replayed;              /* events applied over the kept state it began with */
-    bool is_season_final;           /* with a `season`: every member has applied a change to a later one */
+    struct gs_vector later; /* with a `season`: the first event of each origin that changes a later one; owned */
 };
 
 /* What is left of an aggregate's past, where old events are gone (node/store/log/base.h). */
@@ -146,6 +146,12 @@ int gs_past_follows(uint64_t next, uint64_t found, struct gs_problem *problem);
  * POINT_VERSION past the current version. GS_ECORRUPT (the problem names what), GS_EIO, GS_ENOMEM. */
 int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                     const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_problem *problem);
+/* Applies the events that the log has gained since `state` was rebuilt for the same point, from the same log. A state
+ * that is ahead of this look stays as it is. Errors are those of gs_past_rebuild, and close the state. */
+int gs_past_advance(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
+                    const struct gs_past_point *point, struct gs_past_state *state, struct gs_problem *problem);
+/* For a state with a `season`: true if every member has applied a change to a later one. */
+bool gs_past_season_is_final(const struct gs_past *past, const struct gs_past_state *state);
 void gs_past_state_close(struct gs_past_state *state);
 
 /* True if some origin has this name: a region's, or "region~XXXX" for one of its earlier incarnations. */

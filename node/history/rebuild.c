@@ -23,6 +23,7 @@ struct rebuild {
 
 void gs_past_state_close(struct gs_past_state *state) {
     gs_aggregate_free(state->aggregate);
+    gs_vector_close(&state->later);
     *state = (struct gs_past_state){0};
 }
 
@@ -47,12 +48,20 @@ static const struct gs_event_change *find_change(const struct rebuild *rebuild, 
 
 /* A member that has applied a later season writes no more to this one, and the batch that acknowledges this comes after
  * all that it did write there. */
+bool gs_past_season_is_final(const struct gs_past *past, const struct gs_past_state *state) {
+    bool is_final = false;
+    for (uint32_t i = 0; i < state->later.count && !is_final; i++) {
+        const struct gs_origin_name *origin = gs_past_origin(past, &state->later.heads[i].origin);
+        is_final = origin != NULL && state->later.heads[i].seq <= origin->stable_seq;
+    }
+    return is_final;
+}
+
 static int apply_in_season(struct rebuild *rebuild, const struct gs_delta *delta) {
     bool is_later = false;
     int error = gs_season_apply(rebuild->point->season, rebuild->state->aggregate, delta, &is_later);
-    const struct gs_origin_name *origin = is_later ? gs_past_origin(rebuild->past, &delta->origin) : NULL;
-    if (origin != NULL && delta->seq <= origin->stable_seq) {
-        rebuild->state->is_season_final = true;
+    if (error == 0 && is_later && gs_vector_seq(&rebuild->state->later, &delta->origin) == 0) {
+        error = gs_vector_set(&rebuild->state->later, &(struct gs_head){.origin = delta->origin, .seq = delta->seq});
     }
     return error;
 }
@@ -218,6 +227,18 @@ static int replay(struct rebuild *rebuild) {
     return error;
 }
 
+/* Replays the remaining events unless there is an `error` already. Any error closes the state. */
+static int finish(struct rebuild *rebuild, int error) {
+    error = error == 0 ? replay(rebuild) : error;
+    gs_past_record_close(&rebuild->record);
+    if (error != 0) {
+        gs_past_state_close(rebuild->state);
+    } else if (gs_erased_has(rebuild->past->reader->erased, rebuild->type, rebuild->id)) {
+        gs_aggregate_erase(rebuild->state->aggregate); /* it may have begun with a state from before the erasure */
+    }
+    return error;
+}
+
 int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                     const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_problem *problem) {
     struct gs_past_state state = {0};
@@ -237,18 +258,24 @@ int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_
     if (error == 0) {
         error = begin_with(&rebuild, limit - 1);
     }
+    error = finish(&rebuild, error);
     if (error == 0) {
-        error = replay(&rebuild);
+        *ret_state = state;
     }
-    gs_past_record_close(&rebuild.record);
-    if (error != 0) {
-        gs_past_state_close(&state);
-        return error;
-    }
-    if (gs_erased_has(past->reader->erased, type,
-                      id)) { /* it may have begun with a checkpoint from before the erasure */
-        gs_aggregate_erase(state.aggregate);
-    }
-    *ret_state = state;
-    return 0;
+    return error;
+}
+
+int gs_past_advance(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
+                    const struct gs_past_point *point, struct gs_past_state *state, struct gs_problem *problem) {
+    struct rebuild rebuild = {.past = past,
+                              .type = type,
+                              .id = id,
+                              .point = point,
+                              .state = state,
+                              .problem = problem,
+                              .from = state->current};
+    uint64_t current = 0;
+    int error = past->reader->methods->version(past->reader, type, id, &current);
+    state->current = current > state->current ? current : state->current;
+    return finish(&rebuild, error);
 }

@@ -22,6 +22,7 @@ struct gs_finding_log;
 struct gs_lease;
 struct gs_queues;
 struct gs_script_calls;
+struct gs_seasons;
 struct gs_trial_jobs;
 
 /* The numbers of requests in each kind of long wait. */
@@ -84,6 +85,7 @@ struct gs_service {
 
     struct gs_trial_jobs *trials; /* backtests: rules/trial_jobs.h */
     struct gs_queues *queues;     /* subscriptions/queues.h */
+    struct gs_seasons *seasons;   /* node/history/seasons.h */
 };
 
 /* Pipelined requests are counted separately, because they occupy none of the HTTP front's request slots. */

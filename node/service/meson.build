@@ -45,6 +45,7 @@ service_route_sources = files(
   'state/state_get.c',
   'live/state_follow.c',
   'state/state_list.c',
+  'history/season.c',
   'history/state_past.c',
   'state/state_put.c',
   'state/state_read.c',

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/history/seasons.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/handshake.h"
@@ -65,9 +66,11 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     gs_waits_init(&service->waits);
     service->disk_pool = gs_disk_pool_new(&service->priority);
     service->trials = gs_trial_jobs_new();
+    service->seasons = gs_seasons_new();
     service->tickets = gs_tickets_new();
     service->queues = gs_queues_new(service->gateway, service->region);
-    if (service->disk_pool == NULL || service->trials == NULL || service->tickets == NULL || service->queues == NULL) {
+    if (service->disk_pool == NULL || service->trials == NULL || service->tickets == NULL || service->queues == NULL ||
+        service->seasons == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
@@ -125,6 +128,7 @@ void gs_service_free(struct gs_service *service) {
     gs_service_stop(service);
     gs_disk_pool_free(service->disk_pool);
     gs_trial_jobs_free(service->trials);
+    gs_seasons_free(service->seasons);
     gs_queues_free(service->queues);
     gs_tickets_free(service->tickets);
     gs_rate_limit_free(service->address_limit);

@@ -11,7 +11,6 @@
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
-#include <globalstate/seasons.h>
 
 #include <string.h>
 
@@ -26,34 +25,17 @@ struct wanted {
     uint64_t outline;         /* 0: none is asked for */
     bool has_entries;         /* a page of a collection is asked for, and not the state */
     struct gs_entries_query entries;
-    struct gs_season season;
 };
 
 bool gs_state_past_wanted(const struct gs_request *request) {
     return gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL ||
-           gs_query_text(request, "as").bytes != NULL || gs_query_text(request, "season").bytes != NULL;
-}
-
-/* A season has all events that are here, whenever they were written. */
-static int read_season(const struct gs_request *request, struct wanted *wanted, struct gs_fault *fault) {
-    if (gs_query_text(request, "at").bytes != NULL || gs_query_text(request, "atVersion").bytes != NULL) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "season", "cannot be combined with at or atVersion");
-    }
-    wanted->season = (struct gs_season){
-        .schema = &wanted->renames, .path = wanted->entries.path, .number = (uint32_t)gs_query_uint(request, "season")};
-    wanted->entries.wanted.has_season = true;
-    wanted->entries.wanted.season = wanted->season.number;
-    wanted->point = (struct gs_past_point){.kind = GS_POINT_TIME, .ms = UINT64_MAX, .season = &wanted->season};
-    return 0;
+           gs_query_text(request, "as").bytes != NULL;
 }
 
 static int read_wanted(const struct gs_request *request, struct wanted *wanted, struct gs_fault *fault) {
     bool by_time = gs_query_text(request, "at").bytes != NULL;
     bool by_version = gs_query_text(request, "atVersion").bytes != NULL;
     wanted->as = gs_query_text(request, "as");
-    if (gs_query_text(request, "season").bytes != NULL) {
-        return read_season(request, wanted, fault);
-    }
     if (by_time == by_version) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "at", "one of at and atVersion is required%s",
                               by_time ? ", not both" : "");
@@ -102,8 +84,7 @@ static bool write_point(const struct gs_look *look, const struct wanted *wanted,
 static int write_entries(const struct gs_look *look, struct wanted *wanted, const struct gs_past_state *state,
                          struct gs_response *response, struct gs_fault *fault) {
     struct gs_buffer *out = &response->body;
-    bool is_season = wanted->point.season != NULL;
-    if (!is_season && !gs_aggregate_exists(state->aggregate)) {
+    if (!gs_aggregate_exists(state->aggregate)) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the aggregate did not exist at that point");
     }
     wanted->entries.wanted.stays_open = true;
@@ -112,7 +93,7 @@ static int write_entries(const struct gs_look *look, struct wanted *wanted, cons
     if (error != 0) {
         return error;
     }
-    bool final = is_season ? state->is_season_final : write_point(look, wanted, out);
+    bool final = write_point(look, wanted, out);
     gs_json_bool(out, "final", final);
     gs_json_end_object(out);
     response->status = 200;

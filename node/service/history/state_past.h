@@ -1,5 +1,5 @@
 /* States of the past, for GET /state/{type}/{id}?at=TIME, ?atVersion=N, each with &as=REGION if a time is given; and
- * entries of such a state, or of a leaderboard's ?season=N. */
+ * entries of such a state. */
 #ifndef GS_NODE_SERVICE_STATE_PAST_H
 #define GS_NODE_SERVICE_STATE_PAST_H
 

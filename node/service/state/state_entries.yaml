@@ -10,8 +10,8 @@
     description: >-
       Returns a page of a leaderboard, set, map, list or log. Specify at most one of `from` or `cursor` (with `limit`),
       `top`, `last`, `around` (with `n`) and `members`. The cost of a request depends on the size of the response, not
-      on the size of the collection. The exceptions are `at`, `atVersion` and `season`, which rebuild the aggregate from
-      its history. Their responses have no ETag.
+      on the size of the collection. The exceptions are `at`, `atVersion` and the first read of a `season`, which
+      rebuild the aggregate from its history. Responses to these three parameters have no ETag.
     parameters:
       - {$ref: "#/components/parameters/EntriesPath"}
       - {$ref: "#/components/parameters/EntriesFrom"}

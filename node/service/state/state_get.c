@@ -2,6 +2,7 @@
  * (state_past.c). */
 #include "node/service/handlers.h"
 #include "node/service/history/erasure.h"
+#include "node/service/history/season.h"
 #include "node/service/history/state_past.h"
 #include "node/service/live/state_follow.h"
 #include "node/service/request/event_stream.h"
@@ -61,6 +62,9 @@ int gs_handle_get_entries(struct gs_request *request, struct gs_response *respon
     (void)response;
     if (error != 0) {
         return error;
+    }
+    if (gs_query_text(request, "season").bytes != NULL) {
+        return gs_step_then(request, gs_season_answer);
     }
     return gs_state_past_wanted(request) ? gs_step_then(request, gs_entries_past_answer)
                                          : gs_await_entries(request, type, id, answer_view);
