@@ -21,8 +21,8 @@ struct gs_view {
     struct gs_slice tag;  /* the ETag as clients get it (gs_document_tag); a NUL follows it */
     struct gs_slice key;  /* "type/id" */
     struct gs_slice json; /* the `state` document of the API; empty if nobody wanted it */
-    /* Owned. NULL if the type has no `read` rules, in a view without its document or of an earlier state, and in a part
-     * unless gs_view_fields asks for them. */
+    /* Owned. NULL: only the core can authorize a player. That is so if the type has no `read` rules, if the readers are
+     * many and the type is not volatile, and in a part, an earlier state or a view without its document. */
     struct gs_readers *readers;
     atomic_uint references;
     bool exists;             /* false: nothing visible (never written, deleted, or expired) */
@@ -37,7 +37,6 @@ struct gs_view {
 struct gs_view_fields {
     const struct gs_path *paths;
     uint32_t count;
-    bool with_readers; /* also in a view that has only these fields */
 };
 
 enum { GS_VIEW_LARGE = 64 * 1024 /* bytes of a document that is better written in part */ };

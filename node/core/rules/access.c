@@ -14,9 +14,7 @@ struct subject {
     const struct gs_aggregate *aggregate; /* NULL: it does not exist, or has expired */
 };
 
-static struct subject find_subject(const struct gs_core *core, struct gs_slice player, struct gs_slice type,
-                                   struct gs_slice id) {
-    struct subject subject = {.player = player, .id = id, .rules = gs_rules_find(core, type)};
+const struct gs_aggregate *gs_access_state(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     const struct gs_aggregate *aggregate = NULL;
     if (gs_volatile_ttl_ms(core, type) > 0) {
         const struct gs_volatile_cell *cell = gs_volatile_find(core, type, id);
@@ -25,8 +23,13 @@ static struct subject find_subject(const struct gs_core *core, struct gs_slice p
         const struct gs_cell *cell = gs_cell_find(core, type, id);
         aggregate = cell != NULL && !cell->expired ? cell->aggregate : NULL;
     }
-    subject.aggregate = aggregate != NULL && gs_aggregate_exists(aggregate) ? aggregate : NULL;
-    return subject;
+    return aggregate != NULL && gs_aggregate_exists(aggregate) ? aggregate : NULL;
+}
+
+static struct subject find_subject(const struct gs_core *core, struct gs_slice player, struct gs_slice type,
+                                   struct gs_slice id) {
+    return (struct subject){
+        .player = player, .id = id, .rules = gs_rules_find(core, type), .aggregate = gs_access_state(core, type, id)};
 }
 
 static bool admits(const struct subject *subject, const struct gs_access_list *list) {
@@ -37,12 +40,16 @@ static bool may_read(const struct subject *subject) {
     return subject->rules != NULL && admits(subject, &subject->rules->access.read);
 }
 
+bool gs_access_may_read(const struct gs_core *core, struct gs_slice player, struct gs_slice type, struct gs_slice id) {
+    const struct subject subject = find_subject(core, player, type, id);
+    return may_read(&subject);
+}
+
 int gs_access_admit_read(const struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
     for (uint32_t i = 0; command->player.length > 0 && i < command->request.read.count; i++) {
         const struct gs_read_key *key = &command->request.read.keys[i];
-        const struct subject subject = find_subject(core, command->player, key->aggregate_type, key->aggregate_id);
-        if (!may_read(&subject)) {
+        if (!gs_access_may_read(core, command->player, key->aggregate_type, key->aggregate_id)) {
             return gs_readers_reject(key->aggregate_type, key->aggregate_id, &command->problem);
         }
     }

@@ -48,6 +48,11 @@ struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs
 bool gs_access_admits(const struct gs_access_list *list, const struct gs_schema *schema, struct gs_slice id,
                       const struct gs_aggregate *aggregate, struct gs_slice player);
 
+/* The state that the rules are evaluated against, or NULL if the aggregate does not exist. It must be in memory. */
+const struct gs_aggregate *gs_access_state(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* True if the player may read that state. */
+bool gs_access_may_read(const struct gs_core *core, struct gs_slice player, struct gs_slice type, struct gs_slice id);
+
 /* Both return 0 at once for a command that names no player. The aggregates must be in memory. */
 
 /* GS_EACCESS, with command->problem, unless the player may read every key of the command. */

@@ -60,9 +60,37 @@ static struct gs_readers *list_all(const struct gs_rules *rules, struct gs_slice
     return finish(&list, read->anybody);
 }
 
+/* An array in a register does not count, because one lookup in it costs as much as listing it. */
+static bool are_many(const struct gs_rules *rules, const struct gs_aggregate *aggregate) {
+    const struct gs_access_list *read = &rules->access.read;
+    uint64_t count = 0;
+    for (uint32_t i = 0; aggregate != NULL && !read->anybody && i < read->field_count; i++) {
+        struct gs_slice names[GS_PATH_DEPTH_MAX];
+        const struct gs_path path = gs_access_resolve(&rules->schema, aggregate, &read->fields[i], names);
+        count += gs_aggregate_count_entries(aggregate, &path);
+    }
+    return count > GS_READERS_LISTED_MAX;
+}
+
+struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slice id,
+                                    const struct gs_aggregate *aggregate, const struct gs_slice *players,
+                                    uint32_t count) {
+    struct list list = {0};
+    if (rules != NULL && !are_many(rules, aggregate)) {
+        return list_all(rules, id, aggregate);
+    }
+    for (uint32_t i = 0; rules != NULL && i < count; i++) {
+        if (gs_access_admits(&rules->access.read, &rules->schema, id, aggregate, players[i])) {
+            add(&list, players[i]);
+        }
+    }
+    return finish(&list, false);
+}
+
 struct gs_view *gs_readers_attach(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
                                   struct gs_view *view) {
-    if (view == NULL || rules == NULL || rules->access.read_value.length == 0) {
+    if (view == NULL || rules == NULL || rules->access.read_value.length == 0 ||
+        (!view->is_volatile && are_many(rules, aggregate))) {
         return view;
     }
     view->readers = list_all(rules, gs_view_id(view), view->exists ? aggregate : NULL);

@@ -1,8 +1,8 @@
 /* The readers of an aggregate: the players whom the `read` rules of its type admit (access.h).
  *
- * Views carry their readers, so that a cached view can be authorized without the core. The core also reports every
- * change of the readers. A live query needs these reports, because the present state does not reveal that a player was
- * removed and then added again.
+ * A view carries its readers if they are few, so that it can be authorized from a cache. Otherwise the core looks up
+ * each player who asks. The core also reports every change of the readers. A live query needs these reports, because
+ * the present state does not reveal that a player was removed and then added again.
  *
  * Every `rules` here are those of the aggregate's type, or NULL if it has none. */
 #ifndef GS_NODE_CORE_RULES_READERS_H
@@ -14,8 +14,17 @@ struct gs_aggregate;
 struct gs_core;
 struct gs_rules;
 
-/* Sets view->readers of a view that is not shared yet, if its type has `read` rules. `aggregate` may be NULL unless the
- * view exists. Takes the view, which may be NULL, and returns it; NULL when out of memory. */
+enum { GS_READERS_LISTED_MAX = 64 };
+
+/* A set of readers that includes those among `players`; the caller frees it. A large set or map is not scanned.
+ * `aggregate` is NULL if it does not exist. NULL when out of memory. */
+struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slice id,
+                                    const struct gs_aggregate *aggregate, const struct gs_slice *players,
+                                    uint32_t count);
+
+/* Sets view->readers of a view that is not shared yet, if its type has `read` rules and the readers are few or the type
+ * is volatile. `aggregate` may be NULL unless the view exists. Takes the view, which may be NULL, and returns it; NULL
+ * when out of memory. */
 struct gs_view *gs_readers_attach(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
                                   struct gs_view *view);
 

@@ -3,6 +3,7 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/rules/readers.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
@@ -98,6 +99,25 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
     return gs_group_answer(core, command, group, update);
 }
 
+static int read_readers(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    const struct gs_read_request *read = &command->request.read;
+    const struct gs_slice type = read->keys[0].aggregate_type;
+    const struct gs_slice id = read->keys[0].aggregate_id;
+    const struct gs_cell *cell = gs_cell_find(core, type, id);
+    uint8_t key[GS_CELL_KEY_MAX];
+    struct gs_view *view = gs_view_new(gs_cell_key(type, id, key), (struct gs_slice){0}, (struct gs_slice){0});
+    if (view != NULL) {
+        view->readers = gs_readers_among(gs_rules_find(core, type), id, gs_access_state(core, type, id), read->players,
+                                         read->player_count);
+    }
+    if (cell != NULL) {
+        cell->warm->loaded_mono_ms = 0;
+    }
+    command->result.read.views[0] = view;
+    command->error = view != NULL && view->readers != NULL ? 0 : GS_ENOMEM;
+    return gs_group_answer(core, command, cell != NULL ? cell->last_group : 0, update);
+}
+
 static int read_earlier(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct gs_document document = *command->request.read.earlier;
     const struct gs_rules *rules = gs_rules_find(core, document.type);
@@ -150,6 +170,9 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
         }
     }
     command->error = command->error != 0 ? command->error : gs_access_admit_read(core, command);
+    if (command->error == 0 && command->request.read.players != NULL) {
+        return read_readers(core, command, update);
+    }
     if (command->error == 0 && command->request.read.entries != NULL) {
         return read_entries(core, command, update);
     }

@@ -159,6 +159,5 @@ struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct 
     }
     gs_buffer_close(&json);
     gs_arena_close(&arena);
-    return fields->with_readers ? gs_readers_attach(gs_rules_find(core, gs_cell_type(cell)), cell->aggregate, view)
-                                : view;
+    return view;
 }

@@ -83,6 +83,8 @@ static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_com
     ret_change->version = cell->version;
     ret_change->vector = gs_report_context(&report, gs_aggregate_context(cell->aggregate));
     if (command->request.write.want_views) {
+        ret_change->may_read = command->player.length > 0 &&
+                               gs_access_may_read(core, command->player, gs_cell_type(cell), gs_cell_id(cell));
         ret_change->view =
             gs_cell_show(core, cell, gs_cell_type(cell), gs_cell_id(cell), &command->request.write.fields);
     } else if (command->request.write.want_tags) {

@@ -14,7 +14,7 @@ struct gs_read_key {
     struct gs_slice aggregate_id;
 };
 
-/* `newest`, `entries` and `earlier` need exactly one key. */
+/* `newest`, `entries`, `earlier` and `players` need exactly one key. */
 struct gs_read_request {
     const struct gs_read_key *keys;
     uint32_t count;
@@ -25,6 +25,9 @@ struct gs_read_request {
     struct gs_path entries_path;
     /* Not NULL: the view has this earlier state, and no ETag. The core supplies the region, the home and the schema. */
     const struct gs_document *earlier;
+    /* Not NULL: the view has only `readers`, which include those of these players who may read the aggregate. */
+    const struct gs_slice *players;
+    uint32_t player_count;
 };
 
 struct gs_read_result {

@@ -74,6 +74,7 @@ struct gs_change_result {
     uint64_t version;
     bool created;                  /* the aggregate did not exist before */
     bool is_purged;                /* a replayed write's aggregate no longer exists here, so it has no vector clock */
+    bool may_read;                 /* the command's player may read the state after it; not set for a volatile one */
     struct gs_named_vector vector; /* the aggregate's vector clock; empty for a volatile one */
     struct gs_view *view;          /* the state after it, if the command wants views; a reference */
     /* Both are NULL unless the change has `once` increments; in the command's arena (node/core/write/counted.h). */

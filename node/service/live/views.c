@@ -105,6 +105,44 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
     return 0;
 }
 
+/* Lists `player` and all players who listen to the aggregate, so that one command serves all checks of a turn. */
+static int list_listeners(const struct gs_hub *hub, uint64_t hash, struct gs_slice player, struct gs_command *read) {
+    const struct gs_selector *first = hub->watchers[hash & (hub->watcher_count - 1)];
+    size_t capacity = 1;
+    for (const struct gs_selector *it = first; it != NULL; it = it->next) {
+        capacity++;
+    }
+    struct gs_slice *players = gs_arena_alloc(&read->arena, capacity * sizeof *players);
+    uint32_t count = 0;
+    if (players == NULL) {
+        return GS_ENOMEM;
+    }
+    players[count++] = player;
+    for (const struct gs_selector *it = first; it != NULL; it = it->next) {
+        if (it->hash == hash && it->subscription->is_admitted) {
+            players[count++] = it->subscription->client->principal->player_sub;
+        }
+    }
+    read->request.read.players = players;
+    read->request.read.player_count = count;
+    return 0;
+}
+
+static struct gs_view *read_readers(struct gs_hub *hub, uint64_t hash, const struct gs_read_key *key,
+                                    struct gs_slice player, int *ret_error) {
+    struct gs_command *read = gs_command_new(GS_COMMAND_READ);
+    *ret_error = read != NULL ? list_listeners(hub, hash, player, read) : GS_ENOMEM;
+    if (*ret_error == 0) {
+        read->request.read.keys = key;
+        read->request.read.count = 1;
+        gs_gateway_call(hub->tail.gateway, read);
+        *ret_error = read->error;
+    }
+    struct gs_view *view = *ret_error == 0 ? gs_view_retain(read->result.read.views[0]) : NULL;
+    gs_command_free(read);
+    return view;
+}
+
 /* A cached view can only admit: the player may have become a reader since it was taken. */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
                         struct gs_slice player) {
@@ -112,12 +150,14 @@ int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type,
     if (slot->view != NULL && slot->turn == hub->turns && gs_readers_include(slot->view->readers, player)) {
         return 0;
     }
-    struct gs_view_fields fields = gs_change_no_fields;
-    uint8_t level = 0;
     int error = 0;
-    fields.with_readers = true;
     gs_view_release(slot->view);
-    slot->view = gs_gateway_view_from(hub->tail.gateway, type, id, &fields, &level, &error);
+    slot->view = gs_gateway_cached_view(hub->tail.gateway, type, id, &(struct gs_view_fields){0});
+    if (slot->view == NULL || slot->view->readers == NULL) {
+        const struct gs_read_key key = {.aggregate_type = type, .aggregate_id = id};
+        gs_view_release(slot->view);
+        slot->view = read_readers(hub, hash, &key, player, &error);
+    }
     slot->turn = hub->turns;
     if (slot->view == NULL) {
         return error == GS_ENOMEM ? error : GS_EBUSY;

@@ -31,6 +31,9 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
     static const struct gs_view_fields all;
     fields = fields != NULL ? fields : &all;
     gs_request_set_view(request, gs_gateway_cached_view(request->service->gateway, type, id, fields), 1);
+    if (request->view != NULL && request->view->readers == NULL && gs_request_is_player(request)) {
+        gs_request_set_view(request, NULL, 1); /* the core looks the player up */
+    }
     if (request->view != NULL) {
         if (gs_request_is_player(request) &&
             !gs_readers_include(request->view->readers, request->principal->player_sub)) {

@@ -250,7 +250,8 @@ static bool may_see(const struct gs_request *request, const struct gs_command *c
     return !gs_request_is_player(request) ||
            (command->request.write.want_tags
                 ? result->may_read
-                : gs_readers_include(result->changes[0].view->readers, request->principal->player_sub));
+                : result->changes[0].may_read ||
+                      gs_readers_include(result->changes[0].view->readers, request->principal->player_sub));
 }
 
 static int answer_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -357,7 +358,6 @@ static int submit_write(struct gs_request *request, struct gs_response *response
         command->request.write.want_tags = prefers_minimal(request);
         command->request.write.want_views = !command->request.write.want_tags;
         command->request.write.fields = request->fields;
-        command->request.write.fields.with_readers = gs_request_is_player(request);
     }
     gs_step_push(request, answer_write);
     if (making->base.present) {
