@@ -15,7 +15,8 @@ from world import REGIONS, Groups
 T = TypeVar("T")
 CACHE_BYTES = 1 << 20  # the smallest that a node accepts
 BALLAST_COUNT = 12  # aggregates of an eighth of the cache
-SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE_TARGET": "0"}
+SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE_TARGET": "0",
+            "TEST_EAGER_PACKING": ",".join(REGIONS[:2])}
 REQUEST_SECONDS, IDLE_SECONDS = 60, 3
 # Refusals of which docs/errors.md says that nothing was applied and that the request is to be repeated.
 TRANSIENT = {"overloaded", "index_not_ready", "starting", "not_caught_up", "region_too_old", "home_unreachable"}

@@ -45,6 +45,7 @@ count_allocations = shared_library(
 globalstate_failpoints = executable(
   'globalstate_failpoints',
   files(
+    'eager_packing.c',
     'failpoint.c',
     '../../node/runtime/jobs/removal_round.c',
     '../../node/runtime/loop/node.c',
@@ -63,6 +64,7 @@ globalstate_failpoints = executable(
   ),
   objects: globalstate_exe.extract_all_objects(recursive: false),
   c_args: ['-DGS_FAILPOINTS'],
+  link_args: ['-Wl,--wrap=gs_core_new'],
   include_directories: root_include,
   dependencies: [sheet, runtime, websocket, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
 )
