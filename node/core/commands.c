@@ -1,4 +1,5 @@
 #include "node/core/commands.h"
+#include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/retire.h"
@@ -110,9 +111,11 @@ int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *even
     gs_write_prefetch(core, event);
     int error = gs_commands_run(core, event->command, update);
     update->queued_taken = 0;
+    struct gs_time_slice slice = {.clock_us = core->config.busy_us};
     while (error == 0 && writes && update->queued_taken < event->queued_count && may_take_more(core, update)) {
         struct gs_command *next = event->queued[update->queued_taken];
-        if (next->kind != GS_COMMAND_WRITE || events + next->request.write.count > STEP_EVENTS_MAX) {
+        if (next->kind != GS_COMMAND_WRITE || events + next->request.write.count > STEP_EVENTS_MAX ||
+            !gs_time_slice_continues(&slice)) {
             break;
         }
         error = gs_closing_end_self(core);

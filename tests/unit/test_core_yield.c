@@ -1,4 +1,4 @@
-/* A batch that is not atomic lets other commands pass once it has used its time slice. */
+/* Batches, queued writes and background work let other commands pass once they have used their time slice. */
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/replica.h"
@@ -101,12 +101,56 @@ static void test_a_begun_batch_is_uncertain_when_a_later_commit_fails(void **sta
     }
 }
 
+static void test_queued_writes_share_one_slice(void **state) {
+    struct core_fixture fixture;
+    struct gs_command *commands[WRITES];
+    int answered = 0;
+    (void)state;
+    core_open(&fixture, 0);
+    assert_int_equal(core_start(&fixture), 0);
+    fixture.core->config.busy_us = busy_us;
+    for (int i = 0; i < WRITES; i++) {
+        commands[i] = core_write_new(1, &answered);
+        core_write_set(commands[i], 0, "a", one);
+    }
+    core_step(&fixture,
+              (struct gs_core_event){
+                  .type = GS_CORE_COMMAND, .command = commands[0], .queued = commands + 1, .queued_count = WRITES - 1});
+    assert_int_equal(fixture.update.queued_taken, 3);
+    core_settle(&fixture);
+    assert_int_equal(answered, 4);
+    for (int i = 0; i < WRITES; i++) {
+        gs_command_free(commands[i]);
+    }
+    core_close(&fixture);
+}
+
+static void test_expired_aggregates_are_deleted_in_slices(void **state) {
+    struct core_fixture fixture;
+    (void)state;
+    core_open(&fixture, 0);
+    assert_int_equal(core_start(&fixture), 0);
+    for (char id[] = "a"; id[0] < 'a' + WRITES; id[0]++) {
+        core_write(&fixture, id, "[{'op':'set','path':'/n','value':1},{'op':'expire','inSeconds':10}]");
+    }
+    fixture.core->config.busy_us = busy_us;
+    core_tick(&fixture, 11000);
+    core_settle(&fixture);
+    assert_int_equal(fixture.core->expiries.overdue.count, WRITES - 3);
+    core_tick(&fixture, 1);
+    core_settle(&fixture);
+    assert_int_equal(fixture.core->expiries.overdue.count, 0);
+    core_close(&fixture);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_another_write_passes),
         cmocka_unit_test(test_an_atomic_batch_does_not_yield),
         cmocka_unit_test(test_a_begun_batch_is_uncertain_without_the_store),
         cmocka_unit_test(test_a_begun_batch_is_uncertain_when_a_later_commit_fails),
+        cmocka_unit_test(test_queued_writes_share_one_slice),
+        cmocka_unit_test(test_expired_aggregates_are_deleted_in_slices),
     };
     return cmocka_run_group_tests_name("core_yield", tests, NULL, NULL);
 }

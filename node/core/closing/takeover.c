@@ -4,6 +4,7 @@
  * To look for rights is to walk all aggregates: when an origin was closed, at a start after that, and when somebody has
  * given rights to a closed origin, also during a walk. It takes some at a time, and waits for states that are not in
  * memory. */
+#include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
@@ -145,7 +146,9 @@ int gs_takeover_tick(struct gs_core *core) {
         closings->look_for_rights = false;
         closings->is_looking = true;
     }
-    for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.table.bucket_count;
+    struct gs_time_slice slice = {.clock_us = core->config.busy_us};
+    for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.table.bucket_count &&
+                    gs_time_slice_continues(&slice);
          i++) {
         error = look(core, &waits);
     }

@@ -1,4 +1,5 @@
 /* Indexes are made, and made again when schemas ask for other ones. */
+#include "node/base/time_slice.h"
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -181,7 +182,9 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
     }
     struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make(all->at, all->at_length), &place);
     struct gs_table_entry *last = NULL;
-    for (int i = 0; i < GS_INDEX_BUILD && error == 0 && has_room_for_loads(core); i++) {
+    struct gs_time_slice slice = {.clock_us = core->config.busy_us};
+    for (int i = 0; i < GS_INDEX_BUILD && error == 0 && has_room_for_loads(core) && gs_time_slice_continues(&slice);
+         i++) {
         *ret_end = entry == NULL || entry->key.length <= type.length || entry->key.bytes[type.length] != '/' ||
                    memcmp(entry->key.bytes, type.bytes, type.length) != 0;
         if (*ret_end) {

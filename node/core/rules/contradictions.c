@@ -1,5 +1,6 @@
 /* What is there already and a schema would refuse: so that a designer hears of it before players do. A part of the type
  * at a time, between which writes go on. */
+#include "node/base/time_slice.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/forms.h"
@@ -97,8 +98,10 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     struct gs_slice id = id_of(entry, type);
     struct gs_slice last = {0};
     int error = admit(core, command, id.length > 0 || command->request.contradictions.after.length > 0, &rules);
+    struct gs_time_slice slice = {.clock_us = core->config.busy_us};
     while (error == 0 && id.length > 0 &&
-           command->result.contradictions.scanned < command->request.contradictions.limit) {
+           command->result.contradictions.scanned < command->request.contradictions.limit &&
+           gs_time_slice_continues(&slice)) {
         const struct gs_aggregate *aggregate = is_volatile ? ((const struct gs_volatile_cell *)entry)->aggregate
                                                            : ((const struct gs_cell *)entry)->aggregate;
         error = check_renames(core, command, &rules.schema, id, aggregate);

@@ -1,5 +1,6 @@
 #include "node/core/state/expiry.h"
 
+#include "node/base/time_slice.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -185,8 +186,10 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     int error = ask_for_due(core);
-    for (int i = 0;
-         error == 0 && i < PER_TICK && overdue->count > 0 && overdue->items[0].ms <= gs_removal_time_ms(core); i++) {
+    struct gs_time_slice slice = {.clock_us = core->config.busy_us};
+    for (int i = 0; error == 0 && i < PER_TICK && overdue->count > 0 &&
+                    overdue->items[0].ms <= gs_removal_time_ms(core) && gs_time_slice_continues(&slice);
+         i++) {
         error = take_turn(core, overdue->items[0].cell);
     }
     if (error == GS_EBUSY) {

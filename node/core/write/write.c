@@ -1,5 +1,6 @@
 #include "node/core/write/write.h"
 #include "node/base/local_memory.h"
+#include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
@@ -26,7 +27,7 @@
 
 #include <string.h>
 
-enum { WRITES_PER_COMMIT_MAX = GS_BATCH_EVENTS_MAX, SLICE_US = 5000 /* of a batch that is not atomic */ };
+enum { WRITES_PER_COMMIT_MAX = GS_BATCH_EVENTS_MAX };
 
 /* Accepts no more into the open group than this, so that every request meets a record with room to spare. */
 enum { GROUP_BYTES_FULL = GS_BATCH_BYTES_MAX / 2, GROUP_DETACHED_FULL = GROUP_DETACHED_MAX / 2 };
@@ -638,11 +639,10 @@ static bool is_rehearsed(const struct gs_command *command) {
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
     const uint32_t first = command->progress.write.next;
-    const bool may_yield =
-        !command->request.write.atomic && command->request.write.count > first + 1 && core->config.busy_us != NULL;
-    const uint64_t end_us = may_yield ? core->config.busy_us() + SLICE_US : 0;
+    const bool may_yield = !command->request.write.atomic && command->request.write.count > first + 1;
+    struct gs_time_slice slice = {.clock_us = core->config.busy_us};
     for (uint32_t i = first; i < command->request.write.count; i++) {
-        if (may_yield && i > first && core->config.busy_us() >= end_us) {
+        if (may_yield && !gs_time_slice_continues(&slice)) {
             int failed = yield(core, command, i, update);
             *ret_waits = failed == 0;
             return failed;

@@ -9,9 +9,10 @@
 #include <string.h>
 
 enum {
-    ROUND_MAX = 256,  /* states that are read in one look at the store */
-    SILENT_MS = 2000, /* nobody waits longer for a store that says nothing */
-    LOOK_MS = 100     /* how often that is looked at, while it matters */
+    ROUND_MAX = 256,             /* states that are read in one look at the store */
+    DELIVERY_BYTES = 192 * 1024, /* of states that the core decodes in one step, which takes a few milliseconds */
+    SILENT_MS = 2000,            /* nobody waits longer for a store that says nothing */
+    LOOK_MS = 100                /* how often that is looked at, while it matters */
 };
 
 struct job {
@@ -71,6 +72,21 @@ static void queue_put(struct queue *queue, struct job *job) {
 static struct job *queue_take(struct queue *queue) {
     struct job *first = queue->first;
     queue_init(queue);
+    return first;
+}
+
+/* Takes the first jobs, up to the one whose state exceeds `bytes` in total. */
+static struct job *queue_take_bytes(struct queue *queue, size_t bytes) {
+    struct job *first = queue->first;
+    struct job **end = &first;
+    for (size_t taken = 0; *end != NULL && taken < bytes; end = &(*end)->next) {
+        taken += (*end)->state.length;
+    }
+    if (*end == NULL) {
+        return queue_take(queue);
+    }
+    queue->first = *end;
+    *end = NULL;
     return first;
 }
 
@@ -275,7 +291,10 @@ static void close_redis(struct gs_loader *loader);
 static void on_wake(uv_async_t *wake) {
     struct gs_loader *loader = wake->data;
     pthread_mutex_lock(&loader->lock);
-    struct job *done = queue_take(&loader->done);
+    struct job *done = queue_take_bytes(&loader->done, loader->ended ? SIZE_MAX : DELIVERY_BYTES);
+    if (loader->done.first != NULL) {
+        uv_async_send(wake);
+    }
     for (const struct job *job = done; job != NULL; job = job->next) {
         if (!job->given_up && job->store == loader->store) {
             count(loader, job);

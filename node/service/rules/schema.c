@@ -194,6 +194,7 @@ int gs_handle_list_schemas(struct gs_request *request, struct gs_response *respo
 }
 
 struct against {
+    uint32_t page; /* the core loads so many aggregates for its next step, and checks as many as it has time for */
     struct gs_slice type;
     struct gs_slice document;
     uint32_t feature_level; /* that the document needs */
@@ -232,6 +233,8 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
         against->looked += command->result.contradictions.scanned;
         against->found += command->result.contradictions.found;
         against->complete = last.length == 0;
+        against->page = 2 * command->result.contradictions.scanned + 1;
+        against->page = against->page < LOOKED_AT_ONCE ? against->page : LOOKED_AT_ONCE;
         gs_render_contradictions(&command->result.contradictions, &against->shown);
         against->after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
         error = against->after.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
@@ -251,7 +254,7 @@ static int scan_page(struct gs_request *request, struct gs_response *response, s
     }
     command->request.contradictions.type = against->type;
     command->request.contradictions.after = against->after;
-    command->request.contradictions.limit = LOOKED_AT_ONCE;
+    command->request.contradictions.limit = against->page;
     command->request.contradictions.document = against->document;
     command->request.contradictions.force = against->force;
     command->request.contradictions.is_last = against->is_last;
@@ -264,6 +267,7 @@ static int scan(struct gs_request *request, struct gs_response *response, struct
     against->after = (struct gs_slice){0};
     against->looked = against->found = 0;
     against->complete = false;
+    against->page = LOOKED_AT_ONCE;
     against->shown.length = 0;
     return scan_page(request, response, fault);
 }
