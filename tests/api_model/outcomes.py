@@ -4,11 +4,16 @@ from typing import Any
 
 
 class Difference(Exception):
-    """The regions contradict the docs. `kind` has no variable parts: it groups differences and guides shrinking."""
+    """The regions contradict the docs. `kind` has no variable parts: it groups differences and guides shrinking.
 
-    def __init__(self, kind: str, detail: str, waited: bool = False) -> None:
+    `waited`: it was found at the end of a wait. `is_timeout`: a slow machine explains it, so the test may be retried.
+    `is_server_error`: it is wrong in every state, so no expiry can explain it."""
+
+    def __init__(self, kind: str, detail: str, waited: bool = False, is_timeout: bool = False,
+                 is_server_error: bool = False) -> None:
         super().__init__(f"{kind}: {detail}")
-        self.kind, self.detail, self.waited = kind, detail, waited
+        self.kind, self.detail, self.waited = kind, detail, waited or is_timeout
+        self.is_timeout, self.is_server_error = is_timeout, is_server_error
 
 
 class Skip(Exception):

@@ -7,9 +7,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Optional, TypeVar
 
-from support.cluster import Cluster, wait_for
+from support.cluster import Cluster
 from support.forwarder import Network
 from support.http_client import Answer, token
+from support.waits import wait_for_progress
 from world import REGIONS, Groups
 
 T = TypeVar("T")
@@ -52,7 +53,7 @@ class Regions:
         self.cluster.__exit__(None)  # checks the logs for sanitizer reports
 
     def wait(self, what: Any, condition: Callable[[], Optional[T]]) -> T:
-        return wait_for(what, condition, self.patience, every=0.01)
+        return wait_for_progress(what, condition, self.patience, every=0.01)
 
     def running(self) -> list[str]:
         return [region for region in REGIONS if region != self.stopped]
@@ -164,4 +165,4 @@ class Regions:
             return all(now >= then + BALLAST_COUNT for now, then in zip(evictions(), before))
 
         before = evictions()
-        wait_for(lambda: f"evictions rise from {before}: {evictions()}", has_turned_over)
+        wait_for_progress(lambda: f"evictions rise from {before}: {evictions()}", has_turned_over)

@@ -1,7 +1,7 @@
 """Plays the steps of one scenario, and accounts for time and for the faults of the cluster."""
 import collections
 import time
-from typing import Callable, Optional
+from typing import Callable, Collection, Optional
 
 import listeners
 import past
@@ -49,24 +49,30 @@ class Scenario:
     def is_running(self) -> bool:
         return self.difference is None and self.undetermined is None
 
-    def attempt(self, action: Callable[[], object], horizon: float = MARGIN_SECONDS) -> None:
-        """Runs `action` and records how it ended. If an expiry time passes meanwhile, either order is right."""
+    def attempt(self, action: Callable[[], object], horizon: float = MARGIN_SECONDS,
+                involved: Collection[str] = KEYS) -> None:
+        """Runs `action` and records how it ended. If an expiry time passes meanwhile, either order is right, so the
+        scenario ends. Only the expiry of an aggregate that is `involved` can explain a difference."""
         if not self.is_running:
             return
         times = []
         try:
             self.pass_time(horizon)
-            times = [when for when, _, _ in self.world.expiries()]
+            times = list(self.world.expiries())
+            self.session.involved = involved
             action()
         except Difference as difference:
             self.difference = difference
         except WaitExpired as error:
-            self.difference = Difference("a wait ran out", str(error), waited=True)
+            self.difference = Difference("a wait ran out", str(error), is_timeout=True)
         except (EOFError, ConnectionError) as error:
-            self.difference = Difference("a node closed a connection", repr(error))
+            self.difference = Difference("a node closed a connection", repr(error), is_server_error=True)
         except Undetermined as reason:
             self.undetermined = str(reason)
-        if (self.world.is_overdue() or any(when.earliest <= time.time() for when in times)) and not self.undetermined:
+        expired = {key for when, key, _ in [*times, *self.world.expiries()] if when.earliest <= time.time()}
+        if self.difference and (self.difference.is_server_error or expired.isdisjoint(self.session.involved)):
+            return
+        if expired and not self.undetermined:
             self.difference, self.undetermined = None, EXPIRED_DURING_STEP
 
     def pass_time(self, horizon: float) -> None:
@@ -80,6 +86,7 @@ class Scenario:
             if self.world.schema(key).ttl:
                 volatile.add((key, region))
         for key, region in sorted(volatile):
+            self.session.involved = [key]
             self.session.settle("after an expiry", key, self.world.group(region))
 
     def play(self, step: Step) -> None:
@@ -91,7 +98,7 @@ class Scenario:
                 self.script.pop()
                 self.skipped[str(reason)] += 1
 
-        self.attempt(action, NEAR_SECONDS if step["do"] == "sleep" else MARGIN_SECONDS)
+        self.attempt(action, NEAR_SECONDS if step["do"] == "sleep" else MARGIN_SECONDS, keys_in(step) or KEYS)
 
     def perform(self, step: Step) -> None:
         region = step.get("in")

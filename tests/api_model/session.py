@@ -2,7 +2,7 @@
 import collections
 import datetime
 from dataclasses import dataclass
-from typing import Any, Callable, Iterable, Optional
+from typing import Any, Callable, Collection, Iterable, Optional
 
 from outcomes import Difference, Skip, Undetermined, expect, text
 from regions import Answer, Regions, code_of
@@ -30,14 +30,15 @@ def timestamp(when: float) -> str:
 def expect_status(what: str, answer: Answer, *statuses: int) -> None:
     if answer.status not in statuses:
         raise Difference(f"{what}: {code_of(answer) or answer.status} instead of {statuses[0]}",
-                         answer.body[:500].decode(errors="replace"))
+                         answer.body[:500].decode(errors="replace"), is_server_error=answer.status == 500)
 
 
 def expect_refusal(what: str, status: int, body: Any, codes: Iterable[str]) -> None:
     """`body` is that of an answer, or the entry of one event in the answer to a batch."""
     code = body.get("code") if status >= 400 else None
     if code not in codes or status != STATUS[code]:
-        raise Difference(f"{what}: {code or 'accepted'} instead of {' or '.join(sorted(codes))}", text(body)[:600])
+        raise Difference(f"{what}: {code or 'accepted'} instead of {' or '.join(sorted(codes))}", text(body)[:600],
+                         is_server_error=status == 500)
 
 
 @dataclass
@@ -71,6 +72,7 @@ class Session:
         self.verdicts: list[Any] = []  # see verdicts.py
         self.listeners: dict[str, Any] = {}  # see listeners.py
         self.queue: Any = None  # see workers.py
+        self.involved: Collection[str] = KEYS  # the aggregates whose expiry can affect the current step
 
     def name(self, key: str) -> str:
         """The name in the cluster of a type or an aggregate. Each scenario has types of its own."""
@@ -151,9 +153,9 @@ class Session:
         self.eventually(lambda: last[0], agrees)
 
     def eventually(self, difference: Callable[[], Difference], condition: Callable[[], Any]) -> None:
-        """Waits for `condition()`. When the wait runs out, `difference()` describes the failure."""
+        """Waits for `condition()`. When the wait runs out, `difference()` is a wrong value and not a timeout."""
         def holds() -> Any:
-            if self.world.is_overdue():
+            if self.world.is_overdue(self.involved):
                 raise Undetermined(EXPIRED_DURING_STEP)  # what the step waits for may have ended
             return condition()
 

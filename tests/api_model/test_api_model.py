@@ -81,7 +81,8 @@ class Run:
             self.play_random_round(number, SCENARIOS_FOR_LAST_PAIRS if is_last_pairs else SCENARIOS_PER_ROUND)
 
     def report_failure(self, scenarios: list[Scenario], folder: pathlib.Path) -> Difference:
-        shortest = min(scenarios, key=lambda scenario: (scenario.difference.waited, len(scenario.script)))
+        shortest = min(scenarios, key=lambda each: (each.difference.is_timeout, each.difference.waited,
+                                                    len(each.script)))
         script: list[Step] = shortest.script
         shrinker = Shrinker(self.regions, script, shortest.difference, self.options.shrink_seconds)
         shrinker.run()
@@ -133,7 +134,7 @@ def main() -> None:
         folder = pathlib.Path(tempfile.mkdtemp(prefix="gs-api-model-")) if run.failures else None
         differences = [run.report_failure(scenarios, folder) for scenarios in run.failures.values()]
     if differences:
-        error = WaitExpired if all(difference.waited for difference in differences) else AssertionError
+        error = WaitExpired if all(difference.is_timeout for difference in differences) else AssertionError
         raise error("the regions differ from the model: " + "; ".join(difference.kind for difference in differences))
     if not options.script and run.coverage.unmet():
         raise AssertionError(f"features that never met: {sorted(map(sorted, run.coverage.unmet()))}")

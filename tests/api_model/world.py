@@ -1,7 +1,7 @@
 """The events of one scenario, and which region has which of them. States are computed from these sets."""
 import time
 from dataclasses import dataclass
-from typing import Iterable, Iterator
+from typing import Collection, Iterable, Iterator
 
 from editor import Editor
 from outcomes import Skip
@@ -112,9 +112,9 @@ class World:
                 if when := self.state(key, group[0]).expiry:
                     yield when, key, group[0]
 
-    def is_overdue(self) -> bool:
-        """Whether an expiry time may have passed that the model has not applied yet."""
-        return any(when.earliest <= time.time() for when, _, _ in self.expiries())
+    def is_overdue(self, keys: Collection[str] = KEYS) -> bool:
+        """Whether an expiry time of `keys` may have passed that the model has not applied yet."""
+        return any(when.earliest <= time.time() for when, key, _ in self.expiries() if key in keys)
 
     def expire(self, key: str, region: str) -> None:
         before = self.state(key, region)

@@ -164,7 +164,7 @@ class Write:
         if problem.get("code") == "insufficient_rights" and problem["reason"] == "unreachable":
             is_valid = not any(prediction.refusals for prediction in predictions)
             if not is_valid or not self.may_lack_rights:
-                raise Difference("write: rights are unreachable", text(problem), waited=is_valid)
+                raise Difference("write: rights are unreachable", text(problem), is_timeout=is_valid)
             return True
         return problem.get("code") == "home_unreachable"
 
@@ -207,8 +207,7 @@ class Write:
                 self.judge_refusal(problem["status"] if problem else 201, problem or result, [prediction],
                                    prediction.refusals)
             elif problem:
-                raise Difference(f"batch: {problem['code']} instead of 201", text(problem),
-                                 waited=problem["code"] == "insufficient_rights")
+                raise Difference(f"batch: {problem['code']} instead of 201", text(problem))
             else:
                 self.accept(index, prediction, result)
 

@@ -3,7 +3,7 @@
 usage: move_shard.py GLOBALSTATE"""
 import concurrent.futures, contextlib, signal, sys, threading, time, unittest
 
-from support.cluster import Cluster, wait_for
+from support.cluster import Cluster, assert_replicated, wait_for
 from support.postgres import Postgres
 from support.shard_cluster import PATIENCE, Router, addresses_of, id_in, shard_of
 from support.standbys import LONG_LEASE, add_process, start_standby
@@ -77,9 +77,8 @@ class MovingAShard(unittest.TestCase):
         writes = wait_for("a hand-over that ends within 10 s", self.move, 300)
         print(f"writes during the move: {writes}")
         for name, count in writes.items():
-            for node in (self.active, moving[US]) if shard_of(name, 2) else (staying[EU],):
-                wait_for(f"all writes in {node.region}", lambda: node.state("player/" + name) == {"gold": count},
-                         PATIENCE)
+            nodes = (self.active, moving[US]) if shard_of(name, 2) else (staying[EU],)
+            assert_replicated("player/" + name, {"gold": count}, *nodes, seconds=PATIENCE)
 
 
 if __name__ == "__main__":

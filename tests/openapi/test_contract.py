@@ -120,9 +120,9 @@ class Everything(unittest.TestCase):
                 if operation.scope:
                     method, path = operation.method.upper(), self.path(operation)
                     bearer = token(operation.id)
-                    with within(0.99):
+                    with within(0.99) as expect:
                         answers = [server.call(method, path, operation.examples()[0], bearer=bearer) for _ in range(2)]
-                        self.assertEqual(answers[1].status, 429, answers[1])
+                        expect(answers[1].status, 429, later=range(200, 500))
                     for answer in answers:
                         self.contract.check(method, path, answer)
 

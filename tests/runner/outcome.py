@@ -9,6 +9,7 @@ SKIP_STATUS = 77
 SANITIZER_REPORT = re.compile(r"ERROR: (Address|Leak|Thread)Sanitizer|WARNING: ThreadSanitizer|: runtime error: ")
 # Failures that have no Python traceback: cmocka's, and a node that ended by itself (tests/support/cluster.py).
 OTHER_FAILURE = re.compile(r"^\[  (ERROR|FAILED) +\]|^--- \S+ ended with |^UNEXPECTED SUCCESS", re.MULTILINE)
+THREAD_FAILURE = re.compile(r"Exception in thread .*:$", re.MULTILINE)
 # The first line after a traceback's frames names the exception.
 EXCEPTION = re.compile(r"Traceback \(most recent call last\):\n(?:[ \t].*\n)*([\w.]*)")
 # WaitExpired is raised by tests/support/waits.py, TimeoutError by sockets, TimeoutExpired by subprocess.
@@ -30,13 +31,15 @@ def only_waits_expired(output: str) -> bool:
 
 
 def result_of(status: int, output: str, is_sanitized: bool) -> str:
-    """Returns "passed", "skipped" or "failed". A sanitizer report fails a test whatever its exit status is."""
+    """Returns "passed", "skipped" or "failed". A sanitizer report, a crashed node and an exception in a thread fail a
+    test whatever its exit status is."""
     if is_sanitized and SANITIZER_REPORT.search(output):
+        return "failed"
+    if OTHER_FAILURE.search(output) or THREAD_FAILURE.search(output):
         return "failed"
     if status == 0:
         return "failed" if re.search(r"^Ran 0 tests in ", output, re.MULTILINE) else "passed"
-    has_failure = OTHER_FAILURE.search(output) or EXCEPTION.search(output)
-    return "skipped" if status == SKIP_STATUS and not has_failure else "failed"
+    return "skipped" if status == SKIP_STATUS and not EXCEPTION.search(output) else "failed"
 
 
 def skipped_cases(output: str) -> List[str]:

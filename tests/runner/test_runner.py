@@ -8,12 +8,12 @@ from runner.schedule import Schedule
 
 PROGRAM = """
 import os, sys, time, unittest
-from support.waits import in_time, wait_for
+from support.waits import in_time, wait_for, wait_for_progress
 is_first = not os.path.exists(__file__ + ".tries")
 with open(__file__ + ".tries", "a") as file:
     file.write("x")
 def expire():
-    wait_for("nothing", lambda: False, 0)
+    wait_for_progress("nothing", lambda: False, 0)
 def report():
     with open(os.environ["ASAN_OPTIONS"].rpartition("log_path=")[2] + ".1", "w") as file:
         file.write("==1==ERROR: AddressSanitizer: heap-use-after-free\\n")
@@ -69,6 +69,10 @@ class Runner(unittest.TestCase):
             "wrong_then_late": [f"try:\n    {wrong}\nfinally:\n    if is_first: expire()"],
             "crashed": ["if is_first: print('\\n--- eu-west ended with -6', file=sys.stderr); expire()"],
             "reported": ["if is_first: print('a.c:1:2: runtime error: shift', file=sys.stderr); expire()"],
+            "polled": ["wait_for('the right value', lambda: not is_first, 0)"],
+            "crashed_unnoticed": ["if is_first: print('\\n--- eu-west ended with -6', file=sys.stderr)"],
+            "thread_of_child": ["os.spawnl(os.P_WAIT, sys.executable, sys.executable, '-c',\n"
+                                "          'import threading; threading.Thread(target=lambda: 1 / 0).start()')"],
             "silent": ["if is_first: os._exit(1)"],
             "empty": [],
         }

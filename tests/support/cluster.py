@@ -6,24 +6,26 @@
         cluster["eu-west"].start()
         cluster.wait_converged()
 
+A node that exits by itself fails the test, unless the test collects its status with `Node.wait`.
+
 Nothing outlives the test: the context kills what it started, an exit handler does so when the context could not, and
 the kernel does (`setpriv --pdeathsig`) when this process itself is killed. The kernel counts the thread that started a
 node as its parent, so nodes are started from the main thread only.
 """
-import atexit, json, os, shutil, signal, subprocess, sys, tempfile, threading
+import atexit, contextlib, json, os, re, shutil, signal, subprocess, sys, tempfile, threading
 
+from support import builders, failures
 from support.http_client import SECRET, Connection, token
 from support.ports import free_port
-from support.waits import wait_for
+from support.waits import wait_for, wait_for_progress  # noqa: F401 (tests import wait_for with Cluster)
 
 REGIONS = ("eu-west", "us-east", "ap-south")
 READY_SECONDS = 30
 STOP_SECONDS = 15
-RACE = 66  # the status with which ThreadSanitizer ends a program
 # ThreadSanitizer and friends make one line of text per finding; a clean node writes none of these.
 SANITIZER_MARKS = ("ERROR: AddressSanitizer", "ERROR: LeakSanitizer", "runtime error:", "WARNING: ThreadSanitizer")
 
-_running = set()
+_running = {}  # the Node of each process
 _directories = set()
 
 
@@ -35,7 +37,15 @@ def _end_all():
         shutil.rmtree(directory, ignore_errors=True)
 
 
+def _kill(nodes):
+    """Kills every node, even if one of them raises because it has crashed."""
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            stack.callback(node.kill)
+
+
 atexit.register(_end_all)
+atexit.register(lambda: _kill(_running.values()))
 signal.signal(signal.SIGTERM, lambda *_: os._exit(_end_all() or 143))
 
 
@@ -86,6 +96,7 @@ class Node:
         self.key_file = os.path.join(self.directory, "key")
         self.log_path = os.path.join(self.directory, "node.log")
         self.seeds, self.extra, self.process, self.starts = [], {}, None, 0
+        self.is_stopping = False  # the test has told the process to exit
         os.makedirs(self.directory)
         self.trust_line = cluster.run("keygen", "--region", region, "--out", self.key_file).stdout.strip()
 
@@ -120,7 +131,7 @@ class Node:
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(), env=self.environment(), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
-        _running.add(self.process)
+        _running[self.process], self.is_stopping = self, False
         self.starts += 1
         if wait:
             self.wait_ready()
@@ -138,32 +149,47 @@ class Node:
         return answer.status == 200 or bool(reasons) and reasons <= {"not_joined", "refused", "untrusted", "retired"}
 
     def wait_ready(self, seconds=READY_SECONDS):
-        wait_for(lambda: f"{self.region} ready; its log: {self.log()[-2000:]}",
-                 lambda: not self.alive() or self.ready(), seconds)
+        wait_for_progress(lambda: f"{self.region} ready; its log: {self.log()[-2000:]}",
+                          lambda: not self.alive() or self.ready(), seconds)
         if not self.alive():
             raise AssertionError(f"{self.region} ended with {self.process.returncode}: {self.log()[-2000:]}")
 
     def send_signal(self, number):
+        self.is_stopping |= number in (signal.SIGTERM, signal.SIGINT)
         self.process.send_signal(number)
 
-    def wait(self, seconds=STOP_SECONDS):
-        """The exit status."""
+    def wait(self, seconds=STOP_SECONDS, expected=(0, 1, 2)):
+        """Waits for an exit that the test expects, and returns its status for the test to check.
+
+        Any other status, such as that of a crash, fails the test, and so does a sanitizer report in the log."""
         status = self.process.wait(seconds)
-        _running.discard(self.process)
+        del _running[self.process]
         self.process = None
-        if status == RACE:
-            print(self.log()[-8000:], file=sys.stderr)
+        log = self.log()
+        has_report = any(mark in log for mark in SANITIZER_MARKS)
+        if has_report or status not in expected:
+            reason = f"{self.region} ended with {'a sanitizer report' if has_report else status}"
+            failures.record(reason, log.split("Shadow bytes")[0][-8000:])
+            raise AssertionError(reason)
         return status
 
     def kill(self):
-        """kill -9."""
+        """kill -9. The test fails if the node has already exited by itself."""
         if self.process is not None:
-            self.process.kill()
-            self.wait()
+            expected = [0] if self.is_stopping else []
+            if self.alive():
+                expected.append(-signal.SIGKILL)
+                self.process.kill()
+            self.wait(None, expected)
 
     def stop(self, number=signal.SIGTERM):
+        """Sends a signal and waits for the exit. Unless the signal is SIGKILL, the node must shut down cleanly."""
+        if number == signal.SIGKILL:
+            expected = [-signal.SIGKILL]
+        else:
+            expected = [0] if self.alive() or self.is_stopping else []
         self.send_signal(number)
-        return self.wait()
+        return self.wait(expected=expected)
 
     def log(self):
         if not os.path.exists(self.log_path):
@@ -180,6 +206,22 @@ class Node:
             return client.call(*args, **options)
         finally:
             client.close()
+
+    def patch(self, aggregate, *ops, headers=None, bearer=None, **members):
+        """The response to a PATCH of "type/id" with these operations."""
+        return self.call("PATCH", "/state/" + aggregate, builders.patch(*ops, **members), headers, bearer)
+
+    def write(self, aggregate, *ops, status=200, **options):
+        """Like `patch`, but asserts the status."""
+        answer = self.patch(aggregate, *ops, **options)
+        assert answer.status == status, f"{self.region}: {aggregate} {ops!r:.500}: {answer}"
+        return answer
+
+    def metric(self, name):
+        """The value of one series, whose name includes its labels."""
+        found = re.search(rf"^{re.escape(name)} (\S+)$", self.call("GET", "/metrics").body.decode(), re.MULTILINE)
+        assert found, f"{self.region} has no metric {name}"
+        return float(found[1])
 
     def status(self):
         """GET /cluster."""
@@ -322,16 +364,14 @@ class Cluster:
                     raise AssertionError(f"{node.region}'s log: {line}\n{node.log()[-6000:]}")
 
     def close(self):
-        for node in getattr(self, "nodes", {}).values():
-            if node.process is not None and node.process.poll() not in (None, 0):
-                why = node.log().split("Shadow bytes")[0][-5000:]
-                print(f"--- {node.region} ended with {node.process.returncode}\n{why}", file=sys.stderr)
-            node.kill()
-        if self.network is not None:
-            self.network.close()
-        for directory in (self.directory, self.witness):
-            shutil.rmtree(directory, ignore_errors=True)
-            _directories.discard(directory)
+        try:
+            _kill(getattr(self, "nodes", {}).values())
+        finally:
+            if self.network is not None:
+                self.network.close()
+            for directory in (self.directory, self.witness):
+                shutil.rmtree(directory, ignore_errors=True)
+                _directories.discard(directory)
 
     def run(self, *arguments, timeout=60, **settings):
         """A command of the program, to its end."""
@@ -344,9 +384,10 @@ class Cluster:
 
     def wait_linked(self, seconds=READY_SECONDS):
         """Every node hears every other. A new cluster has also replicated the events that agree on its members."""
-        wait_for(lambda: [node.status()["peers"] if node.alive() else f"{node.region} has ended: {node.log()[-2000:]}"
-                          for node in self],
-                 lambda: all(peer["reach"] == "direct" for node in self for peer in node.status()["peers"]), seconds)
+        wait_for_progress(
+            lambda: [node.status()["peers"] if node.alive() else f"{node.region} has ended: {node.log()[-2000:]}"
+                     for node in self],
+            lambda: all(peer["reach"] == "direct" for node in self for peer in node.status()["peers"]), seconds)
         if self.is_new and self.will_agree([node.status() for node in self]):
             self.wait_agreed(seconds)
         self.is_new = False
@@ -361,12 +402,13 @@ class Cluster:
             not all(status["membersAgreed"] for status in statuses)
 
     def wait_agreed(self, seconds=READY_SECONDS):
-        wait_for("all regions agree on the members",
-                 lambda: all(node.status()["membersAgreed"] for node in self if node.alive()), seconds)
+        wait_for_progress("all regions agree on the members",
+                          lambda: all(node.status()["membersAgreed"] for node in self if node.alive()), seconds)
 
     def wait_converged(self, seconds=30):
         """Equal vectors in all running regions, which include the feature level and the members that each declares."""
         def agree():
+            _kill(node for node in self if not node.alive() and not node.is_stopping)  # reports a crashed node
             answers = [node.call("GET", "/cluster") for node in self if node.alive()]
             if any(answer.status == 503 for answer in answers):  # for example, while a snapshot is installed
                 return False
@@ -374,4 +416,37 @@ class Cluster:
             statuses = [answer.json for answer in answers]
             return not self.will_agree(statuses) and all(
                 status["vector"] == statuses[0]["vector"] and not will_declare(status) for status in statuses)
-        wait_for(lambda: f"equal vectors: {self.vectors()}", agree, seconds, every=0.1)
+        wait_for_progress(lambda: f"equal vectors: {self.vectors()}", agree, seconds, every=0.1)
+
+
+def wait_replicated(*nodes, seconds=60, path="/cluster"):
+    """Waits until these nodes, which may still be starting, have equal vectors. Returns their documents at `path`."""
+    answers = []
+
+    def at_one_vector():
+        for node in nodes:
+            assert node.alive(), f"{node.region} is not running: {node.log()[-2000:]}"
+        try:
+            answers[:] = [node.call("GET", path) for node in nodes]
+        except (ConnectionError, EOFError):
+            return False
+        assert all(answer.status in (200, 503) for answer in answers), answers
+        return all(answer.status == 200 and answer.json["vector"] == answers[0].json["vector"] for answer in answers)
+
+    wait_for_progress(lambda: f"equal vectors: {[answer.json.get('vector', answer) for answer in answers]}",
+                      at_one_vector, seconds)
+    return [answer.json for answer in answers]
+
+
+def assert_replicated(aggregate, state, *nodes, seconds=60):
+    """At equal vectors, each node shows `state`. Together, the nodes must already have all relevant events."""
+    wait_replicated(*nodes, seconds=seconds)
+    for node in nodes:
+        seen = node.state(aggregate)
+        assert seen == state, f"{aggregate} in {node.region}: {seen} != {state}"
+
+
+def assert_equal_digests(*nodes, seconds=60):
+    """Nodes also write events of their own, so this compares only digests that were taken at the same vector."""
+    roots = [digest["root"] for digest in wait_replicated(*nodes, seconds=seconds, path="/cluster/digest")]
+    assert len(set(roots)) == 1, f"the digests of {[node.region for node in nodes]} differ: {roots}"

@@ -77,3 +77,5 @@ script_state_lib = static_library(
   dependencies: [script, crdt],
 )
 script_state = declare_dependency(link_with: script_state_lib, dependencies: [script, crdt])
+
+test('support_failures', python3, args: [files('test_failures.py'), globalstate_exe], suite: 'integration', timeout: 240)

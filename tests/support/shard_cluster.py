@@ -9,6 +9,7 @@ One token serves all shards. A router serves HTTP and /stream on the same port.
 import contextlib, itertools, os, pathlib, signal, subprocess, tempfile, zlib
 
 from support.cluster import REGIONS, Client, Cluster, free_port, wait_for
+from support.waits import wait_for_progress
 
 GENERATOR = pathlib.Path(__file__).resolve().parents[2] / "deploy/router.sh"
 PATIENCE = 120
@@ -92,7 +93,7 @@ class Router:
         def serves():
             with contextlib.suppress(ConnectionError, EOFError):
                 return self.call("GET", f"/health/ready?shard={shard}").status == 200
-        wait_for(lambda: f"the router reaches shard {shard}: {self.log()[-2000:]}", serves, PATIENCE)
+        wait_for_progress(lambda: f"the router reaches shard {shard}: {self.log()[-2000:]}", serves, PATIENCE)
 
     def close(self):
         self.process.terminate()

@@ -5,7 +5,8 @@ must expire, and then start the standby only after the fault.
 """
 import copy, os, re, socket, threading
 
-from support.cluster import free_port, wait_for
+from support.cluster import free_port
+from support.waits import wait_for_progress
 
 SHORT_LEASE, LONG_LEASE = "1000", "60000"
 EVENT = {"aggregateType": "a", "aggregateId": "b", "eventType": "x",
@@ -49,13 +50,14 @@ def metric(node, name):
 
 
 def wait_active(node, seconds=60):
-    wait_for(lambda: f"an active process: {node.log()[-2000:]}",
-             lambda: health(node)["role"] == "active" and readiness(node) == (200, "ok"), seconds)
+    wait_for_progress(lambda: f"an active process: {node.log()[-2000:]}",
+                      lambda: health(node)["role"] == "active" and readiness(node) == (200, "ok"), seconds)
     return node
 
 
 def wait_standby(node):
-    wait_for(lambda: f"a standby: {node.log()[-2000:]}", lambda: readiness(node, "?standby=true") == (200, "standby"))
+    wait_for_progress(lambda: f"a standby: {node.log()[-2000:]}",
+                      lambda: readiness(node, "?standby=true") == (200, "standby"))
     return node
 
 
@@ -75,7 +77,7 @@ def write(node, key, seconds=60):
         response = node.call("POST", "/events", EVENT, {"Idempotency-Key": key})
         assert response.status in (200, 201, 503), response
         return response.status != 503 and response
-    return wait_for(lambda: f"a write: {node.log()[-2000:]}", attempt, seconds)
+    return wait_for_progress(lambda: f"a write: {node.log()[-2000:]}", attempt, seconds)
 
 
 class Gate:

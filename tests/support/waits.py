@@ -1,23 +1,39 @@
-"""Waits with a time limit. The runner gives a test a second try only if WaitExpired, or the time-out of a socket or a
-process, is its only kind of failure. A wrong value must therefore be reported by an assertion, not by this module."""
+"""Waits with a time limit.
+
+The runner gives a test a second try only if WaitExpired, or the timeout of a socket or a process, is its only kind of
+failure. WaitExpired is therefore reserved for failures that a slow machine explains and a wrong value does not.
+"""
 import contextlib
 import time
 
 
 class WaitExpired(AssertionError):
-    """Something did not happen within its time limit."""
+    """Something was too slow, and no wrong value was observed."""
 
 
-def wait_for(what, condition, seconds=30, every=0.05):
-    """Returns the first true value of `condition()`. `what` is a text, or a function that returns one."""
+def _poll(error, what, condition, seconds, every):
     end = time.monotonic() + seconds
     while True:
+        is_last = time.monotonic() >= end
         value = condition()
         if value:
             return value
-        if time.monotonic() > end:
-            raise WaitExpired(f"not within {seconds} s: {what() if callable(what) else what}")
+        if is_last:
+            raise error(f"not within {seconds} s: {what() if callable(what) else what}")
         time.sleep(every)
+
+
+def wait_for(what, condition, seconds=30, every=0.05):
+    """Returns the first true value of `condition()`. `what` is a text, or a function that returns one.
+
+    A condition that stays false is a failed check, and the test gets no second try."""
+    return _poll(AssertionError, what, condition, seconds, every)
+
+
+def wait_for_progress(what, condition, seconds=30, every=0.05):
+    """Like `wait_for`, but raises WaitExpired. A false condition must only mean "not yet", as with a process that is
+    starting or with unequal vectors. Never compare state in it: assert the state after the wait."""
+    return _poll(WaitExpired, what, condition, seconds, every)
 
 
 def in_time(seconds, limit, what="the operation"):
@@ -28,13 +44,18 @@ def in_time(seconds, limit, what="the operation"):
 
 @contextlib.contextmanager
 def within(limit):
-    """For checks that hold only until a time-to-live or a rate limit's interval of `limit` seconds has passed.
-    A failure after that time is reported as an expired wait. An earlier failure is reported as it is."""
+    """For values that hold only until a time-to-live or a rate limit's interval of `limit` seconds has passed.
+
+    Yields `expect(seen, wanted, later)`, which compares two values, or two lists item by item. `later` lists the values
+    that are correct after the limit. Only such a value, seen after the limit, counts as an expired wait."""
     begun = time.monotonic()
-    try:
-        yield
-    except Exception as error:
-        seconds = time.monotonic() - begun
-        if seconds < limit:
-            raise
-        raise WaitExpired(f"not within {limit} s: failed after {seconds:.2f} s with {error!r}") from None
+
+    def expect(seen, wanted, later):
+        if seen == wanted:
+            return
+        pairs = zip(seen, wanted, strict=True) if isinstance(wanted, list) else [(seen, wanted)]
+        if all(value == expected or value in later for value, expected in pairs):
+            in_time(time.monotonic() - begun, limit, f"reading {seen!r} instead of {wanted!r}")
+        raise AssertionError(f"{seen!r} != {wanted!r}")
+
+    yield expect

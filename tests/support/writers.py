@@ -8,7 +8,7 @@ So afterwards, in every region: each number once, each counter as large as the n
 """
 import collections, random, threading, time, uuid
 
-from support.cluster import wait_for
+from support.waits import wait_for_progress
 
 LEDGERS = 8  # a region; keeps the sets short
 
@@ -43,7 +43,7 @@ class Writer(threading.Thread):
                 self.slowest = max(self.slowest, time.monotonic() - begun)
                 if answer.status != 503:
                     return answer
-            except (OSError, EOFError, AssertionError, ValueError):
+            except (OSError, EOFError):
                 pass  # cut off, perhaps in the middle of an answer
             self.retried += 1
             if time.monotonic() > deadline:
@@ -97,12 +97,13 @@ class Writers:
     def counts(self):
         return {region: len(writer.acked) for region, writer in self.writers.items()}
 
-    def wait_progress(self, *regions):
-        """Until each of these regions (default: all) has acknowledged a write that began after this call."""
+    def wait_progress(self, *regions, writes=1):
+        """Until each of these regions (default: all) has acknowledged `writes` writes that began after this call."""
         writers = [self.writers[region] for region in regions or self.writers]
-        begun = [writer.next for writer in writers]
-        wait_for(lambda: f"new writes in {regions or 'all regions'}: {self.counts()}",
-                 lambda: all(len(writer.acked) > count or writer.problems for writer, count in zip(writers, begun)))
+        begun = [writer.next + writes for writer in writers]
+        wait_for_progress(
+            lambda: f"new writes in {regions or 'all regions'}: {self.counts()}",
+            lambda: all(len(writer.acked) >= count or writer.problems for writer, count in zip(writers, begun)))
 
     def slowest(self):
         """The longest that an answered request took since the last call, in seconds."""

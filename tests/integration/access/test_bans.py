@@ -97,11 +97,13 @@ class Bans(Regions):
                          ("tester", "POST /subjects/{}/ban", "/subjects/rogue/ban", 200))
 
     def test_over_by_its_time(self):
-        with within(2.99):
+        with within(2.99) as expect:
             until = soon(3)
             self.ban(self.eu, "hasty", until=until)
-            self.wait_everywhere("hasty", 403)
+            self.cluster.wait_converged()
+            expect([self.status(node, "hasty") for node in self.cluster], [403] * 3, later=[200])
             answer = self.us.call("GET", "/bans", bearer=token("hasty"))
+            expect(answer.status, 403, later=[200])
             self.assertEqual(answer.json["detail"], f"the subject is banned until {until[:23]}Z")
         self.ap.kill()
         self.ap.start()

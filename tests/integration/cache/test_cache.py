@@ -12,7 +12,7 @@ import threading
 import time
 import unittest
 
-from support.cluster import Cluster, wait_for
+from support.cluster import Cluster, assert_equal_digests, wait_for
 from support.run_seed import SEED
 from support.waits import in_time
 
@@ -270,14 +270,7 @@ class Regions(unittest.TestCase):
         """By vectors, by digests, and by what they show."""
         cluster.wait_converged()
         node = cluster[EU]
-
-        def roots_at_one_vector():
-            """Regions write events of their own after another has joined, so a vector can advance between two reads."""
-            digests = {region: cluster[region].call("GET", "/cluster/digest").json for region in (EU, *others)}
-            is_one = all(digest["vector"] == digests[EU]["vector"] for digest in digests.values())
-            return is_one and {region: digest["root"] for region, digest in digests.items()}
-        roots = wait_for("digests of one vector", roots_at_one_vector)
-        self.assertEqual(len(set(roots.values())), 1, roots)
+        assert_equal_digests(node, *(cluster[region] for region in others))
         sync = node.call("POST", "/sync", {"mode": "verify", "regions": list(others)}).json["syncId"]
         done = wait_for("the sync ends", lambda: [
             job for job in [node.call("GET", "/sync/" + sync).json] if job["finishedAt"]], 40)[0]

@@ -8,7 +8,7 @@ import sys
 import unittest
 
 from released import DATA, REPEATED, Released, ask, op, patch  # adds tests/support to the path
-from support.cluster import wait_for
+from support.cluster import assert_equal_digests, wait_for
 from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
@@ -68,7 +68,7 @@ class ReleasedData(unittest.TestCase):
         for node in cluster:
             self.assertEqual(node.state("player/ada")["gifts"], gifts + 20)
             self.assertEqual(node.state("guild/red")["stock"], 6)
-        wait_for("one root", lambda: len({node.call("GET", "/cluster/digest").json["root"] for node in cluster}) == 1)
+        assert_equal_digests(*cluster)
 
     def check_store(self, cluster, node, url):
         done = cluster.run("verify", "--store", url, "--trust", cluster.trust_file)

@@ -301,12 +301,12 @@ class Edge(unittest.TestCase):
             return call(varnish.port, "GET", "/public/news/rare").json["state"]["number"]
 
         self.assertEqual(node.call("PUT", "/state/news/rare", {"number": 1}).status, 201)
-        with within(AGE - 1):  # the part of the age for which the cache does not revalidate
+        with within(AGE - 1) as expect:  # the part of the age for which the cache does not revalidate
             self.assertEqual(number(), 1)
             fetched = time.monotonic()
             self.assertEqual(node.call("PUT", "/state/news/rare", {"number": 2}).status, 200)
             time.sleep(0.1)
-            self.assertEqual(number(), 1)
+            expect(number(), 1, later=[2])
         time.sleep(fetched + AGE + 0.1 - time.monotonic())
         self.assertEqual(number(), 2)
 

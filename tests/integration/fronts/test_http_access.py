@@ -48,10 +48,10 @@ class Access(Api):
                                    (token(), 404)):
                 self.assertEqual(self.call("GET", "/state/player/none", bearer=bearer, connection=connection).status,
                                  status)
-            with within(1):
+            with within(1) as expect:
                 short = token(exp=int(time.time()) - 58)
                 answer = self.call("GET", "/state/player/none", bearer=short, connection=connection)
-                self.assertEqual(answer.status, 404)
+                expect(answer.status, 404, later=[401])
             time.sleep(2.1)
             self.assertEqual(self.call("GET", "/state/player/none", bearer=short, connection=connection).status, 401)
 

@@ -16,11 +16,11 @@ class Rates(unittest.TestCase):
 
     def test_subject(self):
         with Server(PROGRAM, SECRET_OPTION, "rate-subject=5") as server:
-            with within(0.19):  # a fifth of a second adds a request to the bucket
+            with within(0.19) as expect:  # a fifth of a second adds a request to the bucket
                 answers = [server.call("GET", "/state/a/b", bearer=token("greedy")) for _ in range(8)]
-                self.assertEqual([a.status for a in answers], [404] * 5 + [429] * 3)
-                self.assertEqual([self.rates(a)[:2] for a in answers],
-                                 [[5, left] for left in (4, 3, 2, 1, 0, 0, 0, 0)])
+                expect([a.status for a in answers], [404] * 5 + [429] * 3, later=[404])
+                expect([self.rates(a)[:2] for a in answers],
+                       [[5, left] for left in (4, 3, 2, 1, 0, 0, 0, 0)], later=[[5, left] for left in range(5)])
             refused = answers[-1]
             self.assertEqual((refused.json["code"], refused.headers["retry-after"]), ("rate_limited", "1"))
             self.assertEqual(server.call("GET", "/state/a/b", bearer=token("modest")).status, 404)
@@ -33,9 +33,9 @@ class Rates(unittest.TestCase):
         """Bad tokens and unknown routes count, too; health and metrics never do."""
         with Server(PROGRAM, SECRET_OPTION, "rate-address=4") as server:
             paths = ("/state/a/b", "/nothing", "/nothing", "/peers", "/peers", "/nothing")
-            with within(0.24):
+            with within(0.24) as expect:
                 answers = [server.call("GET", path, bearer="junk") for path in paths]
-                self.assertEqual([a.status for a in answers], [401, 404, 404, 401, 429, 429])
+                expect([a.status for a in answers], [401, 404, 404, 401, 429, 429], later=[401, 404])
             for path in ("/health", "/metrics"):
                 self.assertEqual([server.call("GET", path).status for _ in range(10)], [200] * 10)
 
@@ -43,16 +43,18 @@ class Rates(unittest.TestCase):
         """X-Forwarded-For counts when a trusted proxy sends it, and the last entry of it only."""
         def statuses(server, names):
             return [server.call("GET", "/state/a/b", headers={"X-Forwarded-For": name}).status for name in names]
-        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=127.0.0.1") as server, within(0.49):
-            self.assertEqual(statuses(server, ["10.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.2", "9.9.9.9, 10.0.0.1"]),
-                             [404, 404, 429, 404, 429])
-            self.assertEqual(statuses(server, ["nonsense"] * 3), [404, 404, 429])
+        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=127.0.0.1") as server, \
+                within(0.49) as expect:
+            expect(statuses(server, ["10.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.2", "9.9.9.9, 10.0.0.1"]),
+                   [404, 404, 429, 404, 429], later=[404])
+            expect(statuses(server, ["nonsense"] * 3), [404, 404, 429], later=[404])
             # a port, brackets, and what one household has of IPv6
-            self.assertEqual(statuses(server, ["10.0.0.3:4711", "10.0.0.3", "10.0.0.3:1"]), [404, 404, 429])
+            expect(statuses(server, ["10.0.0.3:4711", "10.0.0.3", "10.0.0.3:1"]), [404, 404, 429], later=[404])
             names = ["2001:db8::1", "[2001:db8::2]:443", "2001:db8::ffff", "2001:db8:0:1::1"]
-            self.assertEqual(statuses(server, names), [404, 404, 429, 404])
-        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=192.0.2.1") as server, within(0.49):
-            self.assertEqual(statuses(server, [f"10.0.0.{i}" for i in range(3)]), [404, 404, 429])
+            expect(statuses(server, names), [404, 404, 429, 404], later=[404])
+        with Server(PROGRAM, SECRET_OPTION, "rate-address=2", "trusted-proxies=192.0.2.1") as server, \
+                within(0.49) as expect:
+            expect(statuses(server, [f"10.0.0.{i}" for i in range(3)]), [404, 404, 429], later=[404])
 
     def test_exact_under_load(self):
         """However many connections ask at once, no more than the burst and the rate get through."""

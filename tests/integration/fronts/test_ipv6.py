@@ -195,17 +195,17 @@ class Who(unittest.TestCase):
         return [server.call("GET", "/state/a/b", headers={"X-Forwarded-For": name}).status for name in names]
 
     def test_rates(self):
-        with serve("rate-address=2") as server, within(0.49):
-            self.assertEqual(self.statuses(server, ["10.0.0.1", "10.0.0.2", "10.0.0.3"]), [404, 404, 429])
+        with serve("rate-address=2") as server, within(0.49) as expect:
+            expect(self.statuses(server, ["10.0.0.1", "10.0.0.2", "10.0.0.3"]), [404, 404, 429], later=[404])
             with server.connect(host="127.0.0.1") as connection:  # somebody else
                 self.assertEqual(server.call("GET", "/state/a/b", connection=connection).status, 404)
 
     def test_proxies(self):
         names = ["2001:db8::1", "2001:db8::2", "[2001:db8::3]:443", "2001:db8:0:1::1", "10.0.0.1"]
-        with serve("rate-address=2", "trusted-proxies=192.0.2.1, 0:0::0:1") as server, within(0.49):
-            self.assertEqual(self.statuses(server, names), [404, 404, 429, 404, 404])
-        with serve("rate-address=2", "trusted-proxies=2001:db8::1,127.0.0.1") as server, within(0.49):
-            self.assertEqual(self.statuses(server, names[:3]), [404, 404, 429])
+        with serve("rate-address=2", "trusted-proxies=192.0.2.1, 0:0::0:1") as server, within(0.49) as expect:
+            expect(self.statuses(server, names), [404, 404, 429, 404, 404], later=[404])
+        with serve("rate-address=2", "trusted-proxies=2001:db8::1,127.0.0.1") as server, within(0.49) as expect:
+            expect(self.statuses(server, names[:3]), [404, 404, 429], later=[404])
 
     def test_log(self):
         server = serve("log=all")

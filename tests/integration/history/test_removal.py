@@ -14,7 +14,7 @@ import sqlite3
 import sys
 import unittest
 
-from support.cluster import REGIONS, Cluster, wait_for
+from support.cluster import REGIONS, Cluster, assert_equal_digests, wait_for
 from support.forwarder import Network
 
 from support.postgres import Postgres
@@ -174,8 +174,7 @@ class Regions(Case):
                     self.assert_removed(marks_in_files(ap))
                     self.assert_verifies(cluster, ap)
             self.assert_verifies(cluster, eu)
-            wait_for("the digests are equal", lambda: len({node.call("GET", "/cluster/digest").json["root"]
-                                                           for node in cluster}) == 1, PATIENCE)
+            assert_equal_digests(*cluster, seconds=PATIENCE)
 
     def test_conflicts_and_a_concurrent_write(self):
         with Cluster(PROGRAM, regions=(EU, US), network=Network()) as cluster:
@@ -336,7 +335,7 @@ class OneRegion(Case):
                     self.erase(eu)
                 except (OSError, EOFError):
                     pass  # the node was killed before it responded
-                eu.wait(PATIENCE)
+                eu.wait(PATIENCE, expected=[-9])
                 cluster.extra.clear()
                 eu.start()
                 self.wait_completed(eu)

@@ -5,7 +5,7 @@ usage: test_live.py GLOBALSTATE
 """
 import json, select, shutil, signal, subprocess, sys, threading, time, unittest
 
-from support.cluster import REGIONS, Cluster, wait_for
+from support.cluster import REGIONS, Cluster, assert_replicated, wait_for
 from support.waits import in_time
 from support.http_client import Connection, token
 from support.listener import Transcript, events_of
@@ -383,7 +383,7 @@ class Resume(Live):
         cursor = self.snapshot(self.connect("player/bob"))["cursor"]
         other.start()
         late = self.connect("player/bob", node=other, since=cursor)
-        wait_for("it has caught up", lambda: other.state("player/bob") == {"gold": 2})
+        assert_replicated("player/bob", {"gold": 2}, self.node, other)
         self.write("player/bob", node=other)
         change = self.change(late)
         self.assertEqual((change["state"], change["merged"]), ({"gold": 3}, 1))

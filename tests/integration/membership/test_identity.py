@@ -5,7 +5,7 @@ some disk still holds is counted once everywhere. Of two nodes with one key, one
 """
 import os, shutil, sys, time, unittest
 
-from support.cluster import REGIONS, Cluster, free_port, wait_for
+from support.cluster import REGIONS, Cluster, free_port, wait_for, wait_replicated
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -146,7 +146,8 @@ class Identity(unittest.TestCase):
         self.cluster[EU].start()
         self.write(EU)
         count = self.written[EU]
-        wait_for("US has it", lambda: self.cluster[US].state("world/shared")["by"][EU] == count)
+        wait_replicated(self.cluster[EU], self.cluster[US])
+        self.assertEqual(self.cluster[US].state("world/shared")["by"][EU], count)
         self.cluster[EU].kill()
         self.cluster[US].stop()
         self.put_back(EU, copy)

@@ -5,7 +5,7 @@ usage: test_bootstrap.py GLOBALSTATE
 import os, re, signal, sys, threading, unittest
 from datetime import datetime
 
-from support.cluster import REGIONS, Cluster, wait_for
+from support.cluster import REGIONS, Cluster, wait_for, wait_replicated
 
 from support.postgres import Postgres
 
@@ -223,8 +223,9 @@ class Late(unittest.TestCase):
         cluster.write(cluster.trust_file, eu.trust_line + "\n" + ap.trust_line + "\n")
         eu.send_signal(signal.SIGHUP)
         ap.start(wait=False)
-        wait_for(lambda: f"ap-south has all; it says: {ap.log()[-1000:]}",
-                 lambda: ap.ready() and eu.states("player") == ap.states_if_any("player"), 30)
+        wait_replicated(eu, ap, seconds=30)
+        ap.wait_ready()
+        self.assertEqual(ap.states("player"), eu.states("player"))
         self.assertIn("a snapshot was installed", ap.log())
 
         def unseen():
@@ -255,8 +256,9 @@ class Late(unittest.TestCase):
         cluster.write(cluster.trust_file, eu.trust_line + "\n" + ap.trust_line + "\n")
         eu.send_signal(signal.SIGHUP)
         ap.start(wait=False)
-        wait_for(lambda: f"ap-south has all; it says: {ap.log()[-1000:]}",
-                 lambda: ap.ready() and eu.states("player") == ap.states_if_any("player"), 60)
+        wait_replicated(eu, ap, seconds=60)
+        ap.wait_ready()
+        self.assertEqual(ap.states("player"), eu.states("player"))
         self.assertIn("a snapshot was installed", ap.log())
         ask = "/state/game/season/entries?path=/board&from=50000&limit=1000"
         first = ap.call("GET", ask)

@@ -4,7 +4,7 @@ usage: test_heal.py GLOBALSTATE
 """
 import hashlib, os, sqlite3, struct, sys, unittest
 
-from support.cluster import REGIONS, Cluster, wait_for
+from support.cluster import REGIONS, Cluster, wait_for, wait_replicated
 from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
@@ -167,7 +167,8 @@ class Heal(unittest.TestCase):
         asker, node, late = self.cluster[EU], self.cluster[US], self.cluster[AP]
         late.stop()
         self.write(asker, 700)
-        wait_for("both have it", lambda: node.states("player") == asker.states("player"))
+        wait_replicated(node, asker)
+        self.assertEqual(node.states("player"), asker.states("player"))
         wait_for("a state is kept", lambda: self.kept(node))
         node.stop()
         self.edit_state(node)

@@ -4,7 +4,7 @@ usage: test_left_behind.py GLOBALSTATE
 """
 import os, signal, sys, unittest
 
-from support.cluster import REGIONS, Cluster, wait_for
+from support.cluster import REGIONS, Cluster, wait_for, wait_replicated
 
 from support.postgres import Postgres
 
@@ -44,21 +44,22 @@ class LeftBehind(unittest.TestCase):
     def check_anew(self, eu, ap):
         """ap-south puts its log aside, takes a snapshot, and is a region like any other."""
         def both(value):
-            return all((node.call("GET", "/state/player/p").json or {}).get("state", {}).get("gold") == value
-                       for node in (eu, ap))
+            wait_replicated(eu, ap)
+            self.assertEqual([node.state("player/p")["gold"] for node in (eu, ap)], [value] * 2)
         wait_for(lambda: f"ap-south begins anew; it says {ap.log()[-1000:]}",
-                 lambda: "the local log was moved to" in ap.log() and ap.ready()
-                 and ap.states_if_any("player") == eu.states("player"), 60)
+                 lambda: "the local log was moved to" in ap.log() and ap.ready(), 60)
+        wait_replicated(eu, ap)
+        self.assertEqual(ap.states("player"), eu.states("player"))
         self.assertIn("a snapshot was installed", ap.log())
         gold = eu.call("GET", "/state/player/p").json["state"]["gold"]
         for node in (eu, ap):
             self.assertEqual(node.call("POST", "/events", {
                 "aggregateType": "player", "aggregateId": "p", "eventType": "t",
                 "ops": [{"op": "increment", "path": "/gold", "by": 1}]}).status, 201)
-        wait_for("both have both", lambda: both(gold + 2))
+        both(gold + 2)
         ap.kill()
         ap.start()
-        wait_for("it goes on where it was", lambda: both(gold + 2))
+        both(gold + 2)
         self.assertEqual(ap.log().count("the local log was moved to"), 1)
 
     def leave_behind(self, url=None):

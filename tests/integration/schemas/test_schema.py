@@ -6,7 +6,7 @@ import sys
 import time
 import unittest
 
-from support.cluster import REGIONS, Cluster, wait_for
+from support.cluster import REGIONS, Cluster, assert_replicated, wait_for
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -39,7 +39,8 @@ class Schemas(unittest.TestCase):
                 self.assertEqual(self.refused(node, "/state/hero/ada", other), ["closed"])
             gain = {"op": "increment", "path": "/xp", "by": 6}
             self.assertEqual(self.refused(cluster[US], "/state/hero/ada", gain), [])
-            wait_for("the gain is heard of", lambda: cluster[EU].state("hero/ada").get("xp") == 6)
+            cluster.wait_converged()
+            self.assertEqual(cluster[EU].state("hero/ada").get("xp"), 6)
             self.assertEqual(self.refused(cluster[EU], "/state/hero/ada", gain), ["maxGain"])
             cluster[EU].kill()
             cluster[EU].start()
@@ -241,7 +242,7 @@ class Schemas(unittest.TestCase):
             cluster[AP].start()
             twice = self.sell(cluster[AP], ["sword"], "bob", "eve")
             cluster[US].start()
-            wait_for("it is heard of", lambda: cluster[US].state("offer/sword") == {"buyer": "bob"})
+            assert_replicated("offer/sword", {"buyer": "bob"}, cluster[US], cluster[AP])
             cluster[AP].kill()
             cluster[EU].start()
             self.assertEqual(cluster[EU].call("POST", f"/peers/{AP}/retire", {"rightsTo": EU}).status, 200)

@@ -4,7 +4,7 @@ usage: test_standby.py GLOBALSTATE
 """
 import concurrent.futures, contextlib, os, signal, socket, subprocess, sys, time, unittest
 
-from support.cluster import Cluster, token, wait_for
+from support.cluster import Cluster, assert_replicated, token, wait_for
 from support.postgres import Postgres
 from support.standbys import (EVENT, LONG_LEASE, SHORT_LEASE, Gate, add_process, health, metric, probe, readiness,
                               start_active, start_standby, wait_active, wait_standby, write)
@@ -125,11 +125,12 @@ class Standby(unittest.TestCase):
         peer.start(wait=False)
         start_active(a)
         write(a, "one")
-        wait_for("replication", lambda: peer.ready() and peer.state("a/b") == {"n": 1})
+        peer.wait_ready()
+        assert_replicated("a/b", {"n": 1}, a, peer)
         a.send_signal(signal.SIGSTOP)
         b = start_active(add_process(a, "b"))
         write(b, "two")
-        wait_for("the peer has the successor's write", lambda: peer.state("a/b") == {"n": 2}, 60)
+        assert_replicated("a/b", {"n": 2}, b, peer)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             late = pool.submit(a.call, "POST", "/events", EVENT)
             a.send_signal(signal.SIGCONT)
@@ -138,7 +139,7 @@ class Standby(unittest.TestCase):
                 self.assertEqual(late.result().status, 503)
         self.assertIn(f"process {b.process.pid} on host", a.log())
         write(peer, "three")
-        wait_for("the successor has the peer's write", lambda: b.state("a/b") == {"n": 3}, 60)
+        assert_replicated("a/b", {"n": 3}, b, peer)
         a.extra["GS_LEASE"] = LONG_LEASE
         start_standby(a)
         self.assertEqual(health(b)["role"], "active")
@@ -266,13 +267,14 @@ class Standby(unittest.TestCase):
         peer.start(wait=False)
         b = start_standby(add_process(start_active(a), "b"))
         write(a, "one")
-        wait_for("replication", lambda: peer.ready() and peer.state("a/b") == {"n": 1}, 60)
+        peer.wait_ready(60)
+        assert_replicated("a/b", {"n": 1}, a, peer)
         peer.send_signal(signal.SIGSTOP)
         a.send_signal(signal.SIGTERM)
         write(wait_active(b), "two")
         self.assertEqual(a.wait(60), 0)
         peer.send_signal(signal.SIGCONT)
-        wait_for("replication", lambda: peer.state("a/b") == {"n": 2}, 60)
+        assert_replicated("a/b", {"n": 2}, b, peer)
 
     def test_the_burst_after_a_hand_over_is_not_rejected(self):
         a = start_active(self.region(GS_HANDOVER_GRACE="1000"))

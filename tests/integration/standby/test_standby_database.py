@@ -4,7 +4,7 @@ usage: test_standby_database.py GLOBALSTATE
 """
 import os, signal, sys, unittest
 
-from support.cluster import Cluster, wait_for
+from support.cluster import Cluster, assert_replicated, wait_for
 from support.postgres import Postgres
 from support.standbys import (EVENT, LONG_LEASE, SHORT_LEASE, Gate, add_process, health, probe, readiness, start_active,
                               start_standby, wait_active, wait_standby, write)
@@ -29,7 +29,8 @@ class Database(unittest.TestCase):
         peer.start(wait=False)
         write(start_active(a), "one")
         self.assertEqual(a.state("a/b"), {"n": 1})
-        wait_for("replication", lambda: peer.ready() and peer.state("a/b") == {"n": 1})
+        peer.wait_ready()
+        assert_replicated("a/b", {"n": 1}, a, peer)
         gate.hold(lambda *_: True)
         wait_for("no links", lambda: health(peer)["checks"]["gossip"]["peersAlive"] == 0)
         wait_for("the condition",
@@ -40,7 +41,7 @@ class Database(unittest.TestCase):
         write(peer, "two")
         gate.hold(None)
         write(wait_active(a), "three")
-        wait_for("replication", lambda: a.state("a/b") == peer.state("a/b") == {"n": 3}, 60)
+        assert_replicated("a/b", {"n": 3}, a, peer)
         self.assertEqual(health(a)["checks"]["lease"]["epoch"], 1)
 
     def test_the_active_process_stays_active_when_the_server_restarts(self):

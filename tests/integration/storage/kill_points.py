@@ -134,10 +134,9 @@ class Run:
             self.check_ours(client)
             self.live(client, point)
             self.missed[point] += 1
-            self.node.kill()
+            self.node.stop(9)  # it may have reached the failpoint by now
         except Died:
-            status = self.node.wait()
-            assert status == -9, f"it ended with {status}: {self.node.log()[-3000:]}"
+            self.node.wait(expected=[-9])
             self.deaths[point] += 1
         finally:
             client.close()

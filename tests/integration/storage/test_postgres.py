@@ -280,7 +280,8 @@ class OnPostgres(unittest.TestCase):
                 standby.run("pg_ctl", "promote", "-D", standby.data, "-w")
                 before = writers.counts()["eu-west"]
                 wait_for("writes go on", lambda: writers.counts()["eu-west"] > before + 20)
-            self.assertNotIn("WENT BACK", cluster["eu-west"].log())
+                self.assertNotIn("WENT BACK", cluster["eu-west"].log())
+            self.assertEqual(writers.writers["eu-west"].problems, [])
         finally:
             primary.close()
             standby.close()

@@ -4,7 +4,7 @@ usage: test_postgres_recipes.py GLOBALSTATE
 """
 import os, pathlib, re, shutil, signal, subprocess, sys, unittest
 
-from support.cluster import Cluster, wait_for
+from support.cluster import Cluster, assert_replicated, wait_for
 from support.postgres import Postgres
 from support.standbys import add_process, start_active, start_standby, wait_active, write
 
@@ -64,9 +64,9 @@ class Recipes(unittest.TestCase):
 
         eu.start(wait=False)
         eu.wait_ready(SECONDS)
-        wait_for("eu-west catches up", lambda: (eu.states_if_any("a") or {}).get("a/b", [0])[-1] == {"n": 4}, SECONDS)
+        assert_replicated("a/b", {"n": 4}, eu, us, seconds=SECONDS)
         write(eu, "after-the-recovery", SECONDS)
-        wait_for("us-east has the new write", lambda: us.state("a/b") == {"n": 5}, SECONDS)
+        assert_replicated("a/b", {"n": 5}, eu, us, seconds=SECONDS)
         self.assertNotEqual(eu.status()["origins"][EU], origin)
         self.assertEqual([node.status()["counters"]["forks"] for node in cluster], [0, 0])
 

@@ -33,8 +33,9 @@ class Expiry(unittest.TestCase):
         return answer.json
 
     def make(self, aggregate, region=EU, **when):
-        shown = self.patch(region, aggregate, {"op": "set", "path": "/name", "value": "Ada"}, expire(**when))
-        self.assertEqual(shown["state"], {"name": "Ada"})
+        with within(when["inSeconds"]) as expect:
+            shown = self.patch(region, aggregate, {"op": "set", "path": "/name", "value": "Ada"}, expire(**when))
+            expect(shown["state"], {"name": "Ada"}, later=[{}])
         self.cluster.wait_converged()
         return shown["expiresAt"]
 
@@ -52,11 +53,12 @@ class Expiry(unittest.TestCase):
 
     def test_it_ends_everywhere(self):
         self.cluster.wait_linked()
-        with within(3):
+        with within(3) as expect:
             at = self.make("session/a", inSeconds=3)
             for region in REGIONS:
                 shown = self.cluster[region].call("GET", "/state/session/a").json
-                self.assertEqual((shown["state"], shown["expiresAt"]), ({"name": "Ada"}, at))
+                expect((shown.get("state", shown.get("code")), shown.get("expiresAt")), ({"name": "Ada"}, at),
+                       later=[("not_found", None)])
         self.wait_gone("session/a", 5)
         self.assertGreaterEqual(datetime.datetime.now(datetime.timezone.utc).isoformat()[:23], at[:23])
         wait_for("the deletion", lambda: self.expired("session/a"), LATE)
@@ -66,8 +68,7 @@ class Expiry(unittest.TestCase):
         self.assertNotIn("expiresAt", again)
 
     def test_brought_back_it_stays(self):
-        with within(1):
-            self.make("session/back", inSeconds=1)
+        self.make("session/back", inSeconds=1)
         self.wait_gone("session/back", 10)
         answer = self.cluster[US].call("POST", "/state/session/back/rollback", {"toVersion": 1})
         self.assertEqual(answer.status, 201, answer)
@@ -80,9 +81,10 @@ class Expiry(unittest.TestCase):
         self.make("session/soon", inSeconds=3600)
         for name, region, when in (("moved", US, {"inSeconds": 3600}), ("kept", AP, {"at": None})):
             begun = time.monotonic()
-            with within(4):
+            with within(4) as expect:
                 self.make("session/" + name, inSeconds=4)
-                self.assertEqual("expiresAt" in self.patch(region, "session/" + name, expire(**when)), name == "moved")
+                shown = self.patch(region, "session/" + name, expire(**when))
+                expect("expiresAt" in shown, name == "moved", later=[False])
                 self.cluster.wait_converged()
             in_time(time.monotonic() - begun, 4, "replicating the change before the expiry")
         self.patch(AP, "session/soon", expire(at="2026-01-01T00:00:00Z"))
@@ -95,12 +97,12 @@ class Expiry(unittest.TestCase):
         self.assertIn("expiresAt", answer.json)
 
     def test_others_do_it_when_who_set_it_has_died(self):
-        with within(8):
+        with within(8) as expect:
             self.make("session/orphan", AP, inSeconds=3)
             self.make("session/later", AP, inSeconds=8)
             self.cluster[AP].kill()
             self.wait_gone("session/orphan", 3 + LATE, (EU, US))
-            self.patch(EU, "session/later", expire(inSeconds=3600))
+            expect(self.patch(EU, "session/later", expire(inSeconds=3600))["state"], {"name": "Ada"}, later=[{}])
         time.sleep(5)
         self.cluster[AP].start()  # it hears of that before it deletes anything
         self.wait_gone("session/orphan", LATE, (AP,))

@@ -9,7 +9,7 @@ import signal
 import sys
 import unittest
 
-from support.cluster import REGIONS, Cluster, Node, wait_for
+from support.cluster import REGIONS, Cluster, Node, assert_equal_digests, wait_for
 
 from support.postgres import Postgres
 
@@ -46,7 +46,7 @@ class Large(unittest.TestCase):
         for node in cluster:
             node.score(MEMBERS - 1, 2)
         cluster.wait_converged()
-        wait_for("one root", lambda: len({node.call("GET", "/cluster/digest").json["root"] for node in cluster}) == 1)
+        assert_equal_digests(*cluster)
         for node in cluster:
             job = node.verified()
             self.assertEqual((job["status"], job["converged"]), ("completed", True), job)
