@@ -5,20 +5,21 @@ import time
 from typing import Any, Dict, List, Optional
 
 import patience
-from client import Client, Json, change, op
+from client import Caller, Json
 from game import ACCOUNTS, SCHEMAS, SUBSCRIPTION, TYPES
 from history import OK, Entry, History, now
 from patience import until
-from topology import Cluster, Region
+from topology import Region, Topology
 from workloads import Load
+from support.builders import change, op
 
 
 class Administrator:
     """One thread at a time may use it; the lanes of faults hold `lock`."""
 
-    def __init__(self, cluster: Cluster, history: History) -> None:
+    def __init__(self, cluster: Topology, history: History) -> None:
         self.cluster, self.history, self.lock = cluster, history, threading.Lock()
-        self.clients = {region.name: Client(f"{region.name}.administrator", cluster.token, history, obeys_gate=False)
+        self.clients = {region.name: Caller(f"{region.name}.administrator", cluster.token, history, obeys_gate=False)
                         for region in cluster.regions}
 
     def request(self, region: Region, method: str, path: str, body: Any = None, token: str = "") -> Json:
@@ -36,7 +37,7 @@ class Administrator:
         for region in self.cluster.regions:
             until("homes are enabled", lambda: bool(self.request(region, "GET", "/schema/item")["homes"]["agreed"]))
         self.request(first, "POST", "/events", {"eventType": "open", "changes": [
-            change("account", name, op("set", "/name", value=name)) for name in ACCOUNTS]})
+            change(f"account/{name}", op("set", "/name", value=name)) for name in ACCOUNTS]})
         self.replicate(first, self.cluster.others(first))
         for region in self.cluster.regions:
             self.request(region, "PUT", SUBSCRIPTION,

@@ -18,7 +18,7 @@ import report
 from support import sandbox
 from administrator import Administrator
 from history import History
-from topology import Cluster
+from topology import Topology
 from workloads import Load
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -61,7 +61,7 @@ def run(options: argparse.Namespace) -> int:
     sandbox.furnish(options.inside, {"globalstate": options.program, "haproxy.cfg": ROOT / "deploy/haproxy.cfg",
                                      "patroni.yml": ROOT / "deploy/patroni.yml"})
     history = History(sandbox.LOGS / "history.jsonl")
-    cluster = Cluster()
+    cluster = Topology()
     cluster.start()
     administrator = Administrator(cluster, history)
     administrator.set_up()

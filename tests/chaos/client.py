@@ -6,19 +6,13 @@ from typing import Any, Callable, Dict, List, Optional
 from game import RECEIPTS_PER_AGGREGATE
 from history import OK, REJECTED, UNKNOWN, Entry, History, now
 from topology import HTTP_PORT, Region
-from transport import NOT_SENT, Connection, Response
+from transport import NOT_SENT, TIMEOUT_SECONDS, Response, attempt
+from support.builders import change, op
+from support.http_client import Client
 
 Json = Dict[str, Any]
 RETRY_SECONDS = 0.4
 UNCERTAIN_CODES = (None, "store_outcome_unknown", "shutting_down", "not_yet_stored")  # docs/errors.md
-
-
-def change(kind: str, name: str, *ops: Json) -> Json:
-    return {"aggregateType": kind, "aggregateId": name, "ops": ops}
-
-
-def op(name: str, path: str, **members: Any) -> Json:
-    return {"op": name, "path": path, **members}
 
 
 def outcome_of(response: Response) -> str:
@@ -28,12 +22,12 @@ def outcome_of(response: Response) -> str:
     return REJECTED if is_certain or response.status == NOT_SENT else UNKNOWN
 
 
-class Client:
+class Caller:
     """Used by one thread. Requests go to the region's proxy, unless a method is given the name of a process."""
 
     def __init__(self, name: str, token: str, history: History, obeys_gate: bool = True) -> None:
         self.name, self.token, self.history, self.obeys_gate = name, token, history, obeys_gate
-        self.connections: Dict[str, Connection] = {}
+        self.connections: Dict[str, Client] = {}
         self.writes = 0
 
     def send(self, region: Region, method: str, path: str, body: Any = None, headers: Optional[Dict[str, str]] = None,
@@ -41,10 +35,9 @@ class Client:
         """Sends one request without recording it."""
         address = (region.nodes[process] if process else region.proxy).machine.address
         if address not in self.connections:
-            self.connections[address] = Connection(address, HTTP_PORT)
+            self.connections[address] = Client(HTTP_PORT, self.token, TIMEOUT_SECONDS, address)
         with region.gate.held() if self.obeys_gate else contextlib.nullcontext():
-            response = self.connections[address].request(method, path, body,
-                                                         {"Authorization": f"Bearer {self.token}", **(headers or {})})
+            response = attempt(self.connections[address], method, path, body, headers)
         if process:
             response.headers["served-by"] = process
         return response
@@ -78,7 +71,7 @@ class Client:
         """
         self.writes += 1
         name = f"{self.name}-{self.writes}"
-        receipt = change("receipt", f"{self.name}-{self.writes // RECEIPTS_PER_AGGREGATE}",
+        receipt = change(f"receipt/{self.name}-{self.writes // RECEIPTS_PER_AGGREGATE}",
                          op("increment", f"/{name}", by=1))
         start, attempts = now(), []
         while True:

@@ -1,13 +1,15 @@
 """A region's PostgreSQL: a single server, or two servers under Patroni with the shipped deploy/patroni.yml."""
 import base64
+import http.client
+import json
 import shutil
 from typing import List, Optional
 
-from machines import Machine, Network
+from machines import Machine, Subnet
 from patience import until
 from support.sandbox import HOME, POSTGRES_BIN, tool
 from services import Service, Supervisor
-from transport import Connection
+from transport import TIMEOUT_SECONDS
 
 PASSWORD = "chaos"  # valid only inside the sandbox
 AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
@@ -52,7 +54,7 @@ class Database:
 
 
 class SingleServer(Database):
-    def __init__(self, region: str, network: Network, supervisor: Supervisor) -> None:
+    def __init__(self, region: str, network: Subnet, supervisor: Supervisor) -> None:
         machine = network.add(f"{region}-db")
         self.data = machine.disk / "data"
         # With small log files, a full disk stops the log too, and not only the growth of tables.
@@ -66,8 +68,24 @@ class SingleServer(Database):
         super().start()
 
 
+def call_patroni(server: Service, method: str, path: str, body: Optional[str] = None,
+                 timeout: float = TIMEOUT_SECONDS) -> bool:
+    """Whether the request succeeded. Patroni responds with HTTP/1.0, which the tests' strict client rejects."""
+    credentials = base64.b64encode(f"patroni:{PASSWORD}".encode()).decode()
+    connection = http.client.HTTPConnection(server.machine.address, PATRONI_PORT, timeout=timeout)
+    try:
+        connection.request(method, path, body, {"Authorization": f"Basic {credentials}"})
+        response = connection.getresponse()
+        response.read()
+        return response.status == 200
+    except (OSError, http.client.HTTPException):
+        return False
+    finally:
+        connection.close()
+
+
 class Patroni(Database):
-    def __init__(self, region: str, network: Network, supervisor: Supervisor) -> None:
+    def __init__(self, region: str, network: Subnet, supervisor: Supervisor) -> None:
         machine = network.add(f"{region}-etcd")
         etcd = f"{machine.address}:2379"
         self.etcd = supervisor.add(machine.name, machine, [
@@ -91,8 +109,7 @@ class Patroni(Database):
 
     @staticmethod
     def has_role(server: Service, role: str) -> bool:
-        with Connection(server.machine.address, PATRONI_PORT) as connection:
-            return connection.request("GET", f"/{role}").status == 200
+        return call_patroni(server, "GET", f"/{role}")
 
     def other(self, server: Service) -> Service:
         return self.servers[1 - self.servers.index(server)]
@@ -102,8 +119,5 @@ class Patroni(Database):
                      if self.has_role(server, "primary") and self.has_role(self.other(server), "sync")), None)
 
     def switch_over(self, primary: Service) -> bool:
-        credentials = base64.b64encode(f"patroni:{PASSWORD}".encode()).decode()
-        with Connection(primary.machine.address, PATRONI_PORT, timeout=60) as connection:
-            return connection.request("POST", "/switchover",
-                                      {"leader": primary.name, "candidate": self.other(primary).name},
-                                      {"Authorization": f"Basic {credentials}"}).status == 200
+        change = {"leader": primary.name, "candidate": self.other(primary).name}
+        return call_patroni(primary, "POST", "/switchover", json.dumps(change), timeout=60)

@@ -66,7 +66,7 @@ class Machine:
         tool("mount", "-o", f"remount,size={size}", str(self.disk))
 
 
-class Network:
+class Subnet:
     def __init__(self) -> None:
         self.lock = threading.Lock()
         self.machines: List[Machine] = []

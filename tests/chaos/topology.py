@@ -7,11 +7,11 @@ import threading
 from typing import Dict, Iterator, List, Optional
 
 from databases import Database, Patroni, SingleServer
-from machines import Network
+from machines import Subnet
 from patience import until
 from support.sandbox import FAKETIME, HOME, tool
 from services import Service, Supervisor
-from transport import Connection
+from transport import probe
 
 REGIONS = ("eu-west", "us-east", "ap-south")
 UNDER_PATRONI = "eu-west"
@@ -64,7 +64,7 @@ class Gate:
 
 
 class Region:
-    def __init__(self, name: str, network: Network, supervisor: Supervisor) -> None:
+    def __init__(self, name: str, network: Subnet, supervisor: Supervisor) -> None:
         self.name, self.gate = name, Gate()
         self.database: Database = (Patroni if name == UNDER_PATRONI else SingleServer)(name, network, supervisor)
         edge = network.add(f"{name}-edge")
@@ -98,8 +98,7 @@ class Region:
 
 
 def responds(node: Service, path: str) -> bool:
-    with Connection(node.machine.address, HTTP_PORT) as connection:
-        return connection.request("GET", path).status == 200
+    return probe(node.machine.address, HTTP_PORT, path).status == 200
 
 
 def set_clock(node: Service, offset_seconds: int) -> None:
@@ -112,9 +111,9 @@ def erase_data_directory(node: Service) -> None:
     shutil.rmtree(node.environment["GS_DATA_DIR"], ignore_errors=True)
 
 
-class Cluster:
+class Topology:
     def __init__(self) -> None:
-        self.network, self.supervisor = Network(), Supervisor()
+        self.network, self.supervisor = Subnet(), Supervisor()
         self.regions = [Region(name, self.network, self.supervisor) for name in REGIONS]
         (HOME / "trust").write_text("".join(
             tool(PROGRAM, "keygen", "--region", name, "--out", str(HOME / f"{name}.key")) for name in REGIONS))
@@ -145,7 +144,6 @@ class Cluster:
         lines = []
         for region in self.regions:
             for node in region.nodes.values():
-                with Connection(node.machine.address, HTTP_PORT) as connection:
-                    health = connection.request("GET", "/health").body
+                health = probe(node.machine.address, HTTP_PORT, "/health").body
                 lines.append(f"{node.name}: {[health.get(name) for name in ('status', 'role', 'problems')]}")
         return "\n".join(lines)

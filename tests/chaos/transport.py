@@ -1,7 +1,8 @@
-"""One HTTP connection that reports failures as values, and never repeats a request."""
-import http.client
-import json
+"""Reports the failures of the tests' HTTP client as values, and never repeats a request."""
+import contextlib
 from typing import Any, Dict, NamedTuple, Optional
+
+from support.http_client import Client
 
 NOT_SENT, NO_RESPONSE = -1, 0  # values of Response.status
 TIMEOUT_SECONDS = 5.0
@@ -13,30 +14,20 @@ class Response(NamedTuple):
     body: Dict[str, Any]  # empty unless the body is a JSON object
 
 
-class Connection:
-    def __init__(self, address: str, port: int, timeout: float = TIMEOUT_SECONDS) -> None:
-        self.http = http.client.HTTPConnection(address, port, timeout=timeout)
+def attempt(client: Client, method: str, path: str, body: Any = None, headers: Optional[Dict[str, str]] = None,
+            bearer: Optional[str] = None) -> Response:
+    try:
+        client.connect()
+    except OSError:
+        return Response(NOT_SENT, {}, {})
+    try:
+        answer = client.call(method, path, body, headers, bearer)
+    except (OSError, EOFError):
+        return Response(NO_RESPONSE, {}, {})
+    return Response(answer.status, answer.headers, answer.json if answer.body.startswith(b"{") else {})
 
-    def request(self, method: str, path: str, body: Any = None, headers: Optional[Dict[str, str]] = None) -> Response:
-        try:
-            if self.http.sock is None:
-                self.http.connect()
-        except OSError:
-            self.http.close()
-            return Response(NOT_SENT, {}, {})
-        try:
-            self.http.request(method, path, None if body is None else json.dumps(body).encode(),
-                              {"Content-Type": "application/json", **(headers or {})})
-            response = self.http.getresponse()
-            text = response.read()
-        except (OSError, http.client.HTTPException):
-            self.http.close()
-            return Response(NO_RESPONSE, {}, {})
-        fields = {name.lower(): value for name, value in response.getheaders()}
-        return Response(response.status, fields, json.loads(text) if text.startswith(b"{") else {})
 
-    def __enter__(self) -> "Connection":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.http.close()
+def probe(address: str, port: int, path: str) -> Response:
+    """One GET without a token, on a connection of its own."""
+    with contextlib.closing(Client(port, timeout=TIMEOUT_SECONDS, host=address)) as client:
+        return attempt(client, "GET", path, bearer="")

@@ -5,12 +5,13 @@ import time
 import traceback
 from typing import Callable, Dict, List, Set, Tuple
 
-from client import Client, Json, change, op
+from client import Caller, Json
 from game import ACCOUNTS, SUBSCRIPTION
 from history import OK, Entry, History, now
 from listener import Listener
 from patience import until
-from topology import PROCESSES, Cluster, Region
+from topology import PROCESSES, Region, Topology
+from support.builders import change, op
 
 RETRY_FOR_SECONDS = 45
 SHOP_SECONDS, ITEM_SECONDS = 25, 6  # after this time all regions move on to a new shop, and to a new item
@@ -23,7 +24,7 @@ class Player:
 
     def __init__(self, name: str, region: Region, load: "Load") -> None:
         self.region, self.cluster, self.began, self.rate = region, load.cluster, load.began, load.rate
-        self.client = Client(name, load.cluster.token, load.history)
+        self.client = Caller(name, load.cluster.token, load.history)
         self.random = random.Random(f"{load.seed} {name}")
         self.taken = load.taken[region.name]
 
@@ -38,8 +39,8 @@ class Player:
     def trade(self) -> bool:
         (payer, payee), gold = self.random.sample(ACCOUNTS, 2), self.random.randint(1, 60)
         return self.write("trade", {"from": payer, "to": payee, "gold": gold}, [
-            change("account", payer, op("increment", "/gold", by=-gold)),
-            change("account", payee, op("increment", "/gold", by=gold))]).outcome == OK
+            change(f"account/{payer}", op("increment", "/gold", by=-gold)),
+            change(f"account/{payee}", op("increment", "/gold", by=gold))]).outcome == OK
 
     def audit(self) -> bool:
         start, accounts = now(), [{"type": "account", "id": name} for name in ACCOUNTS]
@@ -50,15 +51,14 @@ class Player:
     def spend(self) -> bool:
         shop, amount = self.current(SHOP_SECONDS), self.random.randint(1, 3)
         spent = self.write("spend", {"shop": shop, "amount": amount},
-                           [change("shop", shop, op("increment", "/stock", by=-amount))])
+                           [change(f"shop/{shop}", op("increment", "/stock", by=-amount))])
         self.client.read(self.region, "read-stock", {"shop": shop}, f"/state/shop/{shop}", lambda state: state["stock"])
         return spent.outcome == OK
 
     def buy(self) -> bool:
         item = self.current(ITEM_SECONDS)
-        return self.write("buy", {"item": item}, [change(
-            "item", item, op("require", "/owner", exists=False), op("set", "/owner", value=self.client.name))
-        ]).outcome == OK
+        ops = [op("require", "/owner", exists=False), op("set", "/owner", value=self.client.name)]
+        return self.write("buy", {"item": item}, [change(f"item/{item}", *ops)]).outcome == OK
 
     def use_cell(self, process: str = "") -> bool:
         """Reads or writes a register that only this region writes."""
@@ -68,7 +68,7 @@ class Player:
                                     lambda state: state["value"], process=process).outcome == OK
         value = f"{self.client.name}-{self.client.writes + 1}"
         return self.write("write-cell", {"cell": cell, "value": value},
-                          [change("cell", cell, op("set", "/value", value=value))], process).outcome == OK
+                          [change(f"cell/{cell}", op("set", "/value", value=value))], process).outcome == OK
 
     def bypass_proxy(self) -> bool:
         """Sends requests to standbys and to replaced processes too."""
@@ -77,7 +77,7 @@ class Player:
     def travel(self) -> bool:
         """Writes in this region, then reads with the causal token from any region and any process."""
         step, name = self.client.writes + 1, self.client.name
-        written = self.write("write-trail", {"step": step}, [change("trail", name, op("max", "/step", by=step))])
+        written = self.write("write-trail", {"step": step}, [change(f"trail/{name}", op("max", "/step", by=step))])
         if written.outcome != OK:
             return False
         region, process = self.random.choice(self.cluster.regions), self.random.choice(("", "", *PROCESSES))
@@ -108,7 +108,7 @@ WORKLOADS: List[Tuple[str, Callable[[Player], bool], float]] = [
 
 
 class Load:
-    def __init__(self, cluster: Cluster, history: History, seed: int, rate: float) -> None:
+    def __init__(self, cluster: Topology, history: History, seed: int, rate: float) -> None:
         self.cluster, self.history, self.seed, self.rate, self.began = cluster, history, seed, rate, now()
         self.stopping = threading.Event()
         self.writers: List[threading.Thread] = []

@@ -8,6 +8,7 @@ import sqlite3
 import struct
 import time
 
+from support.builders import change, op
 from support.cluster import wait_for
 from support.http_client import token
 
@@ -22,15 +23,6 @@ def lasting_token(subject, **claims):
 
 OPERATOR = lasting_token("foreignoperator")  # writes only what ada must not see
 SERVER = lasting_token("server")  # also writes player/ada, so its name is part of her history
-
-
-def op(name, path, **members):
-    return {"op": name, "path": path, **members}
-
-
-def change(aggregate, *ops):
-    kind, name = aggregate.split("/")
-    return {"aggregateType": kind, "aggregateId": name, "ops": list(ops)}
 
 
 def call(node, method, path, body=None, bearer=OPERATOR):

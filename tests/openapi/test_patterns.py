@@ -11,9 +11,10 @@ import sys
 import unittest
 
 import foreign_data
+from support.builders import change, op, transaction
 from support.cluster import Cluster, Node, wait_for
 from support.contract import Contract
-from foreign_data import ADA, FOREIGN, OPERATOR, OTHER, SCHEMA, SERVER, call, change, lasting_token, op
+from foreign_data import ADA, FOREIGN, OPERATOR, OTHER, SCHEMA, SERVER, call, lasting_token
 from support.forwarder import Network
 from support.http_client import Connection
 from support.timed_node import TimedNode
@@ -41,8 +42,8 @@ def of_type(path, body=None):
     return [(path.format(kind), body, 403) for kind in ("player", "foreigntype")]
 
 
-def event(*aggregates):
-    return {"eventType": "leveled", "changes": [change(aggregate, LEVEL) for aggregate in aggregates]}
+def level(*aggregates):
+    return transaction(*(change(aggregate, LEVEL) for aggregate in aggregates), eventType="leveled")
 
 
 def keys(*aggregates):
@@ -69,9 +70,9 @@ CASES = {
     "putState": of_aggregate("/state/{}", {"level": 1})[1:],
     "createState": of_type("/state/{}", {"level": 1}) + of_type("/state/{}?prefix=ada", {"level": 1}),
     "deleteState": of_aggregate("/state/{}")[1:],
-    "postEvents": [("/events", event(ADA), OK), ("/events", event(OTHER), 403), ("/events", event(ADA, OTHER), 403),
-                   ("/events", {"events": [event(ADA), event(OTHER)]}, 207),
-                   ("/events", {"atomic": True, "events": [event(ADA), event(OTHER)]}, 403)],
+    "postEvents": [("/events", level(ADA), OK), ("/events", level(OTHER), 403), ("/events", level(ADA, OTHER), 403),
+                   ("/events", {"events": [level(ADA), level(OTHER)]}, 207),
+                   ("/events", {"atomic": True, "events": [level(ADA), level(OTHER)]}, 403)],
     "readStates": [("/state/read", keys(ADA), OK), ("/state/read", keys(ADA, OTHER), 403)],
     "listStates": of_type("/state/{}") + of_type("/state/{}?prefix=ada") + of_type("/state/{}?count=true")
     + of_type("/state/{}?where=/gold:gt:0"),
@@ -234,7 +235,7 @@ class Patterns(unittest.TestCase):
             socket.subscribe("states", "player/*", "foreigntype/*", "gs.ban/*")
             socket.subscribe("changes", "player/*", content="changes", since="now")
             messages = socket.receive_snapshots("states", "changes")
-            call(node, "POST", "/events", {**event(OTHER, ADA), "eventType": last}, SERVER)
+            call(node, "POST", "/events", {**level(OTHER, ADA), "eventType": last}, SERVER)
             while sum(last in json.dumps(message) for message in messages) < 2:
                 messages.append(socket.receive())
         self.assertEqual(foreign_words(json.dumps(messages).encode()), set())

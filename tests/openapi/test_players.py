@@ -7,9 +7,10 @@ import re
 import sys
 import unittest
 
+from support.builders import op
 from support.cluster import Cluster
 from support.contract import Contract
-from support.players import op, patch, player, put_schema
+from support.players import patch, player, put_schema
 from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)

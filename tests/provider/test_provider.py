@@ -50,12 +50,8 @@ class Provider(unittest.TestCase):
         self.node.start()
         wait_for(self.node.log, lambda: self.rounds() > 0)
 
-    def metric(self, name):
-        text = self.node.call("GET", "/metrics").body.decode()
-        return float(re.search(f"^{re.escape(name)} (\\S+)$", text, re.M)[1])
-
     def rounds(self):
-        return self.metric("gs_jwks_fetches_total") + self.metric("gs_jwks_fetch_failures_total")
+        return self.node.metric("gs_jwks_fetches_total") + self.node.metric("gs_jwks_fetch_failures_total")
 
     def reload(self):
         """Returns after a fetch that began after the call. One fetch may be in progress already."""
@@ -97,7 +93,7 @@ class Provider(unittest.TestCase):
         self.assertEqual(self.status(self.token("ed", {"alg": "Ed25519"})), PLAYER)
         self.assertEqual(self.status(own_token(iss="studio")), ADMIN)
         self.assertIn('"iss"', self.detail(own_token(iss=ISSUER, aud=AUDIENCE)))
-        self.assertEqual((self.metric("gs_jwks_keys"), self.problems()), (5, {}))
+        self.assertEqual((self.node.metric("gs_jwks_keys"), self.problems()), (5, {}))
 
     def test_forgeries_get_the_same_response(self):
         elsewhere = self.enterContext(KeyServer(self.keys["stranger"]))
@@ -122,7 +118,7 @@ class Provider(unittest.TestCase):
         self.assertEqual(elsewhere.fetches, [])
         for reason in ("unknown_key", "signature", "algorithm"):
             self.assertRegex(self.node.log(), f'"token_rejected".*\\({reason}, request ')
-            self.assertGreater(self.metric(f'gs_tokens_rejected_total{{reason="{reason}"}}'), 0)
+            self.assertGreater(self.node.metric(f'gs_tokens_rejected_total{{reason="{reason}"}}'), 0)
 
     def test_the_claim_at_fault_is_named(self):
         self.start(JWT_DENY_FILE=self.file("denied", "stolen\n"))
@@ -179,7 +175,7 @@ class Provider(unittest.TestCase):
             self.assertEqual({self.status(each) for each in tokens}, {PLAYER})
             self.provider.publish(self.keys["rs"])
             self.reload()
-        self.assertEqual(self.metric("gs_jwks_verifications_total"), 20)
+        self.assertEqual(self.node.metric("gs_jwks_verifications_total"), 20)
 
     def test_unknown_keys_are_fetched_at_most_once_in_ten_seconds(self):
         self.start()
@@ -234,7 +230,7 @@ class Provider(unittest.TestCase):
             self.assertIn(reason, self.problems()["provider_unavailable"])
             self.assertEqual((self.status(good), self.status(new)), (PLAYER, REJECTED))
         self.assertEqual(self.node.call("GET", "/health/ready").status, 200)
-        self.assertEqual(self.metric('gs_problem{code="provider_unavailable",peer=""}'), 1)
+        self.assertEqual(self.node.metric('gs_problem{code="provider_unavailable",peer=""}'), 1)
         self.assertEqual((self.node.log().count('"provider_unavailable"'), elsewhere.fetches), (1, []))
         self.provider.publish(*[self.keys["next"]] * 100)
         self.reload()
@@ -249,7 +245,7 @@ class Provider(unittest.TestCase):
             {**self.keys["ed"], "x": encode(b"\x01" + bytes(31))}, {"kty": "oct", "k": encode(b"s" * 32), "kid": "h"},
             {**self.keys["next"], "key_ops": ["verify"]})
         self.start()
-        self.assertEqual(self.metric("gs_jwks_keys"), 1)
+        self.assertEqual(self.node.metric("gs_jwks_keys"), 1)
         self.assertIn("15 are skipped, of which the first is /keys/0: it is not a valid RSA key", self.node.log())
         self.assertEqual([self.status(self.token(kid)) for kid in ("rs", "next")], [REJECTED, PLAYER])
         shared = own_token(secret="s" * 32, header={"alg": "HS256", "kid": "h"}, iss=ISSUER, aud=AUDIENCE)

@@ -12,10 +12,10 @@ Nothing outlives the test: the context kills what it started, an exit handler do
 the kernel does (`setpriv --pdeathsig`) when this process itself is killed. The kernel counts the thread that started a
 node as its parent, so nodes are started from the main thread only.
 """
-import atexit, contextlib, json, os, re, shutil, signal, subprocess, sys, tempfile, threading
+import atexit, contextlib, os, re, shutil, signal, subprocess, sys, tempfile, threading
 
 from support import builders, failures
-from support.http_client import SECRET, Connection, token
+from support.http_client import SECRET, Client, token
 from support.ports import free_port
 from support.waits import wait_for, wait_for_progress  # noqa: F401 (tests import wait_for with Cluster)
 
@@ -47,43 +47,6 @@ def _kill(nodes):
 atexit.register(_end_all)
 atexit.register(lambda: _kill(_running.values()))
 signal.signal(signal.SIGTERM, lambda *_: os._exit(_end_all() or 143))
-
-
-class Client:
-    """Requests on one keep-alive connection, opened when needed and again after an error."""
-
-    def __init__(self, port, bearer=None, timeout=15):
-        self.port, self.bearer, self.timeout, self.connection = port, bearer or token(), timeout, None
-
-    def open(self):
-        return Connection(self.port, timeout=self.timeout)
-
-    def call(self, method, path, body=None, headers=None, bearer=None):
-        """One request; a body that is not bytes is sent as JSON. `bearer=""` sends no token."""
-        if body is not None and not isinstance(body, bytes):
-            body = json.dumps(body, ensure_ascii=False).encode()
-        bearer = self.bearer if bearer is None else bearer
-        fields = {"Host": f"127.0.0.1:{self.port}", "Authorization": bearer and "Bearer " + bearer}
-        if body is not None:
-            fields.update({"Content-Length": str(len(body)), "Content-Type": "application/json"})
-        fields.update(headers or {})
-        lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items() if value)]
-        try:
-            if self.connection is None:
-                self.connection = self.open()
-            self.connection.send("\r\n".join(lines).encode("latin-1") + b"\r\n\r\n" + (body or b""))
-            answer = self.connection.read(method)
-        except BaseException:
-            self.close()
-            raise
-        if answer.headers.get("connection", "").lower() == "close":
-            self.close()
-        return answer
-
-    def close(self):
-        if self.connection is not None:
-            self.connection.close()
-            self.connection = None
 
 
 class Node:
@@ -238,13 +201,6 @@ class Node:
         answer = self.call("GET", "/state/" + aggregate)
         assert answer.status in (200, 404), answer
         return answer.json["state"] if answer.status == 200 else {}
-
-    def states_if_any(self, *types):
-        """None while it has no core: a snapshot is being installed."""
-        try:
-            return self.states(*types)
-        except KeyError:
-            return None
 
     def states(self, *types):
         """Everything of these types that must be equal everywhere: {type/id: (version, vector clock, state)}."""

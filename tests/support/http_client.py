@@ -96,6 +96,47 @@ class Connection:
         self.close()
 
 
+class Client:
+    """Requests on one keep-alive connection, opened when needed and again after an error."""
+
+    def __init__(self, port, bearer=None, timeout=15, host="127.0.0.1"):
+        self.port, self.bearer, self.timeout, self.connection = port, bearer or token(), timeout, None
+        self.host = host
+
+    def open(self):
+        return Connection(self.port, timeout=self.timeout, host=self.host)
+
+    def connect(self):
+        if self.connection is None:
+            self.connection = self.open()
+
+    def call(self, method, path, body=None, headers=None, bearer=None):
+        """One request; a body that is not bytes is sent as JSON. `bearer=""` sends no token."""
+        if body is not None and not isinstance(body, bytes):
+            body = json.dumps(body, ensure_ascii=False).encode()
+        bearer = self.bearer if bearer is None else bearer
+        fields = {"Host": f"{self.host}:{self.port}", "Authorization": bearer and "Bearer " + bearer}
+        if body is not None:
+            fields.update({"Content-Length": str(len(body)), "Content-Type": "application/json"})
+        fields.update(headers or {})
+        lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items() if value)]
+        try:
+            self.connect()
+            self.connection.send("\r\n".join(lines).encode("latin-1") + b"\r\n\r\n" + (body or b""))
+            answer = self.connection.read(method)
+        except BaseException:
+            self.close()
+            raise
+        if answer.headers.get("connection", "").lower() == "close":
+            self.close()
+        return answer
+
+    def close(self):
+        if self.connection is not None:
+            self.connection.close()
+            self.connection = None
+
+
 class Server:
     """The test server (tests/support/http_server.c), as a context. `host` is where it is called."""
 

@@ -5,6 +5,7 @@ import collections
 import time
 from typing import Any
 
+from support.builders import change
 from support.cluster import Cluster, Node, wait_for
 
 INITIAL, EARNED, DAILY, ITEM_PRICE, TRADE_PRICE = 100, 5, 50, 40, 10
@@ -37,12 +38,8 @@ def gold(by: int, **more: str) -> dict[str, Any]:
     return {"op": "increment", "path": "/gold", "by": by, **more}
 
 
-def change(kind: str, name: str, *ops: dict[str, Any]) -> dict[str, Any]:
-    return {"aggregateType": kind, "aggregateId": name, "ops": list(ops)}
-
-
 def hand_over(item: str, old: str, new: str) -> dict[str, Any]:
-    return change("item", item, {"op": "require", "path": "/owner", "equals": old},
+    return change(f"item/{item}", {"op": "require", "path": "/owner", "equals": old},
                   {"op": "set", "path": "/owner", "value": new})
 
 
@@ -79,8 +76,8 @@ class GameServer:
         item, kept = (self.send("forge", "POST", "/state/item", {"owner": owner}).get("aggregateId", "rejected")
                       for owner in ("shop", player))
         self.send("buy", "POST", "/events", {"eventType": "bought", "changes": [
-            change("player", player, gold(-ITEM_PRICE)), hand_over(item, "shop", player)]})
+            change(f"player/{player}", gold(-ITEM_PRICE)), hand_over(item, "shop", player)]})
         self.send("trade", "POST", "/events", {"eventType": "traded", "changes": [
-            change("player", partner, gold(-TRADE_PRICE)), change("player", player, gold(TRADE_PRICE)),
+            change(f"player/{partner}", gold(-TRADE_PRICE)), change(f"player/{player}", gold(TRADE_PRICE)),
             *(hand_over(sold, player, partner) for sold in (item, old_item) if sold is not None)]})
         return str(kept)

@@ -9,10 +9,6 @@ def player(sub, **claims):
     return token(sub, "player", **claims)
 
 
-def op(name, path, **more):
-    return {"op": name, "path": path, **more}
-
-
 def succeed(response):
     assert 200 <= response.status < 300, response
     return response
@@ -23,7 +19,7 @@ def put_schema(node, type, schema):
 
 
 def patch(node, aggregate, *ops, **more):
-    return succeed(node.call("PATCH", "/state/" + aggregate, {"ops": list(ops), **more}))
+    return succeed(node.patch(aggregate, *ops, **more))
 
 
 def commit_together(node, aggregate, *events):

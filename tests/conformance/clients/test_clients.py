@@ -12,6 +12,7 @@ import time
 import unittest
 
 import defects
+from support.builders import increment
 from support.cluster import REGIONS, Cluster
 from driver import WAIT_SECONDS, Driver, build
 from support.forwarder import Network
@@ -99,7 +100,7 @@ class Case(unittest.TestCase):
         """Writes directly to a region. Returns the event id."""
         response = (node or self.near.node).call("POST", "/events", {
             "aggregateType": self.type, "aggregateId": aggregate, "eventType": event_type,
-            "ops": [{"op": "increment", "path": "/n", "by": by}]})
+            "ops": [increment("/n", by)]})
         self.assertLess(response.status, 300, response)
         return response.json["eventId"]
 

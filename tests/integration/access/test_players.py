@@ -4,10 +4,11 @@ usage: test_players.py GLOBALSTATE
 """
 import base64, contextlib, json, sys, unittest
 
+from support.builders import op
 from support.cluster import Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import Connection, token
-from support.players import commit_together, listen, op, patch, player, put_schema, receive_until, succeed
+from support.players import commit_together, listen, patch, player, put_schema, receive_until, succeed
 from support.websocket import Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -43,8 +44,7 @@ class Base(unittest.TestCase):
         return self.node.call("GET", "/state/" + path, bearer=player(sub))
 
     def write(self, sub, *ops, aggregate=None, headers=None, **more):
-        return self.node.call("PATCH", "/state/" + (aggregate or self.guild), {"ops": list(ops), **more}, headers,
-                              player(sub))
+        return self.node.patch(aggregate or self.guild, *ops, headers=headers, bearer=player(sub), **more)
 
     def read(self, sub, *aggregates):
         keys = [dict(zip(("type", "id"), name.split("/"))) for name in aggregates]

@@ -5,8 +5,9 @@ usage: test_players_model.py GLOBALSTATE
 """
 import collections, contextlib, random, sys, unittest
 
+from support.builders import op
 from support.cluster import Cluster
-from support.players import commit_together, listen, op, player, put_schema
+from support.players import commit_together, listen, player, put_schema
 
 PROGRAM = sys.argv.pop(1)
 PLAYERS = ("ada", "bob", "cid", "dot")  # the last is also the id of the aggregate

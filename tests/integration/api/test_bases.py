@@ -5,22 +5,11 @@ import sys
 import unittest
 import uuid
 
+from support.builders import assign, event, increment
 from support.cluster import REGIONS, Cluster
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
-
-
-def increment(path, by=1):
-    return {"op": "increment", "path": path, "by": by}
-
-
-def assign(path, value):
-    return {"op": "set", "path": path, "value": value}
-
-
-def event(name, *ops, **members):
-    return {"aggregateType": "player", "aggregateId": name, "eventType": "x", "ops": list(ops), **members}
 
 
 class Together(unittest.TestCase):
@@ -144,8 +133,9 @@ class Retries(Together):
 
     def test_what_was_refused_stays_refused(self):
         """Else it would be written behind what came after it."""
-        events = [event(self.id, assign("/step", 1)), event(self.id, assign("/step", 2), expectedVersion=2),
-                  event(self.id, assign("/step", 3)), event(self.id, increment("/step"))]
+        events = [event(f"player/{self.id}", assign("/step", 1)),
+                  event(f"player/{self.id}", assign("/step", 2), expectedVersion=2),
+                  event(f"player/{self.id}", assign("/step", 3)), event(f"player/{self.id}", increment("/step"))]
         expected = [1, "version_conflict", 2, "type_mismatch"]
         for region in (EU, EU, US):
             answer = self.repeated(region, "POST", {"events": events}, "/events")

@@ -5,6 +5,7 @@ usage: test_index.py GLOBALSTATE
 """
 import json, random, sys, unittest, urllib.parse
 
+from support.builders import assign, increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.run_seed import SEED
 from support.http_client import token
@@ -146,12 +147,12 @@ class Index(unittest.TestCase):
         if way == 4:
             return client.call("PATCH", path, {"ops": [{"op": "expire", "inSeconds": 1}]})
         op = rng.choice([
-            {"op": "set", "path": "/price", "value": rng.choice(PRICES + [[1, 2], {"a": 1}])},
+            assign("/price", rng.choice(PRICES + [[1, 2], {"a": 1}])),
             {"op": "unset", "path": "/price"}, {"op": rng.choice(["enable", "disable"]), "path": "/open"},
-            {"op": "increment", "path": "/bids", "by": rng.randrange(-2, 4)},
+            increment("/bids", rng.randrange(-2, 4)),
             {"op": "max", "path": "/best", "by": rng.choice([1, 5, 5.5, 30])},
             {"op": rng.choice(["add", "remove"]), "path": "/tags", "value": rng.choice(TAGS)},
-            {"op": "set", "path": "/seller/name", "value": rng.choice(NAMES)}, {"op": "unset", "path": "/seller"}])
+            assign("/seller/name", rng.choice(NAMES)), {"op": "unset", "path": "/seller"}])
         return client.call("PATCH", path, {"ops": [op]})
 
     def write_everywhere(self, cluster, rng, count):

@@ -4,6 +4,7 @@ and retries with homes, and the number of conflicts.
 usage: test_requests.py GLOBALSTATE"""
 import json, os, sys, unittest
 
+from support.builders import event
 from support.cluster import REGIONS, Cluster, token, wait_for
 
 PROGRAM = sys.argv.pop(1)
@@ -29,10 +30,6 @@ def setUpModule():
 
 def tearDownModule():
     cluster.check_logs()
-
-
-def event(kind, name, *ops):
-    return {"aggregateType": kind, "aggregateId": name, "eventType": "changed", "ops": list(ops)}
 
 
 def command(*arguments):
@@ -67,11 +64,11 @@ class VolatileKeys(Case):
                  lambda: cluster[EU].call("PATCH", "/state/spot/ready", {"ops": ops}).status == 200)
         requests = {
             "patch": (200, "PATCH", "/state/spot/patch", {"ops": ops}),
-            "event": (201, "POST", "/events", event("spot", "event", *ops)),
+            "event": (201, "POST", "/events", event("spot/event", *ops)),
             "changes": (201, "POST", "/events", {"eventType": "e", "changes": [
                 {"aggregateType": "spot", "aggregateId": "changes", "ops": ops}]}),
-            "atomic": (201, "POST", "/events", {"atomic": True, "events": [event("spot", "atomic", *ops)] * 2}),
-            "mixed": (201, "POST", "/events", {"events": [event("spot", "mixed", *ops), event("log", "a", INCREMENT)]}),
+            "atomic": (201, "POST", "/events", {"atomic": True, "events": [event("spot/atomic", *ops)] * 2}),
+            "mixed": (201, "POST", "/events", {"events": [event("spot/mixed", *ops), event("log/a", INCREMENT)]}),
         }
         for name, request in requests.items():
             for _ in range(2):
@@ -89,7 +86,7 @@ class VolatileKeys(Case):
             problem = self.call(422, "PATCH", "/state/spot/no", {"ops": ops}, KEY).json
             self.assertEqual((problem["code"], problem["field"]), ("volatile_type", "Idempotency-Key"))
             self.assertRegex(problem["detail"], f'"{ops[1]["op"]}".*/ops/1')
-        events = [event("spot", "no", SET), event("spot", "no", INCREMENT)]
+        events = [event("spot/no", SET), event("spot/no", INCREMENT)]
         self.call(422, "POST", "/events", {"atomic": True, "events": events}, KEY)
         self.assertEqual(cluster[EU].state("spot/no"), {})
         items = self.call(207, "POST", "/events", {"events": events}, KEY).json["events"]
@@ -101,14 +98,14 @@ class DotNames(Case):
         for dots in (".", ".."):
             for kind, name, member in ((dots, "a", "aggregateType"), ("plain", dots, "aggregateId"),
                                        ("spot", dots, "aggregateId"), ("sword", dots, "aggregateId")):
-                bad, good = event(kind, name, SET), event(kind.replace(".", "x"), "beside", SET)
+                bad, good = event(f"{kind}/{name}", SET), event(f"{kind.replace('.', 'x')}/beside", SET)
                 changes = [{key: each[key] for key in each if key != "eventType"} for each in (good, bad)]
                 for body, field in ((bad, ""), ({"eventType": "e", "changes": changes}, "/changes/1"),
                                     ({"atomic": True, "events": [good, bad]}, "/events/1")):
                     problem = self.call(400, "POST", "/events", body).json
                     self.assertEqual((problem["code"], problem["field"]), ("invalid_argument", f"{field}/{member}"))
                 self.assertEqual(cluster[EU].state(good["aggregateType"] + "/beside"), {})
-                items = self.call(207, "POST", "/events", {"events": [bad, event("plain", "...", SET)]}).json["events"]
+                items = self.call(207, "POST", "/events", {"events": [bad, event("plain/...", SET)]}).json["events"]
                 self.assertEqual([item.get("error", {}).get("status") for item in items], [400, None])
             for path in ("/schema/", "/subscriptions/"):
                 self.call(400, "PUT", path + dots.replace(".", "%2E"), {})
@@ -159,7 +156,7 @@ class Restarts(Case):
 
     def test_a_replayed_rollback_names_the_home(self):
         self.call(200, "PATCH", "/state/sword/undone", {"ops": [SET]}, WAIT)
-        written = self.call(201, "POST", "/events", event("sword", "undone", INCREMENT)).json
+        written = self.call(201, "POST", "/events", event("sword/undone", INCREMENT)).json
         request = ("POST", "/state/sword/undone/rollback", {"events": [written["eventId"]]},
                    {"Idempotency-Key": "undo"})
         self.assertEqual(self.call(201, *request).headers["home"], EU)

@@ -13,6 +13,7 @@ import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
+from support.builders import increment
 from support.cluster import Cluster, wait_for
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
@@ -32,7 +33,7 @@ def write(node, clients, count):
         client = node.client()
         for number in range(index, count, clients):
             response = client.call("PATCH", f"/state/player/player-{number % PLAYERS}",
-                                   {"ops": [{"op": "increment", "path": "/gold", "by": 1}]},
+                                   {"ops": [increment("/gold")]},
                                    {"Idempotency-Key": str(uuid.uuid4())})
             assert response.status in (200, 201), response
         client.close()

@@ -12,6 +12,7 @@ import threading
 import time
 import unittest
 
+from support.builders import increment
 from support.cluster import Cluster, assert_equal_digests, wait_for
 from support.run_seed import SEED
 from support.waits import in_time
@@ -113,7 +114,7 @@ class Game:
 
     def change(self):
         return {"aggregateType": "player", "aggregateId": self.id(), "ops": [
-            {"op": "increment", "path": "/gold", "by": self.random.randrange(1, 99)}]}
+            increment("/gold", self.random.randrange(1, 99))]}
 
     def read(self):
         player = "/state/player/" + self.id()
@@ -352,7 +353,7 @@ class Levels(unittest.TestCase):
         return found[1]
 
     def write(self, name):
-        ops = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+        ops = {"ops": [increment("/gold")]}
         self.gold[name] += 1
         answer = self.client.call("PATCH", "/state/player/" + name, ops)
         self.assertEqual((answer.status, answer.json["state"]["gold"]), (200, self.gold[name]))

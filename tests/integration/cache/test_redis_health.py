@@ -23,9 +23,6 @@ class RedisHealth(unittest.TestCase):
     def problem(self, code):
         return next((problem["detail"] for problem in self.health()["problems"] if problem["code"] == code), None)
 
-    def metric(self, name):
-        return float(re.search(f"^{re.escape(name)} (.*)$", self.node.call("GET", "/metrics").body.decode(), re.M)[1])
-
     def evict(self):
         """Writes more than the node's memory holds, so that states go to Redis."""
         events = [{"aggregateType": "player", "aggregateId": f"p{self.written + at}", "eventType": "made",
@@ -41,7 +38,7 @@ class RedisHealth(unittest.TestCase):
             wait_for(self.health, lambda: reason in (self.problem("redis_unavailable") or ""))
             self.assertIn(reason, self.health()["checks"]["cache"]["redis"]["reason"])
         self.assertRegex(self.node.log(), "redis_unavailable.*WRONGPASS")
-        wait_for("an open breaker", lambda: self.metric('gs_breaker_state{dependency="redis"}') > 0)
+        wait_for("an open breaker", lambda: self.node.metric('gs_breaker_state{dependency="redis"}') > 0)
         redis.run("ACL", "SETUSER", "node", "~gs/*")  # GET and SET are enough
         wait_for(self.health, lambda: self.health()["status"] == "ok")
 
@@ -59,7 +56,7 @@ class RedisHealth(unittest.TestCase):
         former.run("REPLICAOF", "127.0.0.1", str(free_port()))
         self.assertIn("READONLY", wait_for(self.health, lambda: self.evict() or self.problem("redis_refuses_writes"),
                                            60, 0.2))
-        self.assertGreater(self.metric("gs_redis_puts_refused_total"), 0)
+        self.assertGreater(self.node.metric("gs_redis_puts_refused_total"), 0)
         os.symlink(promoted.socket, name + ".new")
         os.replace(name + ".new", name)
         wait_for("entries in the new primary", lambda: self.evict() or promoted.run("DBSIZE") != "0", 60, 0.2)

@@ -42,7 +42,7 @@ class Http:
 
     def write(self, aggregate, ops, bearer, key):
         headers = {"Idempotency-Key": key}
-        return self.result(self.node.call("PATCH", "/state/" + aggregate, {"ops": ops}, headers, bearer))
+        return self.result(self.node.patch(aggregate, *ops, headers=headers, bearer=bearer))
 
     def send(self, line, bearer, headers="", body=""):
         connection = self.cleanups.enter_context(Connection(self.node.http_port, timeout=45))

@@ -5,6 +5,7 @@ usage: test_departures.py GLOBALSTATE
 """
 import itertools, json, signal, socket, sys, unittest
 
+from support.builders import increment
 from support.cluster import Cluster, wait_for
 from departures import requests_in_progress, reset
 from support.http_client import token
@@ -55,7 +56,7 @@ class Departures(unittest.TestCase):
     def write(self):
         answer = self.node.call("POST", "/events", {
             "aggregateType": self.name, "aggregateId": "ada", "eventType": "paid",
-            "ops": [{"op": "increment", "path": "/gold", "by": 1}]})
+            "ops": [increment("/gold")]})
         self.assertEqual(answer.status, 201, answer)
 
     def assert_next_worker_gets_the_event(self):

@@ -4,6 +4,7 @@ usage: test_websocket_requests.py GLOBALSTATE
 """
 import concurrent.futures, json, random, signal, sys, time, unittest
 
+from support.builders import change, increment, transaction
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import token
@@ -16,11 +17,7 @@ LEEWAY_S = 60  # by which a node extends the expiry of a token
 
 
 def add(by=1, path="/n", **more):
-    return {"ops": [{"op": "increment", "path": path, "by": by}], **more}
-
-
-def event(kind, name, **more):
-    return {"aggregateType": kind, "aggregateId": name, **add(), **more}
+    return {"ops": [increment(path, by)], **more}
 
 
 def statuses(responses):
@@ -98,7 +95,8 @@ class OneNode(Case):
     def test_a_retry_may_change_the_transport(self):
         socket = self.connect()
         for key, (method, path, body) in enumerate((("PATCH", "/state/retry/a", add()),
-                                                    ("POST", "/events", event("retry", "a", eventType="e")))):
+                                                    ("POST", "/events",
+                                                     change("retry/a", increment("/n"), eventType="e")))):
             headers = {"Idempotency-Key": f"k{key}"}
             self.assertLess(self.node.call(method, path, body, headers).status, 300)
             self.assertEqual(socket.call(method, path, body, headers)["headers"]["Idempotency-Replayed"], "true")
@@ -113,7 +111,7 @@ class OneNode(Case):
         for request in (read, {**read, "id": 1.5}, {**read, "id": None}, {**read, "id": [1]}):
             socket.send(request=request)
             self.assertEqual(socket.receive()["error"]["field"], "/request/id")
-        for change, *problem in (
+        for members, *problem in (
                 ({"method": 1}, 400, "invalid_argument", "/request/method"),
                 ({"path": "state"}, 400, "invalid_argument", "/request/path"),
                 ({"path": "/state/a/b\0c"}, 400, "invalid_argument", "/request/path"),
@@ -126,7 +124,7 @@ class OneNode(Case):
                 ({"headers": {"Accept": "text/event-stream"}}, 404, "not_found", None),
                 ({"path": "/events"}, 404, "unknown_route", None),
                 ({"path": "/metrics"}, 404, "unknown_route", None)):
-            socket.send(request={**read, **change, "id": 1})
+            socket.send(request={**read, **members, "id": 1})
             self.assert_problem(socket.response(), *problem)
         socket.send(request={**read, "id": 1}, unsubscribe="s")
         self.assertEqual(socket.receive()["error"]["code"], "invalid_argument")
@@ -166,10 +164,12 @@ class OneNode(Case):
                 "get": ("GET", path),
                 "read": ("POST", "/state/read", {"aggregates": [
                     {"type": "mixed", "id": other}, {"aggregateType": "mixed", "aggregateId": name}]}),
-                "event": ("POST", "/events", event("mixed", name, eventType="e", expectedVersion=model[name] - 1)),
-                "batch": ("POST", "/events", {"events": [event("mixed", n, eventType="e") for n in (other, name)]}),
-                "changes": ("POST", "/events", {"eventType": "e", "changes": [event("mixed", other),
-                                                                              event("mixed", name)]}),
+                "event": ("POST", "/events",
+                          change(f"mixed/{name}", increment("/n"), eventType="e", expectedVersion=model[name] - 1)),
+                "batch": ("POST", "/events",
+                          {"events": [change(f"mixed/{n}", increment("/n"), eventType="e") for n in (other, name)]}),
+                "changes": ("POST", "/events", transaction(
+                    *(change(f"mixed/{n}", increment("/n")) for n in (other, name)), eventType="e")),
             }[kind])
             checks.append((kind, model[name]))
         for (kind, expected), response in zip(checks, socket.pipeline(*requests)):
@@ -353,7 +353,8 @@ class ThreeRegions(Case):
         socket.send_requests(
             ("PATCH", "/state/causal/a", add(), causal),
             ("PATCH", "/state/causal/%61", add()),
-            ("POST", "/events", {"events": [event("causal", name, eventType="e") for name in "ba"]}),
+            ("POST", "/events",
+             {"events": [change(f"causal/{name}", increment("/n"), eventType="e") for name in "ba"]}),
             ("GET", "/state/causal/b"),
             *[("GET", f"/state/causal/w{i}", None, causal) for i in range(50)],  # more than HTTP lets wait
             ("PATCH", "/state/causal/free", add()),

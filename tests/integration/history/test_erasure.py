@@ -9,6 +9,7 @@ import shutil
 import sys
 import unittest
 
+from support.builders import assign, change
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import token
@@ -19,14 +20,6 @@ EU, US, AP = REGIONS
 MARK = "Marked"
 ADA = "/state/hero/ada"
 SCHEMA = {"fields": {"/name": {"type": "register", "index": True}, "/titles": {"type": "map", "maxSize": 1}}}
-
-
-def put(path, value):
-    return {"op": "set", "path": path, "value": value}
-
-
-def change(kind, name, *ops):
-    return {"aggregateType": kind, "aggregateId": name, "ops": list(ops)}
 
 
 class Erasure(unittest.TestCase):
@@ -57,16 +50,16 @@ class Erasure(unittest.TestCase):
     def play(self, schema=SCHEMA):
         """Leaves marked values in the state, in events of two subjects, in a conflict and in a violation."""
         self.ok(self.eu, "PUT", "/schema/hero", schema)
-        self.write(self.eu, put("/name", MARK + "First"), headers={"Idempotency-Key": "first"})
-        self.write(self.eu, put("/name", "Neighbor"), path=ADA + "m")
+        self.write(self.eu, assign("/name", MARK + "First"), headers={"Idempotency-Key": "first"})
+        self.write(self.eu, assign("/name", "Neighbor"), path=ADA + "m")
         self.ok(self.eu, "POST", "/events", {
             "eventType": "joined", "data": {"email": MARK + "Mail"}, "metadata": {"address": MARK + "Address"},
-            "changes": [change("hero", "ada", put("/motto", MARK + "Motto")), change("guild", "g", put("/size", 7))]},
+            "changes": [change("hero/ada", assign("/motto", MARK + "Motto")), change("guild/g", assign("/size", 7))]},
             bearer=token("game-2"))
         self.cluster.wait_converged()
         self.network.cut_all()
         for node in (self.eu, self.us):
-            self.write(node, put("/name", MARK + node.region), put(f"/titles/{MARK}{node.region}", 1))
+            self.write(node, assign("/name", MARK + node.region), assign(f"/titles/{MARK}{node.region}", 1))
         self.network.heal()
         self.cluster.wait_converged()
         wait_for("the violation", lambda: all(self.ok(n, "GET", "/violations")["items"] for n in self.cluster), 60)
@@ -77,7 +70,7 @@ class Erasure(unittest.TestCase):
                 ("GET", ADA + "/entries?path=/titles", None), ("GET", ADA + "/conflicts", None),
                 ("GET", ADA + "/export", None), ("GET", "/events/hero/ada", None), ("PUT", ADA, {"a": 1}),
                 ("PATCH", ADA, {"ops": []}), ("DELETE", ADA, None), ("POST", ADA + "/rollback", {"toVersion": 1}),
-                ("POST", "/events", {"eventType": "x", "changes": [change("guild", "g"), change("hero", "ada")]})):
+                ("POST", "/events", {"eventType": "x", "changes": [change("guild/g"), change("hero/ada")]})):
             answer = node.call(method, path, body)
             self.assertEqual((answer.status, answer.json["code"]), (410, "erased"), (method, path))
         wait_for("the index", lambda: node.call("GET", "/state/hero?where=/name:gt:A").status == 200)
@@ -94,7 +87,7 @@ class Erasure(unittest.TestCase):
         self.assertEqual(self.ok(node, "POST", "/state/read", {"aggregates": [{"type": "hero", "id": "ada"}]}),
                          {"items": [None]})
         joined, = self.ok(node, "GET", "/events/guild/g")["events"]
-        self.assertEqual((joined["ops"], joined["data"], joined["dataErased"]), ([put("/size", 7)], {}, True))
+        self.assertEqual((joined["ops"], joined["data"], joined["dataErased"]), ([assign("/size", 7)], {}, True))
         self.assertEqual(node.state("guild/g"), {"size": 7})
 
     def test_export(self):
@@ -138,9 +131,9 @@ class Erasure(unittest.TestCase):
         decision = self.erase(self.eu)
         self.assertEqual(self.erase(self.eu, reason="again"), decision)
         self.assert_hidden(self.eu)
-        self.assertEqual(self.eu.call("PATCH", ADA, {"ops": [put("/name", MARK + "First")]},
+        self.assertEqual(self.eu.call("PATCH", ADA, {"ops": [assign("/name", MARK + "First")]},
                                       {"Idempotency-Key": "first"}).status, 410)
-        self.write(self.us, put("/name", MARK + "Concurrent"))
+        self.write(self.us, assign("/name", MARK + "Concurrent"))
         self.network.heal()
         self.ap.start()
         self.cluster.wait_converged()
@@ -172,7 +165,7 @@ class Erasure(unittest.TestCase):
     def test_a_region_that_loads_a_snapshot(self):
         for _ in range(20):
             self.ok(self.eu, "POST", "/events", {"events": [
-                {"eventType": "renamed", **change("hero", "ada", put("/name", MARK))}] * 500})
+                {"eventType": "renamed", **change("hero/ada", assign("/name", MARK))}] * 500})
         decision = self.erase(self.eu)
         self.cluster.wait_converged()
         self.ap.stop()
@@ -207,7 +200,7 @@ class Erasure(unittest.TestCase):
             self.cluster.wait_converged()
             return wait_for("the event is in the feed", read)
 
-        before, now = cursor_after(put("/level", 1)), cursor_after(put("/name", MARK))
+        before, now = cursor_after(assign("/level", 1)), cursor_after(assign("/name", MARK))
         kinds = ({"content": "state"}, {"content": "changes"}, {"content": "versions"},
                  {"content": "changes", "fields": ["/level"]})
         self.assertIn(MARK, json.dumps(listen(content="changes", since=before).receive()))

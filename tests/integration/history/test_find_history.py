@@ -14,6 +14,7 @@ import unittest
 import urllib.parse
 from typing import Any, Optional
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.run_seed import SEED
 from support.waits import in_time
@@ -45,7 +46,7 @@ class FindHistory(unittest.TestCase):
         for _ in range(count):
             actor = rng.choice(ACTORS[:3]) if rng.random() < 0.97 else "rare"
             aggregates = rng.sample([(kind, f"a{n}") for kind in TYPES for n in range(3)], rng.choice([1, 1, 1, 2]))
-            changes = [{"aggregateType": kind, "aggregateId": id, "ops": [{"op": "increment", "path": "/n", "by": 1}]}
+            changes = [{"aggregateType": kind, "aggregateId": id, "ops": [increment("/n")]}
                        for kind, id in aggregates]
             event = changes[0] if len(changes) == 1 else {"changes": changes}
             answer = client.call("POST", "/events", {"eventType": rng.choice(KINDS), **event},

@@ -14,6 +14,7 @@ import sqlite3
 import sys
 import unittest
 
+from support.builders import assign, event
 from support.cluster import REGIONS, Cluster, assert_equal_digests, wait_for
 from support.forwarder import Network
 
@@ -29,10 +30,10 @@ def mark(hero):
     return f"MARK.{hero}."
 
 
-def event(hero, number=0, **more):
+def named(hero, number=0, **more):
     text = mark(hero) + str(number)
-    return {"eventType": "named", "aggregateType": "hero", "aggregateId": hero, "data": {"email": text},
-            "metadata": {"ip": text}, "ops": [{"op": "set", "path": "/name", "value": text}], **more}
+    return event("hero/" + hero, assign("/name", text), eventType="named", data={"email": text},
+                 metadata={"ip": text}) | more
 
 
 def marks_in(content):
@@ -84,11 +85,11 @@ class Case(unittest.TestCase):
     def fill(self, node, count=300):
         """hero/gone gets several checkpointed states, a state in pieces, and an event with other aggregates."""
         for first in range(0, count, 100):
-            self.post(node, {"events": [event(hero, first + i) for i in range(100) for hero in ("gone", "stays")]})
+            self.post(node, {"events": [named(hero, first + i) for i in range(100) for hero in ("gone", "stays")]})
         large = [{"op": "set", "path": f"/diary/{i}", "value": (mark("gone") + str(i)) * 60} for i in range(500)]
-        self.post(node, event("gone", ops=large))
+        self.post(node, named("gone", ops=large))
         self.post(node, {"eventType": "joined", "data": {"by": mark("gone")}, "changes": [
-            {"aggregateType": "hero", "aggregateId": "gone", "ops": event("gone")["ops"]},
+            {"aggregateType": "hero", "aggregateId": "gone", "ops": named("gone")["ops"]},
             {"aggregateType": "hero", "aggregateId": "stays",
              "ops": [{"op": "increment", "path": "/friends", "by": 1}]},
             {"aggregateType": "guild", "aggregateId": "g", "ops": [{"op": "increment", "path": "/size", "by": 1}]},
@@ -136,7 +137,7 @@ class Case(unittest.TestCase):
         """Both regions record a conflict about the name of hero/gone."""
         cluster.network.cut(EU, US)
         for number, region in enumerate((EU, US)):
-            self.post(cluster[region], event("gone", 1000 + number))
+            self.post(cluster[region], named("gone", 1000 + number))
         cluster.network.heal()
         cluster.wait_converged(PATIENCE)
         self.assertIn(mark("gone").encode(), cluster[EU].call("GET", "/conflicts").body)
@@ -183,11 +184,11 @@ class Regions(Case):
             self.fill(eu, 100)
             cluster.wait_converged(PATIENCE)
             self.make_conflict(cluster)
-            self.post(eu, {"events": [event("stays", i) for i in range(300)]})  # a checkpoint stores the ledger
+            self.post(eu, {"events": [named("stays", i) for i in range(300)]})  # a checkpoint stores the ledger
             cluster.network.cut(EU, US)
             self.erase(eu)
             self.wait_completed(eu)
-            self.post(us, event("gone", 2000))
+            self.post(us, named("gone", 2000))
             cluster.network.heal()
             cluster.wait_converged(PATIENCE)
             for node in cluster:
@@ -249,7 +250,7 @@ class Regions(Case):
             self.fill(eu)
             cluster.wait_converged(PATIENCE)
             self.make_conflict(cluster)
-            self.post(eu, {"events": [event("stays", i) for i in range(300)]})
+            self.post(eu, {"events": [named("stays", i) for i in range(300)]})
             wait_for(lambda: f"all tables are written: {marks_in_tables(server, 'eu')}", lambda: {
                 "conflicts", "delta_log", "kept_entries", "aggregate_states"} <= {
                     table for table in marks_in_tables(server, "eu")["gone"]}, PATIENCE, every=0.5)
@@ -272,7 +273,7 @@ class OneRegion(Case):
             eu = cluster[EU]
             self.declare(cluster)
             for first in range(0, len(heroes), 100):
-                self.post(eu, {"events": [event(hero) for hero in heroes[first:first + 100]]})
+                self.post(eu, {"events": [named(hero) for hero in heroes[first:first + 100]]})
 
             def is_cached():
                 eu.call("POST", "/state/read", {"aggregates": [{"type": "hero", "id": hero}
@@ -309,7 +310,7 @@ class OneRegion(Case):
             path = os.path.join(eu.directory, "data", "globalstate.db")
             self.declare(cluster)
             for number in range(200):
-                self.post(eu, {"events": [event("gone", number), event("stays", data={"text": "x" * 60000})]})
+                self.post(eu, {"events": [named("gone", number), named("stays", data={"text": "x" * 60000})]})
             self.assertEqual(eu.stop(), 0)  # empties the WAL
             eu.start()
             reader = sqlite3.connect(path, isolation_level=None)
@@ -330,7 +331,7 @@ class OneRegion(Case):
                 self.declare(cluster)
                 self.fill(eu)
                 for number in range(40):
-                    self.post(eu, event("gone", number))
+                    self.post(eu, named("gone", number))
                 try:
                     self.erase(eu)
                 except (OSError, EOFError):
@@ -349,7 +350,7 @@ class OneRegion(Case):
             self.fill(eu, 100)
 
             def is_unindexed():
-                self.post(eu, event("stays"))
+                self.post(eu, named("stays"))
                 return eu.call("GET", "/state/hero/gone?atVersion=101").status == 410
 
             wait_for("retention has removed the first versions", is_unindexed, PATIENCE, every=0.5)
@@ -374,7 +375,7 @@ class OneRegion(Case):
 
         with Cluster(PROGRAM, regions=(EU,)) as cluster:
             eu = cluster[EU]
-            early = self.post(eu, event("early"), {"Idempotency-Key": "early"})
+            early = self.post(eu, named("early"), {"Idempotency-Key": "early"})
             self.declare(cluster)
             first = {kind: self.post(eu, {**body, "aggregateType": kind}, {"Idempotency-Key": kind})
                      for kind in ("hero", "guild")}
@@ -386,14 +387,14 @@ class OneRegion(Case):
             again = eu.call("POST", "/events", {**body, "aggregateType": "hero"}, {"Idempotency-Key": "hero"})
             self.assertEqual(again.json["eventId"], first["hero"].json["eventId"])
             self.assertEqual(eu.call(*create).json["aggregateId"], created.json["aggregateId"])
-            again = eu.call("POST", "/events", event("early"), {"Idempotency-Key": "early"})
+            again = eu.call("POST", "/events", named("early"), {"Idempotency-Key": "early"})
             self.assertEqual(again.json["eventId"], early.json["eventId"])
-            self.assertEqual(eu.call("POST", "/events", event("a"), {"Idempotency-Key": "hero"}).status, 409)
+            self.assertEqual(eu.call("POST", "/events", named("a"), {"Idempotency-Key": "hero"}).status, 409)
 
     def test_events_from_before_the_schema_stay_and_are_counted(self):
         with Cluster(PROGRAM, regions=(EU,)) as cluster:
             eu = cluster[EU]
-            self.post(eu, event("gone", ops=[{"op": "set", "path": "/name", "value": mark("before")}]))
+            self.post(eu, named("gone", ops=[{"op": "set", "path": "/name", "value": mark("before")}]))
             self.declare(cluster)
             self.fill(eu, 100)
             self.erase(eu)

@@ -7,6 +7,7 @@ import shutil
 import sys
 import unittest
 
+from support.builders import assign
 from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
 from support.websocket import WebSocket
@@ -19,7 +20,7 @@ SUBSCRIPTION = "/subscriptions/mail"
 def write(node, name):
     """Retries while the store is unavailable."""
     event = {"aggregateType": "player", "aggregateId": name, "eventType": "joined",
-             "ops": [{"op": "set", "path": "/n", "value": 1}]}
+             "ops": [assign("/n", 1)]}
     wait_for(f"{name} is written",
              lambda: node.call("POST", "/events", event, {"Idempotency-Key": name}).status in (200, 201), 60)
 

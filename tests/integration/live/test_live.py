@@ -5,6 +5,7 @@ usage: test_live.py GLOBALSTATE
 """
 import json, select, shutil, signal, subprocess, sys, threading, time, unittest
 
+from support.builders import increment, patch
 from support.cluster import REGIONS, Cluster, assert_replicated, wait_for
 from support.waits import in_time
 from support.http_client import Connection, token
@@ -13,10 +14,6 @@ from support.websocket import BINARY, TEXT, Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
-
-
-def increment(path="/gold", by=1):
-    return {"ops": [{"op": "increment", "path": path, "by": by}]}
 
 
 class Live(unittest.TestCase):
@@ -38,7 +35,7 @@ class Live(unittest.TestCase):
         return socket
 
     def write(self, name, body=None, node=None, method="PATCH"):
-        answer = (node or self.node).call(method, f"/state/{name}", body or increment())
+        answer = (node or self.node).call(method, f"/state/{name}", body or patch(increment("/gold")))
         self.assertLess(answer.status, 300, answer)
         return answer
 
@@ -92,7 +89,7 @@ class Changes(Live):
     def test_pages(self):
         for at in range(0, 240, 80):
             self.node.call("POST", "/events", {"events": [
-                {"aggregateType": "page", "aggregateId": f"p{n:03}", "eventType": "made", **increment()}
+                {"aggregateType": "page", "aggregateId": f"p{n:03}", "eventType": "made", "ops": [increment("/gold")]}
                 for n in range(at, at + 80)]})
         socket = self.connect("page/*")
         found, more = [], True
@@ -133,7 +130,8 @@ class Changes(Live):
         shown = self.snapshot(socket)
         self.assertEqual((shown["items"], shown["more"]), ([], False))
         self.node.call("POST", "/events", {"atomic": True, "events": [
-            {"aggregateType": "board", "aggregateId": "new", "eventType": "scored", **increment()}] * 300})
+            {"aggregateType": "board", "aggregateId": "new", "eventType": "scored",
+             "ops": [increment("/gold")]}] * 300})
         for one in (socket, self.connect("board/new", content="versions", since=shown["cursor"])):
             change = self.change(one)
             if change["aggregateId"] == "old":  # what came last may come, too
@@ -155,8 +153,8 @@ class Changes(Live):
         socket = self.connect("deal/*", content="changes")
         self.snapshot(socket)
         self.node.call("POST", "/events", {"eventType": "trade", "changes": [
-            {"aggregateType": "deal", "aggregateId": "a", "ops": increment(by=-3)["ops"]},
-            {"aggregateType": "deal", "aggregateId": "b", "ops": increment(by=3)["ops"]}]})
+            {"aggregateType": "deal", "aggregateId": "a", "ops": patch(increment("/gold", -3))["ops"]},
+            {"aggregateType": "deal", "aggregateId": "b", "ops": patch(increment("/gold", 3))["ops"]}]})
         first, second = self.change(socket), self.change(socket)
         self.assertEqual([change["ops"][0]["by"] for change in (first, second)], [-3, 3])
         self.assertEqual(first["events"][0]["eventId"], second["events"][0]["eventId"])
@@ -168,11 +166,11 @@ class Changes(Live):
     def test_fields(self):
         socket = self.connect("hero/*", fields=["/hp"])
         self.snapshot(socket)
-        self.write("hero/a", increment("/gold"))
-        self.write("hero/a", increment("/hp"))
+        self.write("hero/a", patch(increment("/gold")))
+        self.write("hero/a", patch(increment("/hp")))
         self.assertEqual(self.change(socket)["state"], {"gold": 1, "hp": 1})
         self.write("hero/a", {"ops": [{"op": "set", "path": "/hpmax", "value": 3}]})
-        self.write("hero/b", increment("/hp"))
+        self.write("hero/b", patch(increment("/hp")))
         self.assertEqual(self.change(socket)["aggregateId"], "b")
 
     def test_volatile(self):
@@ -197,7 +195,7 @@ class Changes(Live):
         def commit():
             client = self.node.client()
             while not over.is_set():
-                client.call("PATCH", "/state/anvil/a", increment())
+                client.call("PATCH", "/state/anvil/a", patch(increment("/gold")))
             client.close()
         writer = threading.Thread(target=commit)
         writer.start()
@@ -396,7 +394,7 @@ class Resume(Live):
             client = node.client()
             while not stop.is_set():
                 client.call("POST", "/events", {"events": [
-                    {"aggregateType": "busy", "aggregateId": f"b{n}", "eventType": "x", **increment()}
+                    {"aggregateType": "busy", "aggregateId": f"b{n}", "eventType": "x", "ops": [increment("/gold")]}
                     for n in range(5)]})
             client.close()
 
@@ -424,7 +422,8 @@ class Resume(Live):
         text = "x" * 1000
         for _ in range(60):
             events = [{"aggregateType": "mob", "aggregateId": f"m{n % 20}", "eventType": "hit",
-                       "ops": [{"op": "set", "path": "/text", "value": text}, *increment()["ops"]]} for n in range(400)]
+                       "ops": [{"op": "set", "path": "/text", "value": text}, *patch(increment("/gold"))["ops"]]}
+                      for n in range(400)]
             self.assertEqual(client.call("POST", "/events", {"events": events}).status, 201)
         done = self.write("mob/last").json["version"]
         while transcript.lines[-1][1].get("change", {}).get("aggregateId") != "last" or done != 1:
@@ -505,7 +504,8 @@ class Http(Live):
         """Every id leads on in another region; and there is one before anything has happened."""
         stream = self.stream(self.node, "/events?since=now&type=clan")
         self.node.call("POST", "/events", {"atomic": True, "events": [
-            {"aggregateType": "clan", "aggregateId": id, "eventType": "made", **increment()} for id in "ab"]})
+            {"aggregateType": "clan", "aggregateId": id, "eventType": "made", "ops": [increment("/gold")]}
+            for id in "ab"]})
         begin = stream.part(b"\n\n").decode()
         self.assertRegex(begin, r"\Aid: \S+\Z")
         first = stream.next()[0]
@@ -533,7 +533,7 @@ class Http(Live):
     def test_state_in_part(self):
         """What is wanted of it, when that changes."""
         def write(*ops):
-            self.assertEqual(self.node.call("PATCH", "/state/player/part", {"ops": list(ops)}).status, 200)
+            self.assertEqual(self.node.patch("player/part", *ops).status, 200)
         write({"op": "set", "path": "/name", "value": "Ada"}, {"op": "set", "path": "/gold", "value": 1})
         stream = self.stream(self.node, "/state/player/part?fields=/name,/title")
         self.assertEqual(stream.next()[2]["state"], {"name": "Ada"})
@@ -616,7 +616,7 @@ class Truncated(Live):
             if n == 1:  # by a worker that dies
                 self.assertTrue(self.take("fights")["events"])
             self.node.call("POST", "/events", {"events": [
-                {"aggregateType": "combat", "aggregateId": "a", "eventType": "test", **increment("/n")}] * 10})
+                {"aggregateType": "combat", "aggregateId": "a", "eventType": "test", "ops": [increment("/n")]}] * 10})
         wait_for("old events are gone", lambda: self.node.call("GET", "/events/combat/a").json.get("gone", 0) > 0, 70)
         socket = self.connect("combat/*", since=old)
         self.assertEqual(socket.receive(), {"reset": {"id": "s", "reason": "history_gone"}})

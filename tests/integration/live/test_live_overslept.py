@@ -5,6 +5,7 @@ usage: test_live_overslept.py GLOBALSTATE"""
 import sys
 import time
 
+from support.builders import assign
 from support.cluster import Cluster, wait_for
 from support.websocket import TEXT, WebSocket
 
@@ -13,7 +14,7 @@ AN_EVENT, A_REQUEST = 250, 8
 
 
 def write(client, ids, value):
-    changes = [{"aggregateType": "combat", "aggregateId": id, "ops": [{"op": "set", "path": "/n", "value": value}]}
+    changes = [{"aggregateType": "combat", "aggregateId": id, "ops": [assign("/n", value)]}
                for id in ids]
     answer = client.call("POST", "/events", {"events": [
         {"eventType": "test", "changes": changes[at:at + AN_EVENT]} for at in range(0, len(changes), AN_EVENT)]})

@@ -5,6 +5,7 @@ usage: test_live_resume.py GLOBALSTATE
 """
 import itertools, json, os, random, shutil, socket, subprocess, sys, threading, unittest
 
+from support.builders import change, increment, transaction
 from support.cluster import REGIONS, Cluster, wait_for
 from support.http_client import Connection, token
 from support.listener import Transcript, events_of
@@ -21,10 +22,8 @@ def fresh():
     return f"t{next(NUMBERS)}"
 
 
-def event(*names, called="hit"):
-    return {"eventType": called, "changes": [
-        {"aggregateType": name.split("/")[0], "aggregateId": name.split("/")[1],
-         "ops": [{"op": "increment", "path": "/n", "by": 1}]} for name in names]}
+def touch(*names, called="hit"):
+    return transaction(*(change(name, increment("/n")) for name in names), eventType=called)
 
 
 def name_of(item):
@@ -108,7 +107,7 @@ class Regions(unittest.TestCase):
         """The hubs have read all that their regions have."""
         name = f"{fresh()}/end"
         listeners = [self.listener(name).begin(node) for node in nodes]
-        self.post([event(name)])
+        self.post([touch(name)])
         for listener in listeners:
             listener.until(name).close()
 
@@ -126,7 +125,7 @@ class Regions(unittest.TestCase):
         wishes = [(names, content) for names in ([f"{kind}/*"], [c, b, a, end]) for content in CONTENTS]
         listeners = [self.listener(*names, content=content).begin(self.eu) for names, content in wishes]
         since = listeners[0].cursor
-        self.post([event(*names) for names in story])
+        self.post([touch(*names) for names in story])
         listeners += [self.listener(*names, content=content, since=since).connect(node)
                       for names, content in wishes for node in (self.eu, self.us)]
         for listener in listeners:
@@ -142,7 +141,7 @@ class Regions(unittest.TestCase):
         kind = fresh()
         hot, quiet, end = (f"{kind}/{id}" for id in ("hot", "quiet", "end"))
         since = self.listener(f"{kind}/*").begin(self.eu).close().cursor
-        self.post([event(hot), event(quiet), *[event(hot)] * 149, event(quiet), event(hot), event(end)])
+        self.post([touch(hot), touch(quiet), *[touch(hot)] * 149, touch(quiet), touch(hot), touch(end)])
         self.indexed(self.eu)
         for content in CONTENTS:
             changes = self.listener(f"{kind}/*", content=content, since=since).connect(self.eu).until(end).changes
@@ -154,7 +153,7 @@ class Regions(unittest.TestCase):
         kind = fresh()
         listener = self.listener(f"{kind}/*", content="changes").begin(self.eu, receive_buffer=4096)
         names = [f"{kind}/p{number % 30}" for number in range(1500)] + [f"{kind}/end"]
-        self.post([event(name) for name in names])
+        self.post([touch(name) for name in names])
         self.assertEqual([name_of(change) for change in listener.until(names[-1]).changes], names)
 
     def get_through(self, listener, nodes, length, end, connections):
@@ -171,11 +170,11 @@ class Regions(unittest.TestCase):
         """Merged changes are not repeated, so the busy aggregates do not hide those that follow."""
         kind = fresh()
         end, earlier = f"{kind}/end", [f"{kind}/p0"] * 110  # events before the cursor are no reason to merge
-        self.post([event(name) for name in earlier])
+        self.post([touch(name) for name in earlier])
         self.indexed(self.eu)
         since = self.listener(f"{kind}/*").begin(self.eu).close().cursor
         names = [f"{kind}/hot{number}" for number in range(8)] * 110 + [f"{kind}/p{number}" for number in range(12)] * 2
-        self.post([event(name) for name in [*names, end]])
+        self.post([touch(name) for name in [*names, end]])
         self.indexed(self.eu, self.us)
         for content, nodes, messages in (("state", [self.eu, self.us], 21), ("versions", [self.us, self.eu], 21),
                                          ("changes", [self.eu], 33), ("none", [self.us, self.eu], 33)):
@@ -189,7 +188,7 @@ class Regions(unittest.TestCase):
         kind = fresh()
         names = [f"{kind}/p{number}" for number in range(6)]
         since = self.listener(f"{kind}/*").begin(self.eu).close().cursor
-        self.post([event(*names[:3]), event(*names[3:])])
+        self.post([touch(*names[:3]), touch(*names[3:])])
         for content in CONTENTS:
             listener = self.listener(f"{kind}/*", content=content, since=since)
             self.get_through(listener, [self.eu, self.ap], 1, names[-1], 6)
@@ -203,14 +202,14 @@ class Regions(unittest.TestCase):
                      for content in CONTENTS for wanted in ([f"{kind}/*"], [*names[:6], f"{kind}/end"])]
         for _ in range(6):
             for node in self.cluster:
-                self.post([event(*{chance.choice(names[:chance.choice((2, 12))]) for _ in range(chance.choice((1, 3)))})
-                           for _ in range(chance.choice((3, 60)))] + [event(*names[2:6])], node)
+                self.post([touch(*{chance.choice(names[:chance.choice((2, 12))]) for _ in range(chance.choice((1, 3)))})
+                           for _ in range(chance.choice((3, 60)))] + [touch(*names[2:6])], node)
             for listener in listeners:
                 listener.connect(chance.choice(list(self.cluster)))
                 for _ in range(chance.randint(1, 3)):
                     listener.hear()
         self.cluster.wait_converged()
-        self.post([event(f"{kind}/end")])
+        self.post([touch(f"{kind}/end")])
         self.cluster.wait_converged()
         logs = {node.region: events_of(node) for node in self.cluster}
         for listener in listeners:
@@ -223,7 +222,7 @@ class Regions(unittest.TestCase):
         client = self.eu.client()
         for number in range(640):
             name = {1: f"{kind}/a", 320: f"{kind}/b", 321: f"{kind}/a", 639: f"{kind}/end"}.get(number, f"{other}/x")
-            self.assertEqual(client.call("POST", "/events", event(name)).status, 201)
+            self.assertEqual(client.call("POST", "/events", touch(name)).status, 201)
         client.close()
         for wanted in ([f"{kind}/*"], [f"{kind}/{id}" for id in ("end", "b", "a")]):
             for content in ("changes", "state"):
@@ -233,7 +232,7 @@ class Regions(unittest.TestCase):
     def test_pages_resume(self):
         kind = fresh()
         names = [f"{kind}/p{number:03}" for number in range(120)]
-        self.post([event(name) for name in names])
+        self.post([touch(name) for name in names])
         self.indexed(self.eu)
         listener = self.listener(f"{kind}/*").connect(self.eu)
         self.assertTrue(listener.hear()["resumable"])
@@ -250,7 +249,7 @@ class Regions(unittest.TestCase):
     def test_cursors_of_a_page_of_the_feed(self):
         kind = fresh()
         since = self.call("GET", "/events?since=now").json["next"]
-        self.post([event(f"{kind}/{id}") for id in "abc"])
+        self.post([touch(f"{kind}/{id}") for id in "abc"])
         page = self.eu.call("GET", f"/events?since={since}&type={kind}", headers={"Prefer": "cursors"}).json
         self.cluster.wait_converged()
         for node in (self.eu, self.us):
@@ -261,7 +260,7 @@ class Regions(unittest.TestCase):
     def test_watch_over_short_connections(self):
         kind = fresh()
         since = self.call("GET", "/events?since=now").json["next"]
-        self.post([event(f"{kind}/p{number}") for number in range(12)])
+        self.post([touch(f"{kind}/p{number}") for number in range(12)])
         door = socket.create_server(("127.0.0.1", 0))
         self.addCleanup(door.close)
         self.addCleanup(door.shutdown, socket.SHUT_RDWR)
@@ -298,7 +297,7 @@ class Regions(unittest.TestCase):
         for listener in listeners["feed"]:
             listener.cursor = self.call("GET", "/events?since=now", node=self.ap).json["next"]
         self.change_volatile(kind, self.cluster)
-        self.post([event(f"{durable}/a")])
+        self.post([touch(f"{durable}/a")])
         self.cluster.wait_converged()
         for way, node in (("same", self.ap), ("feed", self.ap), ("other", self.eu), ("restarted", self.ap)):
             if way == "restarted":
@@ -313,17 +312,17 @@ class Regions(unittest.TestCase):
 
     def test_lifetime_changes(self):
         kind = fresh()
-        self.post([event(f"{kind}/old")])
+        self.post([touch(f"{kind}/old")])
         self.indexed(self.eu)
         listener = self.listener(f"{kind}/*").begin(self.eu).close()
-        self.post([event(f"{kind}/old")])
+        self.post([touch(f"{kind}/old")])
         self.call("DELETE", f"/state/{kind}/old")
         self.schema(kind, VOLATILE)
         self.call("PUT", f"/state/{kind}/new", {"x": 1})
         self.assertEqual(list(listener.connect(self.eu).until(f"{kind}/new").close().copy), [f"{kind}/new"])
         self.call("DELETE", f"/state/{kind}/new")
         self.schema(kind, {"fields": {}})
-        self.post([event(f"{kind}/last")])
+        self.post([touch(f"{kind}/last")])
         listener.connect(self.us)
         while list(listener.copy) != [f"{kind}/last"]:
             listener.hear()
@@ -347,7 +346,7 @@ class Regions(unittest.TestCase):
                  for node in (self.eu, self.us) for show in (["/m", "/bag/iron"], ["/n"])]
         whole = self.listener(f"{kind}/*").begin(self.eu)
         self.assertEqual(list(shown[0].states().values()), [{"bag": {"iron": 1}}] * 2)
-        self.post([event(f"{kind}/{id}") for id in ("small", "large", "small", "large", "end")])
+        self.post([touch(f"{kind}/{id}") for id in ("small", "large", "small", "large", "end")])
         for listener, state in zip(shown, [{"bag": {"iron": 1}, "m": 2}, {"n": 2}] * 2):
             states = listener.until(f"{kind}/end").states()
             self.assertEqual([states[f"{kind}/{id}"] for id in ("small", "large")], [state] * 2)
@@ -395,13 +394,13 @@ class Alone(unittest.TestCase):
         """No peer can bring back what an old cursor stands for, so its client does not wait."""
         with Cluster(PROGRAM, regions=(EU,)) as cluster:
             node = cluster[EU]
-            node.call("POST", "/events", event("player/ada"))
+            node.call("POST", "/events", touch("player/ada"))
             listener = Listener("player/*").begin(node).close()
             old = listener.cursor
             node.stop()
             shutil.rmtree(os.path.join(node.directory, "data"))
             node.start()
-            node.call("POST", "/events", event("player/bob"))
+            node.call("POST", "/events", touch("player/bob"))
             listener.connect(node).until("player/bob").close()
             self.assertEqual((listener.resets, list(listener.copy)), (1, ["player/bob"]))
             self.assertEqual(node.call("GET", f"/events?since={old}", headers={"Causal-Wait": "0"}).status, 410)

@@ -4,6 +4,7 @@ usage: test_subscriptions.py GLOBALSTATE
 """
 import sys, time, unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import token
@@ -38,7 +39,7 @@ class Case(unittest.TestCase):
         """An event of each of these aggregates; their ids."""
         answer = (node or self.node).call("POST", "/events", {"events": [
             {"aggregateType": name, "aggregateId": id, "eventType": event_type,
-             "ops": [{"op": "increment", "path": "/n", "by": 1}]} for id in ids]})
+             "ops": [increment("/n")]} for id in ids]})
         self.assertEqual(answer.status, 201, answer)
         return [event["eventId"] for event in answer.json["events"]]
 

@@ -12,6 +12,7 @@ usage: test_subscriptions_chaos.py GLOBALSTATE [--seed N] [--seconds N]
 """
 import argparse, collections, json, os, random, subprocess, sys, threading, time
 
+from support.builders import increment
 from support.cluster import Cluster, wait_for
 from support.listener import events_of
 from queue_worker import seconds
@@ -31,7 +32,7 @@ class Writer(threading.Thread):
 
     def event(self):
         ids = self.random.sample([f"j{n}" for n in range(40)], self.random.choice((1, 1, 1, 2)))
-        ops = [{"op": "increment", "path": "/n", "by": 1}]
+        ops = [increment("/n")]
         return {"eventType": "todo", "data": {"poison": self.random.random() < 0.005},
                 "changes": [{"aggregateType": "job", "aggregateId": id, "ops": ops} for id in ids]}
 

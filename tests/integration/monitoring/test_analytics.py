@@ -3,19 +3,15 @@
 usage: test_analytics.py GLOBALSTATE"""
 import re, sys, time, unittest
 
+from support.builders import event, increment
 from support.cluster import REGIONS, Cluster, token, wait_for
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 
 
-def gain(by, path="/gold"):
-    return {"op": "increment", "path": path, "by": by}
-
-
-def event(aggregate, *ops, name="fight.won"):
-    kind, _, number = aggregate.partition("/")
-    return {"eventType": name, "aggregateType": kind, "aggregateId": number, "ops": list(ops)}
+def fight(aggregate, *ops, name="fight.won"):
+    return event(aggregate, *ops, eventType=name)
 
 
 class Analytics(unittest.TestCase):
@@ -40,7 +36,8 @@ class Analytics(unittest.TestCase):
 
     def test_counts_are_what_was_written(self):
         for number in range(30):
-            self.post(EU, *(event(f"monster/m{i}", gain(1)) for i in range(number % 5 + 1)), actor=f"a{number % 7}")
+            self.post(EU, *(fight(f"monster/m{i}", increment("/gold", 1)) for i in range(number % 5 + 1)),
+                      actor=f"a{number % 7}")
         shown = self.ask(EU, "state?type=monster&window=1h")
         self.assertEqual((shown["window"], shown["type"], shown["scope"]), ("1h", "monster", "region"))
         self.assertEqual((shown["aggregates"], shown["changed"]), (5, 90))
@@ -55,7 +52,8 @@ class Analytics(unittest.TestCase):
 
     def test_regions_agree_on_the_cluster(self):
         for number, region in enumerate(REGIONS):
-            self.post(region, *(event(f"guild/g{i}", gain(1), name="guild.paid") for i in range(10 * (number + 1))))
+            self.post(region, *(fight(f"guild/g{i}", increment("/gold", 1), name="guild.paid")
+                                for i in range(10 * (number + 1))))
         self.cluster.wait_converged()
         for number, region in enumerate(REGIONS):
             own = self.ask(region, "state?type=guild&window=24h")
@@ -91,10 +89,11 @@ class Analytics(unittest.TestCase):
 
     def test_a_cheat_is_seen_at_once(self):
         for number in range(15):
-            self.post(EU, *(event(f"hero/h{number}", gain(i % 9 + 1)) for i in range(20)), actor=f"h{number}")
+            self.post(EU, *(fight(f"hero/h{number}", increment("/gold", i % 9 + 1)) for i in range(20)),
+                      actor=f"h{number}")
         self.assertEqual(self.ask(EU, "state?type=hero")["anomalies"], [])
         alarms = self.alarms(EU)
-        self.post(EU, event("hero/h3", gain(100000)), actor="h3")
+        self.post(EU, fight("hero/h3", increment("/gold", 100000)), actor="h3")
         found = self.ask(EU, "state?type=hero")["anomalies"]
         self.assertEqual(len(found), 1, found)
         item = found[0]
@@ -112,14 +111,14 @@ class Analytics(unittest.TestCase):
         self.assertEqual(self.alarms(EU), 0, "it is no news any more")
 
     def test_a_restart_reads_the_log_again(self):
-        self.post(AP, *(event(f"ship/s{i % 4}", gain(1)) for i in range(100)))
+        self.post(AP, *(fight(f"ship/s{i % 4}", increment("/gold", 1)) for i in range(100)))
         self.cluster.wait_converged()
         before = self.ask(AP, "state?type=ship&window=24h&scope=cluster")
         all_before = self.ask(AP, "events?window=24h&scope=cluster")["events"]
         self.cluster[AP].stop()
         self.cluster[AP].start()
         self.cluster[AP].wait_ready()
-        self.post(AP, event("ship/s0", gain(1)))
+        self.post(AP, fight("ship/s0", increment("/gold", 1)))
         shown = wait_for("the log is read", lambda: (lambda now: None if "since" in now else now)(
             self.ask(AP, "state?type=ship&window=24h&scope=cluster")))
         self.assertEqual(shown["changed"], before["changed"] + 1)
@@ -127,7 +126,8 @@ class Analytics(unittest.TestCase):
         self.assertEqual(self.ask(AP, "events?window=24h&scope=cluster")["events"], all_before + 1)
 
     def test_limited_tokens_learn_of_their_types_alone(self):
-        self.post(EU, event("open/o", gain(1)), event("secret/s", gain(1)), event("secret/s", gain(1)))
+        self.post(EU, fight("open/o", increment("/gold", 1)), fight("secret/s", increment("/gold", 1)),
+                  fight("secret/s", increment("/gold", 1)))
         limited = token("guest", "events:read", aggregates=["open/*", "secret/other"])
         shown = self.ask(EU, "state?window=24h", bearer=limited)
         self.assertEqual((shown["changed"], shown["aggregates"], shown["anomalies"]), (1, None, []))
@@ -148,11 +148,11 @@ class Analytics(unittest.TestCase):
     def test_speed(self):
         for pause in (10, 0):  # what is usual is known of stretches that are over
             for number in range(40):
-                self.post(US, *(event(f"cart/c{number}", gain(1)) for _ in range(3)), actor=f"c{number}")
+                self.post(US, *(fight(f"cart/c{number}", increment("/gold", 1)) for _ in range(3)), actor=f"c{number}")
             time.sleep(pause)
         self.assertEqual(self.ask(US, "state?type=cart")["anomalies"], [])
         for _ in range(15):
-            self.post(US, *(event("cart/c0", gain(1)) for _ in range(10)), actor="c0")
+            self.post(US, *(fight("cart/c0", increment("/gold", 1)) for _ in range(10)), actor="c0")
         found = self.ask(US, "state?type=cart")["anomalies"]
         self.assertEqual([(item["actor"], item["measure"], "path" in item) for item in found], [("c0", "speed", False)])
 

@@ -17,7 +17,7 @@ PATIENT = {"Wait": "10000"}
 
 
 def patch(node, aggregate, *ops, **headers):
-    return node.call("PATCH", "/state/" + aggregate, {"ops": list(ops)}, {**PATIENT, **headers})
+    return node.patch(aggregate, *ops, headers={**PATIENT, **headers})
 
 
 def gold(by, **more):

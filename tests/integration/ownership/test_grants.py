@@ -2,6 +2,7 @@
 there is, whatever is cut off, lost or retired.  usage: test_grants.py GLOBALSTATE"""
 import shutil, sys, threading, unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.local_game import wait_decides
@@ -15,7 +16,7 @@ def grant(by, name):
 
 
 def spend(by):
-    return {"op": "increment", "path": "/gold", "by": -by}
+    return increment("/gold", -by)
 
 
 class Grants(unittest.TestCase):
@@ -26,8 +27,8 @@ class Grants(unittest.TestCase):
         self.cluster.wait_linked()
 
     def patch(self, region, player, *ops, wait=None):
-        return self.cluster[region].call("PATCH", "/state/player/" + player, {"ops": list(ops)},
-                                         {"Wait": str(wait)} if wait is not None else None)
+        return self.cluster[region].patch("player/" + player, *ops,
+                                          headers={"Wait": str(wait)} if wait is not None else None)
 
     def write(self, region, player, *ops, wait=None):
         answer = self.patch(region, player, *ops, wait=wait)

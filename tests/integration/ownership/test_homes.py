@@ -3,6 +3,7 @@
 usage: test_homes.py GLOBALSTATE"""
 import concurrent.futures, json, subprocess, sys, tempfile, threading, time, unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, token, wait_for
 from support.waits import in_time
 from support.forwarder import Network
@@ -39,8 +40,7 @@ class Homes(unittest.TestCase):
             node.call("GET", f"/state/{kind}/x/home").json.get("agreed") for node in self.cluster))
 
     def write(self, region, name, status=200, **headers):
-        answer = self.cluster[region].call("PATCH", "/state/sword/" + name, {"ops": [
-            {"op": "increment", "path": "/uses", "by": 1}]}, headers)
+        answer = self.cluster[region].patch("sword/" + name, increment("/uses"), headers=headers)
         self.assertEqual(answer.status, status, answer)
         return answer
 

@@ -83,13 +83,10 @@ class Outages(unittest.TestCase):
         prepare(self.cluster)
         self.eu = self.cluster[EU]
 
-    def patch(self, region, player, *ops, headers=None):
-        return self.cluster[region].call("PATCH", "/state/player/" + player, {"ops": list(ops)}, headers)
-
     def patch_when_reachable(self, region, player, *ops):
         """A loaded machine can make a linked region look unreachable."""
         def attempt():
-            answer = self.patch(region, player, *ops, headers=PATIENT)
+            answer = self.cluster[region].patch(f"player/{player}", *ops, headers=PATIENT)
             return answer.json.get("reason") != "unreachable" and answer
         return wait_for("the other regions are reachable", attempt, 60)
 
@@ -127,9 +124,11 @@ class Outages(unittest.TestCase):
         self.network.cut_all()
         for number, player in enumerate(players):
             for region in (EU, AP):
-                self.assertEqual(self.patch(region, player, gold(DAILY, once="daily-1")).status, 200)
-            self.assertEqual(self.patch(AP, player, gold(-1), headers={"Wait": "0"}).status, 409)
-            self.assertEqual(self.patch(EU, player, gold(1 - number % 2 - INITIAL - DAILY)).status, 200)
+                self.assertEqual(self.cluster[region].patch(f"player/{player}", gold(DAILY, once="daily-1")).status,
+                                 200)
+            self.assertEqual(self.cluster[AP].patch(f"player/{player}", gold(-1), headers={"Wait": "0"}).status, 409)
+            self.assertEqual(self.cluster[EU].patch(f"player/{player}", gold(1 - number % 2 - INITIAL - DAILY)).status,
+                             200)
         self.network.heal()
         self.cluster.wait_converged()
         for player in players:

@@ -5,6 +5,7 @@ its clock is set right, and that alone ends it: nothing is lost, and nobody's cl
 """
 import sys, time, unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.http_client import token
 from support.timed_node import TimedNode
@@ -19,7 +20,7 @@ class ClockNode(TimedNode):
     def add(self, name, by=1):
         """The answer to an increment, by a client whose token lasts through all that is done to the clock."""
         bearer = token(exp=int(time.time()) + 90 * 86400)
-        return self.call("PATCH", f"/state/player/{name}", {"ops": [{"op": "increment", "path": "/n", "by": by}]},
+        return self.call("PATCH", f"/state/player/{name}", {"ops": [increment("/n", by)]},
                          bearer=bearer)
 
     def count(self, name):

@@ -7,6 +7,7 @@ import json
 import sys
 import unittest
 
+from support.builders import op
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import Connection, token
@@ -14,10 +15,6 @@ from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
-
-
-def op(name, path, **members):
-    return {"op": name, "path": path, **members}
 
 
 def counter(name, was=None, **rules):
@@ -41,7 +38,7 @@ class Renames(unittest.TestCase):
         return answer.json
 
     def patch(self, *ops, region=EU, id="ada", status=200):
-        answer = self.cluster[region].call("PATCH", f"/state/{self.type}/{id}", {"ops": list(ops)}, {"Wait": "10000"})
+        answer = self.cluster[region].patch(f"{self.type}/{id}", *ops, headers={"Wait": "10000"})
         self.assertEqual(answer.status, status, answer)
         return answer.json
 

@@ -7,16 +7,13 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from support.builders import op
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 BREACH, VALID = True, False
-
-
-def op(name, path, **members):
-    return {"op": name, "path": path, **members}
 
 
 def add(value, path="/f"):

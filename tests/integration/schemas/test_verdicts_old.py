@@ -7,6 +7,7 @@ import os
 import sys
 import time
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.timed_node import TimedNode
@@ -16,7 +17,7 @@ EU, US, AP = REGIONS
 
 def gain(node: TimedNode, aggregate: str, amount: int) -> None:
     time.sleep(0.002)  # later than the previous write
-    answer = node.call("PATCH", "/state/" + aggregate, {"ops": [{"op": "increment", "path": "/n", "by": amount}]})
+    answer = node.patch(aggregate, increment("/n", amount))
     assert answer.status == 200, answer
 
 

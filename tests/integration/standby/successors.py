@@ -7,6 +7,7 @@ import copy
 import os
 import unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 
 from support.ports import free_port
@@ -15,10 +16,6 @@ from support.postgres import Postgres
 EU, US, AP = REGIONS
 LONG_LEASE, SHORT_LEASE = "60000", "4000"
 SECONDS = 90
-
-
-def increment(node, aggregate, field, by=1, **headers):
-    return node.call("PATCH", "/state/" + aggregate, {"ops": [{"op": "increment", "path": field, "by": by}]}, headers)
 
 
 class Successors(unittest.TestCase):
@@ -91,7 +88,7 @@ class Successors(unittest.TestCase):
     def origins(self):
         """The number of eu-west's origins, after a write that gives the current one an event. The vector omits
         closed origins, so those of earlier calls are counted as well."""
-        self.succeeds(lambda: increment(self.eu, "probe/origin", "/n"))
+        self.succeeds(lambda: self.eu.patch("probe/origin", increment("/n")))
         status = self.eu.status()
         self.seen_origins.add(status["origin"])
         return max(len(self.seen_origins), len([name for name in status["vector"] if name.split("~")[0] == EU]))

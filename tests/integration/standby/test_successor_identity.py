@@ -7,8 +7,9 @@ import signal
 import sys
 import unittest
 
+from support.builders import increment
 from support.cluster import wait_for
-from successors import SECONDS, SHORT_LEASE, Successors, increment
+from successors import SECONDS, SHORT_LEASE, Successors
 
 Successors.program = sys.argv.pop(1)
 
@@ -20,15 +21,15 @@ class Identity(Successors):
         self.assertEqual(self.us.call("PUT", "/schema/item", {"writes": "home"}).status, 200)
         wait_for("all regions have agreed on homes", lambda: all(
             node.call("GET", "/state/item/a/home").json.get("agreed") for node in self.cluster))
-        wait_for("item/a has its home", lambda: increment(self.eu, "item/a", "/uses").status == 200)
+        wait_for("item/a has its home", lambda: self.eu.patch("item/a", increment("/uses")).status == 200)
         self.cluster.wait_converged()
         self.assertEqual(self.origins(), 1)
 
     def check_same_origin(self):
         """A new incarnation could not get the rights or the home, because ap-south is down and does not vote."""
         self.assertEqual(self.origins(), 1)
-        self.succeeds(lambda: increment(self.eu, "player/ada", "/gold", -1))
-        self.succeeds(lambda: increment(self.eu, "item/a", "/uses"))
+        self.succeeds(lambda: self.eu.patch("player/ada", increment("/gold", -1)))
+        self.succeeds(lambda: self.eu.patch("item/a", increment("/uses")))
 
     def test_kill_and_pause_with_a_region_down(self):
         self.begin(lease=SHORT_LEASE)
@@ -45,7 +46,7 @@ class Identity(Successors):
         self.assertEqual(replaced.wait(SECONDS), 1)
         self.check_same_origin()
         wait_for("us-east gets rights from the successor",
-                 lambda: increment(self.us, "player/ada", "/gold", -1).status == 200, SECONDS)
+                 lambda: self.us.patch("player/ada", increment("/gold", -1)).status == 200, SECONDS)
         self.ap.start()
         self.cluster.wait_converged()
         self.assertEqual(self.ap.call("GET", "/forks").json["items"], [])

@@ -10,8 +10,9 @@ import sys
 import unittest
 from datetime import datetime, timezone
 
+from support.builders import increment
 from support.cluster import wait_for
-from successors import SECONDS, US, Successors, increment
+from successors import SECONDS, US, Successors
 
 Successors.program = sys.argv.pop(1)
 IN_MEMORY = 1000
@@ -31,7 +32,8 @@ class State(Successors):
 
     def reward(self, key):
         """Returns whether the request was recognized as a retry."""
-        response = self.succeeds(lambda: increment(self.eu, "player/ada", "/gold", 5, **{"Idempotency-Key": key}))
+        response = self.succeeds(lambda: self.eu.patch("player/ada", increment("/gold", 5),
+                                                       headers={"Idempotency-Key": key}))
         return response.headers.get("idempotency-replayed") == "true"
 
     def bury(self, key, machine):
@@ -103,7 +105,7 @@ class State(Successors):
 
         def write(name, event_type):
             event = {"aggregateType": "letter", "aggregateId": name, "eventType": event_type,
-                     "ops": [{"op": "increment", "path": "/n", "by": 1}]}
+                     "ops": [increment("/n")]}
             key = {"Idempotency-Key": name}
             return self.succeeds(lambda: eu.call("POST", "/events", {"events": [event]}, key), 201).json["events"][0]
 
@@ -188,7 +190,7 @@ class State(Successors):
         def branch(name, peer=None):
             us.extra["GS_TRUST_FILE"] = solo
             us.start()
-            self.succeeds(lambda: increment(us, "world/w", "/" + name, **{"Idempotency-Key": name}))
+            self.succeeds(lambda: us.patch("world/w", increment("/" + name), headers={"Idempotency-Key": name}))
             us.stop()
             del us.extra["GS_TRUST_FILE"]
             if peer is not None:
@@ -196,7 +198,8 @@ class State(Successors):
                 us.start()
                 peer.wait_ready(SECONDS)
                 wait_for("the peer has the branch", lambda: name in peer.state("world/w"), SECONDS)
-                self.succeeds(lambda: increment(peer, "world/w", "/on-" + name, **{"Idempotency-Key": "on-" + name}))
+                self.succeeds(lambda: peer.patch("world/w", increment("/on-" + name),
+                                                 headers={"Idempotency-Key": "on-" + name}))
 
         def forks(node):
             return node.call("GET", "/forks").json.get("items") or [{"state": None, "located": False}]

@@ -9,6 +9,7 @@ import sys
 import time
 import unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.postgres import Postgres
 from support.writers import Writers
@@ -37,7 +38,7 @@ class Backup(unittest.TestCase):
 
     def write(self, node, field, count=20):
         for _ in range(count):
-            answer = node.call("PATCH", "/state/player/ada", {"ops": [{"op": "increment", "path": field, "by": 1}]})
+            answer = node.patch("player/ada", increment(field))
             self.assertIn(answer.status, (200, 201), answer)
 
     def check_there_and_back(self, cluster, lose):

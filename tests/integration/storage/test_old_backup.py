@@ -8,14 +8,11 @@ import sys
 import threading
 import unittest
 
+from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
-
-
-def increment(node, name, path="/n", by=1):
-    return node.call("PATCH", "/state/t/" + name, {"ops": [{"op": "increment", "path": path, "by": by}]})
 
 
 class Writer(threading.Thread):
@@ -29,7 +26,7 @@ class Writer(threading.Thread):
     def run(self):
         while not self.stopped.wait(0.02):
             try:
-                answer = increment(self.node, "new")
+                answer = self.node.patch("t/new", increment("/n"))
             except ConnectionRefusedError:
                 continue
             except (OSError, EOFError):
@@ -62,7 +59,7 @@ class OldBackup(unittest.TestCase):
             wait_for("the region is not ready, and says why", lambda: self.reasons(ap) == ["left_behind"])
             for node in (eu, us):
                 self.assertEqual(self.reasons(node), [])
-                self.assertEqual(increment(node, "old").status, 200)
+                self.assertEqual(node.patch("t/old", increment("/n")).status, 200)
 
             wait_for(lambda: f"the region is repaired: {ap.log()[-2000:]}",
                      lambda: "a snapshot was installed" in ap.log() and ap.ready(), 120)
@@ -75,7 +72,7 @@ class OldBackup(unittest.TestCase):
                 self.assertIn(node.state("t/new")["n"] - writer.acknowledged, range(writer.unknown + 1))
             self.assertEqual(ap.log().count("the local log was moved to"), 1)
             wait_for("the rights of the restored region can be spent elsewhere",
-                     lambda: increment(eu, "purse", "/gold", -100).status == 200, 60, every=0.5)
+                     lambda: eu.patch("t/purse", increment("/gold", -100)).status == 200, 60, every=0.5)
 
     def reasons(self, node):
         return [problem["code"] for problem in node.call("GET", "/health/ready").json["problems"]]
@@ -90,7 +87,7 @@ class OldBackup(unittest.TestCase):
         written = []
 
         def write_everywhere():
-            written.extend(increment(node, "old").status for node in cluster)
+            written.extend(node.patch("t/old", increment("/n")).status for node in cluster)
             cluster.wait_converged()
 
         write_everywhere()

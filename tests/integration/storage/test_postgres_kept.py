@@ -12,6 +12,7 @@ import threading
 import time
 import unittest
 
+from support.builders import event, increment
 from support.cluster import SANITIZER_MARKS, Cluster, wait_for
 from support.waits import in_time
 from support.pgbouncer import PgBouncer
@@ -23,9 +24,8 @@ REGION = "eu-west"
 SPACING = 256  # GS_KEEP_SPACING
 
 
-def event(by=1, aggregate="b"):
-    return {"aggregateType": "a", "aggregateId": aggregate, "eventType": "x",
-            "ops": [{"op": "increment", "path": "/n", "by": by}]}
+def count(by=1, aggregate="b"):
+    return event("a/" + aggregate, increment("/n", by), eventType="x")
 
 
 def refuse_in_german(door):
@@ -53,7 +53,7 @@ def one_region(url, **settings):
 
 class Acknowledged(unittest.TestCase):
     def write(self, node, by=1):
-        self.assertEqual(node.call("POST", "/events", event(by)).status, 201)
+        self.assertEqual(node.call("POST", "/events", count(by)).status, 201)
 
     def answers(self, node):
         try:
@@ -98,7 +98,7 @@ class Acknowledged(unittest.TestCase):
                 self.write(node)
                 standby.stop(signal.SIGKILL)
                 writer = threading.Thread(target=lambda: statuses.append(
-                    node.client(timeout=40).call("POST", "/events", event(10), {"Idempotency-Key": "k"}).status))
+                    node.client(timeout=40).call("POST", "/events", count(10), {"Idempotency-Key": "k"}).status))
                 writer.start()
                 cancel = ("SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep' "
                           "AND application_name LIKE 'globalstate%'")
@@ -110,7 +110,7 @@ class Acknowledged(unittest.TestCase):
                 standby.start()
                 standby.run("pg_ctl", "promote", "-D", standby.data, "-w")
                 wait_for("writes go on", lambda: node.call(
-                    "POST", "/events", event(10), {"Idempotency-Key": "k"}).status in (200, 201), 60)
+                    "POST", "/events", count(10), {"Idempotency-Key": "k"}).status in (200, 201), 60)
                 self.assertEqual(node.state("a/b"), {"n": 11})
                 self.assertNotIn("WENT BACK", node.log())
         finally:
@@ -121,7 +121,7 @@ class Acknowledged(unittest.TestCase):
         """Writes as many events as make a checkpoint of the aggregate due, and waits for that checkpoint."""
         for number in range(SPACING):
             key = {"Idempotency-Key": f"{aggregate}-{number}"}
-            wait_for("a write", lambda: node.call("POST", "/events", event(1, aggregate), key).status in (200, 201), 60)
+            wait_for("a write", lambda: node.call("POST", "/events", count(1, aggregate), key).status in (200, 201), 60)
         stored = f"SELECT max(version) FROM global_state.aggregate_states WHERE type = 'a' AND id = '{aggregate}'"
         # On a slow machine, an earlier checkpoint makes this one due only after 30 s.
         wait_for("the checkpoint", lambda: server.query(stored, REGION) == [[str(SPACING)]], 90)
@@ -204,7 +204,7 @@ class Acknowledged(unittest.TestCase):
                 self.write(node)
                 proxy.lose_next_answer(b"epoch", strand=True)
                 server.query("SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory'", REGION)
-                wait_for("writes go on", lambda: node.call("POST", "/events", event()).status == 201 and
+                wait_for("writes go on", lambda: node.call("POST", "/events", count()).status == 201 and
                          proxy.lost > 0)
                 self.assertNotIn("reload", node.log())
             proxy.close()
@@ -266,7 +266,7 @@ class Acknowledged(unittest.TestCase):
             cluster.start()
             node = cluster[REGION]
             for number in range(12):
-                changes = [{"aggregateType": kind, "aggregateId": "b", "ops": event()["ops"]}
+                changes = [{"aggregateType": kind, "aggregateId": "b", "ops": count()["ops"]}
                            for kind in (("fight",), ("a",), ("fight", "a"))[number % 3]]
                 self.assertEqual(node.call("POST", "/events", {"eventType": "x", "changes": changes}).status, 201)
             wait_for("old events are gone", lambda: node.call("GET", "/events/fight/b").json["gone"] == 8, 70)
@@ -274,7 +274,7 @@ class Acknowledged(unittest.TestCase):
             node.extra["GS_RETENTION"] = None  # the next events must stay, however slow the machine is
             node.start()
             for _ in range(3):
-                self.assertEqual(node.call("POST", "/events", {**event(), "aggregateType": "fight"}).status, 201)
+                self.assertEqual(node.call("POST", "/events", {**count(), "aggregateType": "fight"}).status, 201)
             pages = ["/events/a/b", "/events/fight/b", "/state/fight/b?atVersion=9", "/state/a/b?atVersion=2"]
             shown = [node.call("GET", page).json for page in pages]
             self.assertEqual([len(shown[0]["events"]), len(shown[1]["events"])], [8, 3])

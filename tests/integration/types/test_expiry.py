@@ -3,6 +3,7 @@
 usage: test_expiry.py GLOBALSTATE"""
 import datetime, sys, time, unittest
 
+from support.builders import assign
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.waits import in_time, within
@@ -27,14 +28,9 @@ class Expiry(unittest.TestCase):
     def tearDownClass(cls):
         cls.cluster.close()
 
-    def patch(self, region, aggregate, *ops, status=200):
-        answer = self.cluster[region].call("PATCH", "/state/" + aggregate, {"ops": list(ops)})
-        self.assertEqual(answer.status, status, answer)
-        return answer.json
-
     def make(self, aggregate, region=EU, **when):
         with within(when["inSeconds"]) as expect:
-            shown = self.patch(region, aggregate, {"op": "set", "path": "/name", "value": "Ada"}, expire(**when))
+            shown = self.cluster[region].write(aggregate, assign("/name", "Ada"), expire(**when)).json
             expect(shown["state"], {"name": "Ada"}, later=[{}])
         self.cluster.wait_converged()
         return shown["expiresAt"]
@@ -64,7 +60,7 @@ class Expiry(unittest.TestCase):
         wait_for("the deletion", lambda: self.expired("session/a"), LATE)
         self.cluster.wait_converged()
         self.assertEqual([self.expired("session/a", region) for region in REGIONS], [[EU]] * 3)
-        again = self.patch(US, "session/a", {"op": "set", "path": "/name", "value": "Bob"})
+        again = self.cluster[US].write("session/a", {"op": "set", "path": "/name", "value": "Bob"}).json
         self.assertNotIn("expiresAt", again)
 
     def test_brought_back_it_stays(self):
@@ -83,11 +79,11 @@ class Expiry(unittest.TestCase):
             begun = time.monotonic()
             with within(4) as expect:
                 self.make("session/" + name, inSeconds=4)
-                shown = self.patch(region, "session/" + name, expire(**when))
+                shown = self.cluster[region].write("session/" + name, expire(**when)).json
                 expect("expiresAt" in shown, name == "moved", later=[False])
                 self.cluster.wait_converged()
             in_time(time.monotonic() - begun, 4, "replicating the change before the expiry")
-        self.patch(AP, "session/soon", expire(at="2026-01-01T00:00:00Z"))
+        self.cluster[AP].write("session/soon", expire(at="2026-01-01T00:00:00Z"))
         self.cluster.wait_converged()
         time.sleep(5)
         self.wait_gone("session/soon", 1)
@@ -102,7 +98,8 @@ class Expiry(unittest.TestCase):
             self.make("session/later", AP, inSeconds=8)
             self.cluster[AP].kill()
             self.wait_gone("session/orphan", 3 + LATE, (EU, US))
-            expect(self.patch(EU, "session/later", expire(inSeconds=3600))["state"], {"name": "Ada"}, later=[{}])
+            expect(self.cluster[EU].write("session/later", expire(inSeconds=3600)).json["state"], {"name": "Ada"},
+                   later=[{}])
         time.sleep(5)
         self.cluster[AP].start()  # it hears of that before it deletes anything
         self.wait_gone("session/orphan", LATE, (AP,))
@@ -119,12 +116,12 @@ class Expiry(unittest.TestCase):
         self.wait_gone("session/restart", 4 + LATE)
 
     def test_a_write_of_a_region_that_never_heard_of_the_moment_stays(self):
-        self.patch(EU, "session/beside", {"op": "set", "path": "/name", "value": "Ada"})
+        self.cluster[EU].write("session/beside", {"op": "set", "path": "/name", "value": "Ada"})
         self.cluster.wait_converged()
         self.network.cut_all()
         try:
-            self.patch(EU, "session/beside", expire(inSeconds=1))
-            self.patch(US, "session/beside", {"op": "set", "path": "/score", "value": 7})
+            self.cluster[EU].write("session/beside", expire(inSeconds=1))
+            self.cluster[US].write("session/beside", {"op": "set", "path": "/score", "value": 7})
             wait_for("the deletion", lambda: self.expired("session/beside") == [EU])
         finally:
             self.network.heal()
@@ -135,13 +132,15 @@ class Expiry(unittest.TestCase):
                              (200, {"score": 7}, None), (region, answer))
 
     def test_refusals(self):
-        self.assertEqual(self.patch(EU, "session/none", expire(inSeconds=5), status=422)["code"], "guard_failed")
+        self.assertEqual(self.cluster[EU].write("session/none", expire(inSeconds=5), status=422).json["code"],
+                         "guard_failed")
         answer = self.cluster[EU].call("PUT", "/state/session/x", {"gs.expiresAt": 5})
         self.assertEqual((answer.json["code"], answer.json["field"]), ("invalid_path", "/gs.expiresAt"), answer)
         schema = {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 30}}
         self.assertIn(self.cluster[EU].call("PUT", "/schema/spot", schema).status, (200, 201))
         self.cluster[EU].call("PUT", "/state/spot/a", {"x": 1})
-        self.assertEqual(self.patch(EU, "spot/a", expire(inSeconds=5), status=422)["code"], "volatile_type")
+        self.assertEqual(self.cluster[EU].write("spot/a", expire(inSeconds=5), status=422).json["code"],
+                         "volatile_type")
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import sys
 import time
 import unittest
 
+from support.builders import change, op
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import token
@@ -17,15 +18,6 @@ PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 TTL, JUMP = 50, 51  # seconds; clocks may differ by 60 while they are set one after the other
 BEARER = token(exp=int(time.time()) + 86400)
-
-
-def op(name, path=None, **more):
-    return {"op": name, **({} if path is None else {"path": path}), **more}
-
-
-def event(name, *ops):
-    kind, key = name.split("/")
-    return {"aggregateType": kind, "aggregateId": key, "ops": list(ops)}
 
 
 EXPIRE = op("expire", inSeconds=TTL)
@@ -159,12 +151,12 @@ class Together(unittest.TestCase):
             self.call(US, "DELETE", "/state/sale/delete", status=404)
             self.patch(US, "sale/retry", BID, status=204, Idempotency_Key="once")
             named = {"eventType": "bid"}
-            self.call(US, "POST", "/events", {"events": [{**named, **event("sale/batch", BID)}] * 2}, 201)
+            self.call(US, "POST", "/events", {"events": [{**named, **change("sale/batch", BID)}] * 2}, 201)
             self.call(US, "POST", "/events", {"atomic": True, "events": [
-                {**named, **event("sale/atomic", op("require", "/open", exists=False), BID)},
-                {**named, **event("sale/atomic", op("require", "/bids", equals=1), BID)}]}, 201)
+                {**named, **change("sale/atomic", op("require", "/open", exists=False), BID)},
+                {**named, **change("sale/atomic", op("require", "/bids", equals=1), BID)}]}, 201)
             self.call(US, "POST", "/events", {**named, "changes": [
-                event("sale/other", BID), event("sale/pair", OPEN, BID)]}, 422)
+                change("sale/other", BID), change("sale/pair", OPEN, BID)]}, 422)
             self.call(US, "POST", "/state/sale/back/rollback", {"toVersion": 1}, 201)
         finally:
             self.network.heal()
@@ -174,7 +166,7 @@ class Together(unittest.TestCase):
     def test_batches_and_aggregates_that_need_several_commits(self):
         names = [f"many/n{number}" for number in range(999)]
         self.call(EU, "POST", "/events", {"events": [
-            {"eventType": "open", **event(name, op("set", "/open", value=True), EXPIRE)} for name in names]}, 201)
+            {"eventType": "open", **change(name, op("set", "/open", value=True), EXPIRE)} for name in names]}, 201)
         self.create("many/large")
 
         def fill(region, prefix):
@@ -187,7 +179,7 @@ class Together(unittest.TestCase):
         try:
             fill(US, "u")
             self.pass_the_expiry()
-            bids = [{"eventType": "bid", **event(name, BID)} for name in ("many/large", *names)]
+            bids = [{"eventType": "bid", **change(name, BID)} for name in ("many/large", *names)]
             self.call(US, "POST", "/events", {"events": [bids[1], bids[0], *bids[2:500]]}, 201)
             self.call(US, "POST", "/events", {"atomic": True, "events": bids[500:]}, 201)
         finally:
@@ -239,7 +231,7 @@ class Together(unittest.TestCase):
             self.pass_the_expiry()
             self.patch(US, "wallet/gone", op("require", "/gold", min=1), status=422, Wait="0")
             # The first event leaves it hidden, so the second must be judged against nothing in the rehearsal too.
-            half, absent, rich = ({"eventType": "played", **event(name, one)} for name, one in (
+            half, absent, rich = ({"eventType": "played", **change(name, one)} for name, one in (
                 ("wallet/half", BID), ("wallet/gone", op("require", "", exists=False)),
                 ("wallet/gone", op("require", "/gold", min=1))))
             self.call(US, "POST", "/events", {"atomic": True, "events": [half, absent, rich]}, 422, Wait="0")

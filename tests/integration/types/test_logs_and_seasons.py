@@ -40,11 +40,6 @@ class LogsAndSeasons(unittest.TestCase):
         self.network.heal()
         self.cluster.wait_converged()
 
-    def patch(self, key, *ops, node=None):
-        response = (node or self.eu).call("PATCH", "/state/" + key, {"ops": ops})
-        self.assertEqual(response.status, 200, response)
-        return response.json
-
     def entries(self, key, query, node=None):
         response = (node or self.eu).call("GET", f"/state/{key}/entries?{query}")
         self.assertEqual(response.status, 200, response)
@@ -74,7 +69,7 @@ class LogsAndSeasons(unittest.TestCase):
         self.network.cut_all()
         for node in (self.ap, self.us, self.eu):
             for number in range(4):
-                self.patch("room/split", append(f"{node.region}{number}", keep=5), node=node)
+                node.write("room/split", append(f"{node.region}{number}", keep=5))
         self.heal()
         events = self.eu.call("GET", "/events/room/split").json["events"]
         self.assertEqual({event["ops"][0]["keep"] for event in events}, {5})
@@ -84,7 +79,7 @@ class LogsAndSeasons(unittest.TestCase):
         self.assertEqual([times[value] for value in state["chat"]], sorted(times.values())[-5:])
         self.assertEqual(self.entries("room/split", "path=/chat&last=2"), {
             "total": 5, "entries": [{"index": 3, "value": state["chat"][3]}, {"index": 4, "value": state["chat"][4]}]})
-        self.assertEqual(self.patch("room/split", append("next"))["state"]["chat"], state["chat"] + ["next"])
+        self.assertEqual(self.eu.write("room/split", append("next")).json["state"]["chat"], state["chat"] + ["next"])
 
     def test_schema_index_and_check(self):
         check = 'function check(before, after) if after.chat[#after.chat] == "spam" then return "no spam" end end'
@@ -92,8 +87,8 @@ class LogsAndSeasons(unittest.TestCase):
                               "/mail": {"type": "log", "maxSize": 1}}, check=check)
         self.assertEqual(self.eu.call("PUT", "/state/guild/a", {"chat": list("abcd")}).json["state"],
                          {"chat": list("bcd")})
-        self.assertEqual(self.patch("guild/a", append("e", keep=9))["state"]["chat"], list("cde"))
-        self.assertEqual(self.patch("guild/a", append("f", keep=2))["state"]["chat"], list("ef"))
+        self.assertEqual(self.eu.write("guild/a", append("e", keep=9)).json["state"]["chat"], list("cde"))
+        self.assertEqual(self.eu.write("guild/a", append("f", keep=2)).json["state"]["chat"], list("ef"))
         for ops in ([append("spam")], [append(1, 2, path="/mail")]):
             self.assertEqual(self.eu.call("PATCH", "/state/guild/a", {"ops": ops}).json["code"], "rule_violated")
 
@@ -108,22 +103,22 @@ class LogsAndSeasons(unittest.TestCase):
     def test_export_and_import(self):
         for kind in ("source", "target"):
             self.define(kind, {"/chat": {"type": "log", "keep": 3}})
-        self.patch("source/a", append("a", {"b": 1}, "c", "d"))
+        self.eu.write("source/a", append("a", {"b": 1}, "c", "d"))
         file = os.path.join(self.cluster.directory, "logs.jsonl")
         common = ("--url", f"http://127.0.0.1:{self.eu.http_port}", "--token-file", self.cluster.token_file)
         for words in (("export-state", "--type", "source", "--format", "jsonl", "--out", file),
                       ("import", file, "--type", "target")):
             done = self.cluster.run(*words, *common)
             self.assertEqual(done.returncode, 0, done)
-        self.assertEqual(self.patch("target/a", append("e"))["state"], {"chat": ["c", "d", "e"]})
+        self.assertEqual(self.eu.write("target/a", append("e")).json["state"], {"chat": ["c", "d", "e"]})
 
     def test_rollback_restores_entries_at_their_positions(self):
         for value in "abcdef":
-            version = self.patch("room/back", append(value, keep=4))["version"]
-        self.patch("room/back", append("g", keep=4), {"op": "delete", "path": "/chat", "index": 1})
+            version = self.eu.write("room/back", append(value, keep=4)).json["version"]
+        self.eu.write("room/back", append("g", keep=4), {"op": "delete", "path": "/chat", "index": 1})
         self.assertEqual(self.roll_back("room/back", toVersion=version), {"chat": list("cdef")})
         for value in "abcdef":
-            self.patch("room/pick", append(value, keep=4))
+            self.eu.write("room/pick", append(value, keep=4))
         events = self.eu.call("GET", "/events/room/pick").json["events"]
         self.assertEqual(self.roll_back("room/pick", events=[events[4]["eventId"]]), {"chat": list("bcdf")})
         self.cluster.wait_converged()
@@ -131,26 +126,26 @@ class LogsAndSeasons(unittest.TestCase):
 
     def test_rollback_of_a_score_that_a_best_score_replaced(self):
         for number in ({"max": 2000}, {"to": 0}, {"max": 1300}):
-            self.patch("cup/pick", score("ada", **number))
+            self.eu.write("cup/pick", score("ada", **number))
         wiped = self.eu.call("GET", "/events/cup/pick").json["events"][1]["eventId"]
         self.assertEqual(self.roll_back("cup/pick", events=[wiped]), {"board": [{"member": "ada", "score": 2000}]})
 
     def test_best_scores_of_all_regions(self):
         self.network.cut_all()
         for node, number in ((self.eu, 30), (self.us, 10), (self.ap, 20)):
-            self.patch("cup/best", score("high", max=number), score("low", min=number), node=node)
-        self.patch("cup/best", score("high", by=5), node=self.ap)
+            node.write("cup/best", score("high", max=number), score("low", min=number))
+        self.ap.write("cup/best", score("high", by=5))
         self.heal()
         self.assert_everywhere("cup/best", {"board": [{"member": "high", "score": 35}, {"member": "low", "score": 10}]})
-        unchanged = self.patch("cup/best", score("high", max=35), score("low", min=10))
+        unchanged = self.eu.write("cup/best", score("high", max=35), score("low", min=10)).json
         last = self.eu.call("GET", "/events/cup/best").json["events"][-1]
         self.assertEqual((last["ops"], unchanged["conflicts"]), ([], []))
         self.assertEqual(self.scores("cup/best", "&order=asc&top=1"), [("low", 10)])
 
     def test_cursor_survives_changes_above_it(self):
-        self.patch("cup/pages", *(score(f"m{number}", to=number // 2) for number in range(10)))
+        self.eu.write("cup/pages", *(score(f"m{number}", to=number // 2) for number in range(10)))
         page = self.entries("cup/pages", "path=/board&order=asc&limit=3")
-        self.patch("cup/pages", *({"op": "remove", "path": "/board", "value": name} for name in ("m0", "m2")))
+        self.eu.write("cup/pages", *({"op": "remove", "path": "/board", "value": name} for name in ("m0", "m2")))
         rest = self.entries("cup/pages", "path=/board&cursor=" + page["cursor"])
         self.assertEqual([each["member"] for each in page["entries"] + rest["entries"]], [f"m{n}" for n in range(10)])
         self.assertNotIn("cursor", rest)
@@ -162,13 +157,13 @@ class LogsAndSeasons(unittest.TestCase):
             self.assertEqual((response.status, response.json["field"]), (400, field), query)
 
     def test_a_season_has_late_scores_and_becomes_final(self):
-        self.patch("cup/year", reset(1), score("ada", max=5), score("cheater", max=99))
-        version = self.patch("cup/year", {"op": "remove", "path": "/board", "value": "cheater"})["version"]
+        self.eu.write("cup/year", reset(1), score("ada", max=5), score("cheater", max=99))
+        version = self.eu.write("cup/year", {"op": "remove", "path": "/board", "value": "cheater"}).json["version"]
         self.cluster.wait_converged()
         before = self.eu.call("GET", "/state/cup/year").headers["etag"]
         self.network.isolate(self.ap.region)
-        self.patch("cup/year", reset(2), score("ada", max=1))
-        self.patch("cup/year", score("late", max=7), node=self.ap)
+        self.eu.write("cup/year", reset(2), score("ada", max=1))
+        self.ap.write("cup/year", score("late", max=7))
         early = self.entries("cup/year", "path=/board&season=1")
         self.assertEqual((early["season"], early["final"], early["total"]), (1, False, 1))
         self.heal()
@@ -191,7 +186,7 @@ class LogsAndSeasons(unittest.TestCase):
     def test_a_season_survives_checkpoints_and_a_rename(self):
         self.define("league", {"/board": {"type": "leaderboard"}})
         for season in (1, 2):
-            self.patch("league/a", reset(season), score("ada", max=season))
+            self.eu.write("league/a", reset(season), score("ada", max=season))
             self.assertEqual(self.eu.stop(), 0)  # which writes a checkpoint
             self.eu.start()
         self.define("league", {"/table": {"type": "leaderboard", "was": "/board"}})
@@ -202,11 +197,11 @@ class LogsAndSeasons(unittest.TestCase):
 
     def test_compensation_removes_only_the_entry_that_broke_a_rule(self):
         self.define("inbox", {"/chat": {"type": "log", "maxSize": 2}}, onRemoteBreach="compensate")
-        self.patch("inbox/a", append("first"))
+        self.eu.write("inbox/a", append("first"))
         self.cluster.wait_converged()
         self.network.cut_all()
         for node in (self.eu, self.us):
-            self.patch("inbox/a", append(node.region), node=node)
+            node.write("inbox/a", append(node.region))
         self.heal()
         wait_for("one entry is removed", lambda: self.entries("inbox/a", "path=/chat")["total"] == 2)
         self.cluster.wait_converged()
@@ -215,7 +210,7 @@ class LogsAndSeasons(unittest.TestCase):
         self.assert_everywhere("inbox/a", {"chat": chat})
 
     def test_an_erased_aggregate_has_no_seasons(self):
-        self.patch("cup/erased", score("ada", max=1), reset(1))
+        self.eu.write("cup/erased", score("ada", max=1), reset(1))
         response = self.eu.call("POST", "/state/cup/erased/erase", {"reason": "request"})
         self.assertIn(response.status, (200, 202), response)
         for query in ("season=0", "atVersion=1"):
@@ -224,20 +219,21 @@ class LogsAndSeasons(unittest.TestCase):
     def test_the_feed_has_the_operations(self):
         since = self.us.call("GET", "/events?since=now").json["next"]
         ops = [{"op": "append", "path": "/chat", "values": ["hi"], "keep": 9}, score("ada", min=3)]
-        self.patch("stream/a", *ops)
+        self.eu.write("stream/a", *ops)
         events = wait_for("the event", lambda: self.us.call("GET", f"/events?since={since}&type=stream").json["events"])
         self.assertEqual(events[0]["ops"], ops)
 
     def test_public_entries_have_no_past(self):
         self.define("news", {}, public={"maxAgeSeconds": 5})
-        self.patch("news/a", append(1, 2, 3))
+        self.eu.write("news/a", append(1, 2, 3))
         self.assertEqual(self.eu.call("GET", "/public/news/a/entries?path=/chat&last=1").json["entries"],
                          [{"index": 2, "value": 3}])
         for name in ("at", "atVersion", "season"):
             self.assertEqual(self.eu.call("GET", f"/public/news/a/entries?path=/chat&{name}=1").status, 400)
 
     def test_bad_input(self):
-        self.patch("room/bad", append(1), {"op": "insert", "path": "/list", "index": 0, "value": 1}, score("a", to=1))
+        self.eu.write("room/bad", append(1), {"op": "insert", "path": "/list", "index": 0, "value": 1},
+                      score("a", to=1))
         for op, code, field in ((append(1, path="/list"), "type_mismatch", "/ops/0"),
                                 ({"op": "insert", "path": "/chat", "index": 0, "value": 1}, "type_mismatch", "/ops/0"),
                                 (append(), "type_mismatch", "/ops/0/values"),

@@ -2,6 +2,7 @@
 usage: test_once.py GLOBALSTATE"""
 import datetime, itertools, re, signal, sys, threading, unittest
 
+from support.builders import event
 from support.cluster import Cluster, wait_for
 from support.forwarder import Network
 
@@ -32,11 +33,6 @@ def drop(path="/gold", force=True):
 
 def create(initial, path="/gold"):
     return {"op": "create", "path": path, "type": "bounded_counter", "initial": initial}
-
-
-def event(name, *ops):
-    kind, id = name.split("/")
-    return {"aggregateType": kind, "aggregateId": id, "eventType": "played", "ops": list(ops)}
 
 
 def fresh(kind):

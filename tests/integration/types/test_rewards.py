@@ -5,6 +5,7 @@ usage: test_rewards.py GLOBALSTATE
 import sys
 import unittest
 
+from support.builders import event, op
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 
@@ -13,15 +14,6 @@ from support.contract import Contract
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 GEMS = {"/gems": {"type": "bounded_counter", "min": 0, "initial": 100}}
-
-
-def op(name, path, **members):
-    return {"op": name, "path": path, **members}
-
-
-def event(aggregate, *ops, **members):
-    kind, name = aggregate.split("/")
-    return {"aggregateType": kind, "aggregateId": name, "eventType": "play", "ops": list(ops), **members}
 
 
 REWARD = [op("increment", "/gold", by=100), op("add", "/items", value="hat"), op("increment", "/gold", by=20)]
