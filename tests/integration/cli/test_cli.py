@@ -398,8 +398,7 @@ class Life(Cli):
         threads = [threading.Thread(target=write, args=(slot,)) for slot in range(len(acked))]
         for thread in threads:
             thread.start()
-        time.sleep(1)
-        wait_for(lambda: f"some writes: {acked}", lambda: sum(map(abs, acked)) > 10)
+        wait_for(lambda: f"some writes: {acked}", lambda: sum(map(abs, acked)) > 500)
         begun = time.monotonic()
         self.assertEqual(self.node.stop(), 0)
         in_time(time.monotonic() - begun, 8)
@@ -421,7 +420,8 @@ class Life(Cli):
         self.cluster.write(full, everyone)
         self.cluster["us-east"].extra["GS_TRUST_FILE"] = full
         self.cluster.start()
-        time.sleep(2)
+        wait_for("a rejected handshake",
+                 lambda: self.node.call("GET", "/health").json["checks"]["gossip"]["handshakesFailed"] > 0)
         self.assertEqual(self.node.status()["peers"], [])
         self.hangup("line 2", everyone.replace("us-east ", "us-east nonsense "))
         self.assertEqual(self.node.status()["peers"], [])

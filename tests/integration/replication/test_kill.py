@@ -69,7 +69,7 @@ class Killed(unittest.TestCase):
         with Cluster(PROGRAM) as cluster:
             with Writers(cluster, seed=3) as writers:
                 for _ in range(3):
-                    time.sleep(1)
+                    writers.wait_progress(writes=100)
                     for node in cluster:
                         node.kill()
                     cluster.start()
@@ -79,7 +79,7 @@ class Killed(unittest.TestCase):
         """Half a start, then again: what counts is that the last one works."""
         with Cluster(PROGRAM) as cluster:
             with Writers(cluster, seed=4) as writers:
-                time.sleep(1)
+                writers.wait_progress(writes=100)
                 node = cluster["us-east"]
                 for delay_ms in (0, 5, 10, 20, 40, 80, 160, 320):
                     node.kill()
@@ -87,7 +87,7 @@ class Killed(unittest.TestCase):
                     time.sleep(delay_ms / 1000)
                 node.kill()
                 node.start()
-                time.sleep(1)
+                writers.wait_progress(writes=100)
             self.check(cluster, writers)
 
     def test_origin_goes_on(self):
@@ -112,7 +112,7 @@ class Killed(unittest.TestCase):
         """A node that comes back with nothing but its key gets everything from its peers, and counts exactly."""
         with Cluster(PROGRAM) as cluster:
             with Writers(cluster, seed=5) as writers:
-                time.sleep(1)
+                writers.wait_progress(writes=100)
             cluster.wait_converged()
             counts = writers.counts()
             node = cluster["ap-south"]

@@ -33,11 +33,8 @@ class Partition(unittest.TestCase):
 
     def check_serving(self, writers):
         """Writes are answered in each region, soon; so are reads, and they show the region's own writes."""
-        before = writers.counts()
         writers.slowest()
-        time.sleep(1)
-        for region, count in before.items():
-            wait_for(f"a write in {region}", lambda: writers.counts()[region] > count)
+        writers.wait_progress(writes=100)
         in_time(writers.slowest(), LOCAL_SECONDS)
         for node in self.cluster:
             begun, count = time.monotonic(), writers.counts()[node.region]
@@ -64,7 +61,7 @@ class Partition(unittest.TestCase):
 
     def test_one_region_alone(self):
         with Writers(self.cluster) as writers:
-            time.sleep(1)
+            writers.wait_progress(writes=100)
             self.network.isolate(EU)
             self.check_apart(writers, EU, US)
             self.check_apart(writers, EU, AP)
@@ -124,9 +121,9 @@ class Partition(unittest.TestCase):
         """What EU says to US vanishes, the other direction works: US learns of EU's events from AP."""
         self.network.drop_one_way(EU, US)
         with Writers(self.cluster, seed=5) as writers:
-            time.sleep(4)
+            writers.wait_progress(writes=100)
             self.wait_known(US, EU, writers.counts()[EU])
-            wait_for("US hears of EU through AP", lambda: self.reach(US, EU) == ("alive", "indirect", AP), 10)
+            wait_for("US hears of EU through AP", lambda: self.reach(US, EU) == ("alive", "indirect", AP), 14)
             self.check_serving(writers)
             for _ in range(30):  # and goes on to do so when the link is given up
                 time.sleep(0.5)
@@ -150,7 +147,7 @@ class Partition(unittest.TestCase):
     def test_flapping(self):
         """Links that come and go five times a second cost no descriptors."""
         with Writers(self.cluster, seed=7) as writers:
-            time.sleep(1)
+            writers.wait_progress(writes=100)
             before = {node.region: node.descriptors() for node in self.cluster}
             for turn in range(30):
                 self.network.cut_all()
@@ -166,14 +163,14 @@ class Partition(unittest.TestCase):
         """A region whose process dies goes on at once with the life it had, though nobody can be asked, and counts
         exactly."""
         with Writers(self.cluster, seed=8) as writers:
-            time.sleep(1)
+            writers.wait_progress(writes=100)
             self.network.isolate(AP)
-            time.sleep(1)
+            writers.wait_progress(writes=100)
             self.cluster[AP].kill()
             self.cluster[AP].start()
             self.check_serving(writers)
             self.network.heal()
-            time.sleep(1)
+            writers.wait_progress(writes=100)
         self.check_together(writers)
         self.assertEqual([name for name in self.cluster[EU].status()["vector"] if name.startswith(AP)], [AP])
 
@@ -186,7 +183,7 @@ class Bridge(unittest.TestCase):
             network.cut(EU, AP)
             cluster.start()
             with Writers(cluster, seed=9) as writers:
-                time.sleep(3)
+                writers.wait_progress(writes=300)
             cluster.wait_converged()
             writers.check(self)
             wait_for(lambda: cluster[EU].peer(AP), lambda: itemgetter("state", "reach", "via")(
@@ -194,7 +191,7 @@ class Bridge(unittest.TestCase):
             self.assertEqual(sum(network.link(EU, AP).bytes.values()), 0)
             cluster[US].kill()
             with Writers([cluster[EU], cluster[AP]], seed=10) as more:
-                time.sleep(1)
+                more.wait_progress(writes=100)
             self.assertEqual(cluster[EU].state("world/shared")["by"][AP], writers.counts()[AP])
             cluster[US].start()
             cluster.wait_converged()

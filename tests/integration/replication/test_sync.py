@@ -276,7 +276,9 @@ class Sync(unittest.TestCase):
         done = wait_for("a sync that nobody asked for", lambda: [
             item for item in node.call("GET", "/sync").json["items"] if item["scheduled"] and item["status"] in OVER])
         self.assertEqual((done[0]["mode"], done[0]["status"], done[0]["converged"]), ("verify", "completed", True))
-        time.sleep(2.5)
+        seen = set()
+        wait_for("more of them than are listed", lambda: seen.update(
+            item["syncId"] for item in node.call("GET", "/sync").json["items"]) or len(seen) > 3)
         self.assertLessEqual(len(node.call("GET", "/sync").json["items"]), 3)
 
 

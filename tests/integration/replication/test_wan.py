@@ -137,7 +137,7 @@ class Wan(unittest.TestCase):
             self.cluster[AP].send_signal(signal.SIGCONT)
             wait_for("ap-south is back", lambda: self.states(EU)[AP] == "alive", 30)
             self.cluster[US].kill()
-            time.sleep(1)
+            writers.wait_progress(EU, AP, writes=100)
             self.cluster[US].start()
             self.check_serving(writers)
         self.check_together(writers)

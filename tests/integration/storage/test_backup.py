@@ -44,8 +44,7 @@ class Backup(unittest.TestCase):
     def check_there_and_back(self, cluster, lose):
         cluster.wait_linked()
         with Writers(cluster) as writers:
-            time.sleep(1)
-            writers.wait_progress()
+            writers.wait_progress(writes=100)
             path = self.backup(cluster[EU], "backup")
             writers.wait_progress()
         cluster.wait_converged()

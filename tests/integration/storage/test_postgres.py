@@ -71,9 +71,9 @@ class OnPostgres(unittest.TestCase):
         with Postgres() as server, on_server(server) as cluster:
             with Writers(cluster, seed=2) as writers:
                 for number in (signal.SIGQUIT, signal.SIGINT, signal.SIGKILL):
-                    time.sleep(0.7)
+                    writers.wait_progress(writes=50)
                     server.restart(number)
-                time.sleep(1)
+                writers.wait_progress(writes=100)
             self.check(cluster, writers)
             for node in cluster:
                 self.check_log(server, node)
@@ -151,7 +151,7 @@ class OnPostgres(unittest.TestCase):
                 node = cluster["eu-west"]
                 with Writers(cluster, seed=5) as writers:
                     for turn in range(8):
-                        time.sleep(0.2)
+                        writers.wait_progress(writes=20)
                         proxy.lose_next_answer()
                         wait_for("an answer is lost", lambda: proxy.lost > turn)
                 self.assertEqual(proxy.lost, 8)
@@ -169,7 +169,7 @@ class OnPostgres(unittest.TestCase):
             with cluster:
                 node = cluster["eu-west"]
                 with Writers(cluster, seed=6) as writers:
-                    time.sleep(0.5)
+                    writers.wait_progress(writes=50)
                     proxy.freeze(True)
                     before = writers.writers["eu-west"].next  # the last of these may have passed the proxy
                     time.sleep(3.3)
@@ -274,7 +274,7 @@ class OnPostgres(unittest.TestCase):
         primary, standby, cluster = self.two_servers(synchronous=True)
         try:
             with cluster, Writers(cluster, seed=8) as writers:
-                time.sleep(1)
+                writers.wait_progress(writes=100)
                 primary.stop(signal.SIGKILL)
                 time.sleep(0.5)
                 standby.run("pg_ctl", "promote", "-D", standby.data, "-w")
@@ -291,7 +291,7 @@ class OnPostgres(unittest.TestCase):
         try:
             with cluster:
                 with Writers(cluster, seed=9) as writers:
-                    time.sleep(0.7)
+                    writers.wait_progress(writes=50)
                     standby.stop(signal.SIGINT)
                     before = writers.counts()["eu-west"]
                     wait_for("writes the standby lacks", lambda: writers.counts()["eu-west"] > before + 20)

@@ -68,7 +68,7 @@ class Expiry(unittest.TestCase):
         self.wait_gone("session/back", 10)
         answer = self.cluster[US].call("POST", "/state/session/back/rollback", {"toVersion": 1})
         self.assertEqual(answer.status, 201, answer)
-        time.sleep(1.5)
+        time.sleep(1.5)  # a wrongly restored expiry would take effect meanwhile
         shown = self.cluster[US].call("GET", "/state/session/back").json
         self.assertEqual((shown["state"], shown.get("expiresAt")), ({"name": "Ada"}, None))
 
@@ -85,7 +85,7 @@ class Expiry(unittest.TestCase):
             in_time(time.monotonic() - begun, 4, "replicating the change before the expiry")
         self.cluster[AP].write("session/soon", expire(at="2026-01-01T00:00:00Z"))
         self.cluster.wait_converged()
-        time.sleep(5)
+        time.sleep(5)  # the original expiry times pass
         self.wait_gone("session/soon", 1)
         for region in REGIONS:
             self.assertEqual([self.status(region, "session/" + name) for name in ("moved", "kept")], [200, 200])
@@ -100,10 +100,10 @@ class Expiry(unittest.TestCase):
             self.wait_gone("session/orphan", 3 + LATE, (EU, US))
             expect(self.cluster[EU].write("session/later", expire(inSeconds=3600)).json["state"], {"name": "Ada"},
                    later=[{}])
-        time.sleep(5)
+        time.sleep(5)  # the original expiry time passes
         self.cluster[AP].start()  # it hears of that before it deletes anything
         self.wait_gone("session/orphan", LATE, (AP,))
-        time.sleep(5)
+        time.sleep(5)  # a wrong deletion would happen meanwhile
         self.cluster.wait_converged()
         for region in REGIONS:
             self.assertEqual(self.cluster[region].state("session/later"), {"name": "Ada"},
