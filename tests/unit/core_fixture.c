@@ -532,3 +532,45 @@ const char *core_json(struct gs_command *command) {
     gs_buffer_close(&json);
     return text;
 }
+
+int core_setup(void **state) {
+    struct core_fixture *fixture = calloc(1, sizeof *fixture);
+    assert_non_null(fixture);
+    core_open(fixture, 0);
+    *state = fixture;
+    return 0;
+}
+
+static int open_linked(void **state, uint32_t authors, bool is_caught_up) {
+    core_setup(state);
+    assert_int_equal(core_start(*state), 0);
+    for (uint32_t i = 0; i < authors; i++) {
+        core_link(*state, i, NULL, 0);
+        if (is_caught_up) {
+            core_deliver(*state, i, GS_BATCHES_LAST, NULL, 0);
+        }
+    }
+    return 0;
+}
+
+int core_setup_one_linked(void **state) {
+    return open_linked(state, 1, false);
+}
+
+int core_setup_two_linked(void **state) {
+    return open_linked(state, 2, false);
+}
+
+int core_setup_all_linked(void **state) {
+    return open_linked(state, CORE_AUTHORS, false);
+}
+
+int core_setup_caught_up(void **state) {
+    return open_linked(state, 2, true);
+}
+
+int core_teardown(void **state) {
+    core_close(*state);
+    free(*state);
+    return 0;
+}

@@ -46,6 +46,14 @@ int core_start(struct core_fixture *fixture);
 void core_restart(struct core_fixture *fixture);
 void core_close(struct core_fixture *fixture);
 
+/* Setup functions for cmocka. Each stores a new fixture in `*state`, which core_teardown frees. */
+int core_setup(void **state);            /* not started */
+int core_setup_one_linked(void **state); /* started, with a link to the first author */
+int core_setup_two_linked(void **state);
+int core_setup_all_linked(void **state);
+int core_setup_caught_up(void **state); /* two linked authors have reported that they have no more batches */
+int core_teardown(void **state);
+
 /* Asserts that the step succeeds. */
 void core_step(struct core_fixture *fixture, struct gs_core_event event);
 void core_tick(struct core_fixture *fixture, uint64_t after_ms);

@@ -11,24 +11,6 @@
 
 #include <cmocka.h>
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    core_restart(fixture);
-    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-        core_link(fixture, i, NULL, 0);
-    }
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 /* An author's event on t/a is applied and stored. */
 static void take_event(struct core_fixture *fixture) {
     struct gs_event_change change;
@@ -101,8 +83,8 @@ static void test_a_broken_core_hands_out_nothing(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_each_is_named, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_broken_core_hands_out_nothing, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_each_is_named, core_setup_all_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_broken_core_hands_out_nothing, core_setup_all_linked, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,30 +4,6 @@
 enum { MINUTE_MS = 60000 };
 static const uint64_t month_ms = UINT64_C(30) * 86400 * 1000;
 
-static int open_fixture(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    *state = fixture;
-    return 0;
-}
-
-static int open_linked(void **state) {
-    open_fixture(state);
-    struct core_fixture *fixture = *state;
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
-        core_link(fixture, i, NULL, 0);
-    }
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 /* 0, or why a write is refused. */
 static int try_write(struct core_fixture *fixture) {
     int answered = 0;
@@ -150,12 +126,16 @@ static void test_a_region_stands_by_what_it_wrote(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_region_with_two_links_has_one_vote, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_clock_that_most_contradict_signs_nothing, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_clock_that_is_behind_holds_nobodys_writes, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_slow_ping_is_no_wrong_clock, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_life_that_wrote_ahead_of_its_time_ends, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_region_stands_by_what_it_wrote, open_linked, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_region_with_two_links_has_one_vote, core_setup_all_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_clock_that_most_contradict_signs_nothing, core_setup_all_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_clock_that_is_behind_holds_nobodys_writes, core_setup_all_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_slow_ping_is_no_wrong_clock, core_setup_all_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_life_that_wrote_ahead_of_its_time_ends, core_setup_all_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_region_stands_by_what_it_wrote, core_setup_all_linked, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

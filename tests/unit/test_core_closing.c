@@ -9,23 +9,6 @@
 #include <sodium.h>
 #include <stdio.h>
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    core_link(fixture, 0, NULL, 0);
-    core_link(fixture, 1, NULL, 0);
-    *state = fixture;
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 /* Another life of the author's key, that begins at `ms`. */
 static struct test_author life_of(const struct test_author *author, uint64_t ms) {
     static const uint8_t random[6] = {9};
@@ -583,7 +566,7 @@ static void test_an_heir_takes_over(void **state) {
     assert_shows(fixture, "a", "{'n':3}");
 }
 
-#define CLOSING(test) cmocka_unit_test_setup_teardown(test, open_linked, close_fixture)
+#define CLOSING(test) cmocka_unit_test_setup_teardown(test, core_setup_two_linked, core_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {

@@ -10,21 +10,13 @@
 
 enum { LIAR = 0, ROUNDS_MAX = 1100, WRONG = 0x5a };
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
+static int open_with_two_aggregates(void **state) {
+    core_setup(state);
+    struct core_fixture *fixture = *state;
     assert_int_equal(core_start(fixture), 0);
     core_link(fixture, LIAR, NULL, 0);
     core_write(fixture, "a", "[{'op':'set','path':'/name','value':'Ada'}]");
     core_write(fixture, "b", "[{'op':'set','path':'/name','value':'Bob'}]");
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
     return 0;
 }
 
@@ -345,17 +337,18 @@ static void test_asker_is_bounded(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_forged_root, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_endless_differences, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_counts_that_do_not_fit, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_nothing_differs, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_state_that_was_not_claimed, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_log_is_looked_through, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_log_stays_damaged, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_log_cannot_be_looked_through, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_silence, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_empty_answers_are_no_reason_to_ask, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_asker_is_bounded, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_forged_root, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_endless_differences, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_counts_that_do_not_fit, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_nothing_differs, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_state_that_was_not_claimed, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_log_is_looked_through, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_log_stays_damaged, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_log_cannot_be_looked_through, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_silence, open_with_two_aggregates, core_teardown),
+        cmocka_unit_test_setup_teardown(test_empty_answers_are_no_reason_to_ask, open_with_two_aggregates,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_asker_is_bounded, open_with_two_aggregates, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

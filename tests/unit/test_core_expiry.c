@@ -8,25 +8,6 @@
 
 enum { START_MS = 5000 /* that a node gives others to tell it of later moments */ };
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < 2; i++) {
-        core_link(fixture, i, NULL, 0);
-        core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-    }
-    *state = fixture;
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 static void pass(struct core_fixture *fixture, uint64_t ms) {
     core_tick(fixture, ms);
     core_settle(fixture);
@@ -165,12 +146,13 @@ static void test_a_large_one_goes_in_parts(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_each_ends_in_its_turn, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_start_knows_it, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_others_wait_for_who_set_it, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_who_hears_of_the_deletion_has_nothing_to_do, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_moment_alone_goes, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_large_one_goes_in_parts, open_linked, close_fixture),
+        cmocka_unit_test_setup_teardown(test_each_ends_in_its_turn, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_start_knows_it, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_others_wait_for_who_set_it, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_who_hears_of_the_deletion_has_nothing_to_do, core_setup_caught_up,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_moment_alone_goes, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_large_one_goes_in_parts, core_setup_caught_up, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,25 +1,6 @@
 /* How history and fresh writes share a link: parts, credits, lanes. */
 #include "tests/unit/core_fixture.h"
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < 2; i++) {
-        core_link(fixture, i, NULL, 0);
-        core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-    }
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 /* The only message of its kind that the last step sent to the author; false if there is none. */
 static bool sent(const struct core_fixture *fixture, uint32_t author, enum gs_message_kind kind, enum gs_lane *ret_lane,
                  struct gs_message *ret_message) {
@@ -221,11 +202,12 @@ static void test_who_has_lost_it_is_asked_now_and_then(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_parts_stop_when_credit_ends, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_what_is_stored_grants_more, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_job_has_a_rate, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_who_has_lost_it_is_asked_now_and_then, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_push_does_not_pass_our_own_history, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_parts_stop_when_credit_ends, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_what_is_stored_grants_more, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_job_has_a_rate, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_who_has_lost_it_is_asked_now_and_then, core_setup_caught_up,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_push_does_not_pass_our_own_history, core_setup_caught_up, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,23 +3,6 @@
 
 #include <stdio.h>
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    core_link(fixture, 0, NULL, 0);
-    core_link(fixture, 1, NULL, 0);
-    *state = fixture;
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 /* A batch of author 0 that is stamped ten seconds further ahead than is allowed. */
 static struct gs_buffer hold_one(struct core_fixture *fixture) {
     fixture->authors[0].clock = gs_hlc_from_ms(CORE_NOW_MS + 70000);
@@ -295,7 +278,7 @@ static void test_garbage_beside_a_waiting_batch_is_blamed_at_once(void **state) 
     gs_buffer_close(&spoilt);
 }
 
-#define LINKED(name) cmocka_unit_test_setup_teardown(name, open_linked, close_fixture)
+#define LINKED(name) cmocka_unit_test_setup_teardown(name, core_setup_two_linked, core_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {

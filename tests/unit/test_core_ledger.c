@@ -16,22 +16,14 @@ enum {
     WIDE = 22,    /* such events: more conflicts than the ledger keeps */
 };
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
+static int open_with_checkpoints(void **state) {
+    core_setup(state);
+    struct core_fixture *fixture = *state;
     fixture->config.keep = (struct gs_keep_policy){.behind_ms = 100};
     core_restart(fixture);
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
         core_link(fixture, i, NULL, 0);
     }
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
     return 0;
 }
 
@@ -273,11 +265,11 @@ static void test_requests_that_crossed(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_log_alone, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_kept_between, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_kept_beyond_the_bound, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_clocks_of_quiet_origins, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_requests_that_crossed, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_log_alone, open_with_checkpoints, core_teardown),
+        cmocka_unit_test_setup_teardown(test_kept_between, open_with_checkpoints, core_teardown),
+        cmocka_unit_test_setup_teardown(test_kept_beyond_the_bound, open_with_checkpoints, core_teardown),
+        cmocka_unit_test_setup_teardown(test_clocks_of_quiet_origins, open_with_checkpoints, core_teardown),
+        cmocka_unit_test_setup_teardown(test_requests_that_crossed, open_with_checkpoints, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -119,10 +119,9 @@ static bool pass(struct core_fixture *fixture, uint64_t ms, uint32_t heard) {
 }
 
 /* Three authors, linked; records of all are known. */
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
+static int open_with_addresses(void **state) {
+    core_setup(state);
+    struct core_fixture *fixture = *state;
     fixture->config.address_count = 1;
     snprintf(fixture->config.addresses[0], sizeof fixture->config.addresses[0], "home:1");
     gs_core_free(fixture->core);
@@ -134,13 +133,6 @@ static int open_linked(void **state) {
         assert_int_equal(fixture->update.dial_count, 1);
         assert_string_equal(fixture->update.dials[0].addresses[0], "there:1");
     }
-    *state = fixture;
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
     return 0;
 }
 
@@ -506,23 +498,24 @@ static void test_a_key_that_is_no_longer_trusted_is_forgotten(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_news_is_passed_on_once, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_forged_records_cost_the_link, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_strangers_are_passed_over, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_our_own_record_is_refuted, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_who_asks_is_told_what_it_lacks, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_who_links_is_asked, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_notes_outlive_the_process, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_the_silent_are_asked_for, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_only_a_fresh_answer_counts, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_confirmations_shorten_a_suspicion, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_lost_link_is_looked_into_at_once, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_helping, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_flood_of_questions, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_who_looks_for_us_gets_a_newer_record, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_who_sleeps_blames_nobody, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_leaving, open_linked, close_fixture),
-        cmocka_unit_test_setup_teardown(test_a_key_that_is_no_longer_trusted_is_forgotten, open_linked, close_fixture),
+        cmocka_unit_test_setup_teardown(test_news_is_passed_on_once, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_forged_records_cost_the_link, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_strangers_are_passed_over, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_our_own_record_is_refuted, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_who_asks_is_told_what_it_lacks, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_who_links_is_asked, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_notes_outlive_the_process, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_the_silent_are_asked_for, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_only_a_fresh_answer_counts, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_confirmations_shorten_a_suspicion, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_lost_link_is_looked_into_at_once, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_helping, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_flood_of_questions, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_who_looks_for_us_gets_a_newer_record, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_who_sleeps_blames_nobody, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_leaving, open_with_addresses, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_key_that_is_no_longer_trusted_is_forgotten, open_with_addresses,
+                                        core_teardown),
     };
     return cmocka_run_group_tests_name("core_members", tests, NULL, NULL);
 }

@@ -1,25 +1,6 @@
 /* What peers bring: batches made by hand, good and bad, and what the core does with them. */
 #include "tests/unit/core_fixture.h"
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < 2; i++) {
-        core_link(fixture, i, NULL, 0);
-        core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-    }
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 /* Nothing came of it: no commit, no head, no aggregate. */
 static void assert_untouched(struct core_fixture *fixture, uint32_t author) {
     assert_int_equal(fixture->pending.number, 0);
@@ -603,7 +584,7 @@ static void test_a_request_known_from_elsewhere_is_replayed(void **state) {
     gs_arena_close(&arena);
 }
 
-#define LINKED(name) cmocka_unit_test_setup_teardown(name, open_linked, close_linked)
+#define LINKED(name) cmocka_unit_test_setup_teardown(name, core_setup_caught_up, core_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {

@@ -4,22 +4,6 @@
 
 enum { JUMP_MS = 600000 };
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    core_link(fixture, 0, NULL, 0);
-    *state = fixture;
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 static void unlink_peer(struct core_fixture *fixture) {
     core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = 1}});
     core_tick(fixture, 0);
@@ -99,7 +83,7 @@ static void test_a_start_goes_by_the_log_until_a_region_agrees(void **state) {
     assert_int_equal(lag_ms(fixture), 0);
 }
 
-#define LINKED(test) cmocka_unit_test_setup_teardown(test, open_linked, close_fixture)
+#define LINKED(test) cmocka_unit_test_setup_teardown(test, core_setup_one_linked, core_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {

@@ -7,25 +7,6 @@
 #define CREATE(initial) "{'op':'create','path':'/n','type':'bounded_counter','initial':" #initial "}"
 #define INCREMENT(by) "{'op':'increment','path':'/n','by':" #by "}"
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < 2; i++) {
-        core_link(fixture, i, NULL, 0);
-        core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-    }
-    *state = fixture;
-    return 0;
-}
-
-static int close_fixture(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 static void push(struct core_fixture *fixture, uint32_t author, const char *ops) {
     struct gs_buffer record = author_write(fixture, author, "a", ops, NULL);
     core_push(fixture, author, &record);
@@ -195,7 +176,7 @@ static void test_a_life_that_is_only_heard_of_gets_none(void **state) {
     gs_buffer_close(&record);
 }
 
-#define LINKED(name) cmocka_unit_test_setup_teardown(name, open_linked, close_fixture)
+#define LINKED(name) cmocka_unit_test_setup_teardown(name, core_setup_caught_up, core_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {

@@ -10,25 +10,6 @@ struct run {
     uint32_t count;
 };
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    for (uint32_t i = 0; i < 2; i++) {
-        core_link(fixture, i, NULL, 0);
-        core_deliver(fixture, i, GS_BATCHES_LAST, NULL, 0);
-    }
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 static void add(struct run *run, struct core_fixture *fixture, uint32_t author, uint32_t events,
                 const struct gs_head *dep) {
     assert_true(run->count < RUN_MAX);
@@ -242,14 +223,17 @@ static void test_a_part_ends_at_an_anchor(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_the_last_signature_vouches_for_the_chain, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_after_the_last_good_signature_nothing_is_taken, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_an_unsigned_run_is_refused, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_forged_middle_is_refused, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_an_anchor_is_checked_itself, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_what_an_anchor_is, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_spoilt_end_is_kept_and_not_passed_on, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_part_ends_at_an_anchor, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_the_last_signature_vouches_for_the_chain, core_setup_caught_up,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_after_the_last_good_signature_nothing_is_taken, core_setup_caught_up,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_an_unsigned_run_is_refused, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_forged_middle_is_refused, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_an_anchor_is_checked_itself, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_what_an_anchor_is, core_setup_caught_up, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_spoilt_end_is_kept_and_not_passed_on, core_setup_caught_up,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_part_ends_at_an_anchor, core_setup_caught_up, core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

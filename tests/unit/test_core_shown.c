@@ -4,22 +4,6 @@
 
 #include <stdio.h>
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    core_link(fixture, 0, NULL, 0);
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 static char *copy_json(struct gs_slice json) {
     char *copy = calloc(1, json.length + 1);
     assert_non_null(copy);
@@ -270,17 +254,19 @@ static void test_what_no_log_has_any_more_is_somebodys_to_decide(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_what_no_log_has_any_more_is_somebodys_to_decide, open_linked,
-                                        close_linked),
-        cmocka_unit_test_setup_teardown(test_an_empty_region_joins_with_all_that_the_others_had, open_linked,
-                                        close_linked),
-        cmocka_unit_test_setup_teardown(test_views_are_forgotten_when_a_name_passes_on, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_list_waits_for_deletions, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_entries_wait_for_the_disk, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_some_fields_are_for_who_asks, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_list_after_a_start_waits_for_nothing, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_held_batch_leaves_no_aggregates, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_lag_outlives_the_link, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_what_no_log_has_any_more_is_somebodys_to_decide, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_an_empty_region_joins_with_all_that_the_others_had, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_views_are_forgotten_when_a_name_passes_on, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_list_waits_for_deletions, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_entries_wait_for_the_disk, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_some_fields_are_for_who_asks, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_list_after_a_start_waits_for_nothing, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_held_batch_leaves_no_aggregates, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_lag_outlives_the_link, core_setup_one_linked, core_teardown),
         cmocka_unit_test(test_links_are_looked_after_however_rare_the_exchange),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
