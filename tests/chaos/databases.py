@@ -33,8 +33,9 @@ class Database:
         return f"postgres://{user}:{PASSWORD}@{hosts}/{name}?target_session_attrs=read-write"
 
     def sql(self, statements: str) -> str:
-        return tool("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.url("postgres", "postgres"), text=statements,
-                    PGCONNECT_TIMEOUT="10")
+        rows: str = tool("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.url("postgres", "postgres"), text=statements,
+                         PGCONNECT_TIMEOUT="10")
+        return rows
 
     def start(self) -> None:
         for server in self.servers:

@@ -9,6 +9,7 @@ import sys
 import threading
 
 _reasons: list[str] = []
+_print_exception = threading.excepthook
 
 
 def record(reason: str, details: str = "") -> None:
@@ -25,7 +26,7 @@ def install() -> None:
 
 def _record_exception(arguments: threading.ExceptHookArgs) -> None:
     _reasons.append(f"a thread raised {arguments.exc_value!r:.300}")
-    threading.__excepthook__(arguments)
+    _print_exception(arguments)
 
 
 def _exit_if_failed() -> None:

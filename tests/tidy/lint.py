@@ -45,7 +45,8 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 OWN_ESLINT = ("clients/typescript/", "node/dashboard/page/", "examples/market/local/", "examples/market/page/",
               "examples/market/server/")
 # Tests need no types; the tools that run them have some.
-TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/(runner|chaos)/(?!test_)|tests/tidy/lint\.py|tests/economy/")
+TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/(runner|chaos)/(?!test_)|tests/tidy/lint\.py|tests/economy/|"
+                   r"tests/support/(builders|failures|sandbox)\.py")
 
 
 class Job(NamedTuple):
