@@ -11,22 +11,6 @@
 
 #include <stdio.h>
 
-static int open_linked(void **state) {
-    struct core_fixture *fixture = calloc(1, sizeof *fixture);
-    assert_non_null(fixture);
-    core_open(fixture, 0);
-    assert_int_equal(core_start(fixture), 0);
-    core_link(fixture, 0, NULL, 0);
-    *state = fixture;
-    return 0;
-}
-
-static int close_linked(void **state) {
-    core_close(*state);
-    free(*state);
-    return 0;
-}
-
 static gs_hash root_of(const struct gs_digest_tree *tree) {
     gs_hash root;
     uint64_t count;
@@ -400,20 +384,22 @@ static void test_a_failure_to_unpack_withholds_the_step(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_follows_writes_of_all_regions, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_speaks_only_of_what_is_stored, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_is_that_of_the_sealed_group, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_failed_commit_answers_the_digest, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_cut_finds_what_lies_beyond, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_cut_finds_what_waited_for_its_batch, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_cut_of_long_ago, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_statement_is_signed, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_scrubbing_is_for_what_is_old, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_players_are_hashed_on_demand_in_steps, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_digest_is_answered_although_the_backlog_stays, open_linked,
-                                        close_linked),
-        cmocka_unit_test_setup_teardown(test_players_are_scrubbed_in_steps, open_linked, close_linked),
-        cmocka_unit_test_setup_teardown(test_a_failure_to_unpack_withholds_the_step, open_linked, close_linked),
+        cmocka_unit_test_setup_teardown(test_follows_writes_of_all_regions, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_speaks_only_of_what_is_stored, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_is_that_of_the_sealed_group, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_failed_commit_answers_the_digest, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_cut_finds_what_lies_beyond, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_cut_finds_what_waited_for_its_batch, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_cut_of_long_ago, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_statement_is_signed, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_scrubbing_is_for_what_is_old, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_players_are_hashed_on_demand_in_steps, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_digest_is_answered_although_the_backlog_stays, core_setup_one_linked,
+                                        core_teardown),
+        cmocka_unit_test_setup_teardown(test_players_are_scrubbed_in_steps, core_setup_one_linked, core_teardown),
+        cmocka_unit_test_setup_teardown(test_a_failure_to_unpack_withholds_the_step, core_setup_one_linked,
+                                        core_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
