@@ -170,15 +170,15 @@ class Keys(unittest.TestCase):
         self.assertIn("--jti", self.mint("--jti", "a#b", env={"JWT_SECRET": SECRET}, status=2))
         self.node.stop()
         os.unlink(deny)
-        with self.assertRaises(AssertionError):
-            self.node.start()
+        self.node.start(wait=False)
+        self.assertEqual(self.node.wait(30), 1)
         self.assertIn(deny, self.node.log())
 
     def test_a_bad_file_stops_the_start(self):
         self.node.stop()
         self.file("keys", "nonsense\n")
-        with self.assertRaises(AssertionError):
-            self.node.start()
+        self.node.start(wait=False)
+        self.assertEqual(self.node.wait(30), 1)
         self.assertIn(f"{self.keys}, line 1: expected KID ALGORITHM KEY", self.node.log())
 
 
