@@ -172,9 +172,32 @@ static void test_lost_for_good(void **state) {
     gs_buffer_close(&record);
 }
 
+/* An acknowledgment and a checkpoint are due, but neither is possible before the open group is sealed. */
+static void test_no_polling_during_an_outage(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered[2] = {0};
+    core_link(fixture, 0, NULL, 0);
+    core_write(fixture, "b", ONE_MORE);
+    struct gs_command *flying = write_one(fixture, "b", &answered[0]);
+    struct gs_buffer record = author_write(fixture, 0, "a", ONE_MORE, NULL);
+    core_push(fixture, 0, &record);
+    gs_buffer_close(&record);
+    struct gs_command *open = write_one(fixture, "b", &answered[1]);
+    step(fixture, GS_CORE_STORE_AWAY);
+    core_tick(fixture, 3600000);
+    int ticks = 0;
+    for (const uint64_t end_ms = fixture->mono_ms + 10000; fixture->mono_ms < end_ms; ticks++) {
+        core_tick(fixture, fixture->update.next_mono_ms - fixture->mono_ms);
+    }
+    assert_in_range(ticks, 1, 300);
+    expect_answer(flying, &answered[0], GS_EUNCERTAIN);
+    expect_answer(open, &answered[1], GS_EUNCERTAIN);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_everybody_is_told, open_core, close_core),
+        cmocka_unit_test_setup_teardown(test_no_polling_during_an_outage, open_core, close_core),
         cmocka_unit_test_setup_teardown(test_reads_go_on, open_core, close_core),
         cmocka_unit_test_setup_teardown(test_same_key_again, open_core, close_core),
         cmocka_unit_test_setup_teardown(test_lost_events_come_back, open_core, close_core),

@@ -221,7 +221,8 @@ static bool is_due(const struct gs_core *core) {
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    if (core->keep.under_way || core->keep.behind_oldest == NULL) {
+    if (core->keep.under_way || core->keep.behind_oldest == NULL || core->mode.waiting_for_peers ||
+        !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
     const struct gs_cell *first = first_behind(core);

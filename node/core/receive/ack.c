@@ -8,9 +8,7 @@ int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
         core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
         return 0;
     }
-    bool due = core->ack.due && core->mono_ms >= core->ack.mono_ms;
-    if (!due || core->mode.retired || gs_clocks_are_off(core) || core->mode.waiting_for_peers ||
-        core->log.writer.count > 0) {
+    if (core->mono_ms < gs_ack_deadline(core)) {
         return 0;
     }
     static const char type[] = GS_ACK_EVENT_TYPE;
@@ -28,5 +26,7 @@ int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_ack_deadline(const struct gs_core *core) {
-    return core->ack.due ? core->ack.mono_ms : UINT64_MAX;
+    const bool can_write = core->ack.due && !core->mode.retired && !gs_clocks_are_off(core) &&
+                           !core->mode.waiting_for_peers && core->log.writer.count == 0;
+    return can_write ? core->ack.mono_ms : UINT64_MAX;
 }
