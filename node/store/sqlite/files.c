@@ -1,15 +1,25 @@
 /* The files behind the connection, beside what SQLite does with them. */
+#define _GNU_SOURCE /* statx */
 #include "node/store/sqlite/impl.h"
 
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 enum { CHUNK_BYTES = 1024 * 1024, SAVE_MS = 5000 /* for readers that are in the way */ };
 
+/* After a query of a file's timestamps, Linux 6.13 and later update them with the next write, so each commit would
+ * also write the inode. statx can omit them. Some container runtimes forbid that call. */
 static bool identify(const char *path, struct gs_file_identity *ret_identity) {
+    struct statx brief;
+    if (statx(AT_FDCWD, path, 0, STATX_INO, &brief) == 0) {
+        *ret_identity = (struct gs_file_identity){.device = makedev(brief.stx_dev_major, brief.stx_dev_minor),
+                                                  .inode = brief.stx_ino};
+        return true;
+    }
     struct stat status;
     if (stat(path, &status) != 0) {
         return false;
