@@ -46,6 +46,7 @@ static bool begin_request(struct gs_http_link *link, struct gs_http_connection *
     atomic_store(&link->response_length, 0);
     atomic_fetch_add_explicit(&link->loop->server->forwarded_count, 1, memory_order_relaxed);
     send_request(link);
+    sem_post(&link->has_input);
     return true;
 }
 

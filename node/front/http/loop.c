@@ -4,7 +4,7 @@
 #include "node/front/http/link.h"
 #include "node/front/http/session.h"
 
-enum { TICK_MS = 100 };
+enum { TICK_MS = 100 /* the shortest time between two checks for expired waits */ };
 
 /* Expires the waits of one kind that began at or before `begun_ms`. A wait that begins during the call is not among
  * them, so a client cannot keep the function running. */
@@ -55,11 +55,29 @@ static uint64_t waiting_since_ms(const struct gs_http_loop *loop, enum gs_http_w
     return first != NULL ? first->wait_since_ms : UINT64_MAX;
 }
 
+/* Brings the timer forward to the first expiry. A timer that has become too early is left to run. */
+static void schedule_tick(struct gs_http_loop *loop) {
+    uint64_t due_ms = loop->stopping ? 0 : UINT64_MAX;
+    for (enum gs_http_wait wait = 0; wait < GS_HTTP_WAIT_KINDS; wait++) {
+        const uint64_t since_ms = waiting_since_ms(loop, wait);
+        if (since_ms != UINT64_MAX && since_ms + loop->server->limits_ms[wait] < due_ms) {
+            due_ms = since_ms + loop->server->limits_ms[wait];
+        }
+    }
+    const uint64_t now_ms = uv_now(&loop->uv);
+    const uint64_t delay_ms = due_ms > now_ms + TICK_MS ? due_ms - now_ms : TICK_MS;
+    if (due_ms != UINT64_MAX &&
+        (uv_is_active((uv_handle_t *)&loop->tick) == 0 || delay_ms < uv_timer_get_due_in(&loop->tick))) {
+        (void)uv_timer_start(&loop->tick, on_tick, delay_ms, 0);
+    }
+}
+
 static void before_poll(uv_prepare_t *prepare) {
     struct gs_http_loop *loop = prepare->data;
     const uint64_t fresh_ms = waiting_since_ms(loop, GS_HTTP_WAIT_FIRST_HEAD);
     const uint64_t used_ms = waiting_since_ms(loop, GS_HTTP_WAIT_NEXT_HEAD);
     atomic_store_explicit(&loop->idle_since_ms, fresh_ms < used_ms ? fresh_ms : used_ms, memory_order_relaxed);
+    schedule_tick(loop);
     if (loop->stopping && atomic_load(&loop->connection_count) == 0) {
         gs_http_links_stop(loop);
         gs_http_exchanges_free(loop);
@@ -89,7 +107,6 @@ int gs_http_loop_open(struct gs_http_loop *loop, struct gs_http_server *server, 
     (void)uv_timer_init(&loop->uv, &loop->tick);
     (void)uv_prepare_init(&loop->uv, &loop->before_poll);
     loop->tick.data = loop->before_poll.data = loop;
-    (void)uv_timer_start(&loop->tick, on_tick, TICK_MS, TICK_MS);
     (void)uv_prepare_start(&loop->before_poll, before_poll);
     return 0;
 }

@@ -95,7 +95,8 @@ static void run(struct call *call, struct gs_service *service, struct gs_caller 
     sem_destroy(&call->woken);
 }
 
-static void respond(struct call *call, struct gs_http_link *link) {
+/* False if the link has failed. */
+static bool respond(struct call *call, struct gs_http_link *link) {
     struct gs_buffer out = {0};
     const struct gs_slice content = gs_http_response_content(&call->request);
     gs_http_response_write_head(&call->request, link->client.closes, &link->date, &out);
@@ -107,13 +108,12 @@ static void respond(struct call *call, struct gs_http_link *link) {
     }
     gs_service_release(&call->request);
     atomic_store(&link->response_length, response.length);
-    if (mg_write(call->connection, response.bytes, response.length) != (int)response.length) {
-        mg_disable_connection_keep_alive(call->connection);
-    }
+    const bool written = mg_write(call->connection, response.bytes, response.length) == (int)response.length;
     gs_buffer_close(&out);
+    return written;
 }
 
-static void serve(struct gs_http_workers *workers, struct gs_http_link *link, struct mg_connection *connection) {
+static bool serve(struct gs_http_workers *workers, struct gs_http_link *link, struct mg_connection *connection) {
     const struct mg_request_info *info = mg_get_request_info(connection);
     struct gs_header headers[MG_MAX_HEADERS];
     for (int i = 0; i < info->num_headers; i++) {
@@ -132,7 +132,7 @@ static void serve(struct gs_http_workers *workers, struct gs_http_link *link, st
     gs_request_init(&call.request, &head, NULL);
     run(&call, workers->service, &link->caller);
     skip_body(connection);
-    respond(&call, link);
+    return respond(&call, link);
 }
 
 /* NULL if another program has connected before the listening socket was closed. */
@@ -145,17 +145,20 @@ static struct gs_http_link *find_link(struct gs_http_workers *workers, const str
     return NULL;
 }
 
-/* The first request on a link only confirms that a worker has taken the connection. */
+/* The first request on a link only confirms that a worker has taken the connection. A worker waits for
+ * the next request here, because CivetWeb's own wait would wake it every two seconds. */
 static int on_request(struct mg_connection *connection) {
     struct gs_http_workers *workers = mg_get_user_context_data(connection);
     struct gs_http_link *link = find_link(workers, mg_get_request_info(connection));
-    if (link == NULL) {
+    if (link == NULL || (link->is_confirmed && !serve(workers, link, connection))) {
         mg_disable_connection_keep_alive(connection);
-    } else if (link->is_confirmed) {
-        serve(workers, link, connection);
-    } else {
+        return HANDLED;
+    }
+    if (!link->is_confirmed) {
         link->is_confirmed = true;
         (void)mg_write(connection, "\n", 1);
+    }
+    while (sem_wait(&link->has_input) != 0) {
     }
     return HANDLED;
 }
@@ -220,6 +223,7 @@ static bool connect_link(struct gs_http_workers *workers, const struct sockaddr_
     if (link->socket < 0) {
         return false;
     }
+    sem_init(&link->has_input, 0, 0);
     workers->link_count++;
     if (setsockopt(link->socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0 ||
         connect(link->socket, (const struct sockaddr *)address, sizeof *address) != 0 ||
@@ -318,6 +322,7 @@ void gs_http_workers_stop(struct gs_http_workers *workers) {
         (void)setsockopt(workers->links[i].socket, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
                          sizeof(struct linger));
         (void)close(workers->links[i].socket);
+        sem_post(&workers->links[i].has_input);
     }
     interrupt_poll(workers);
     if (workers->civetweb != NULL) {
@@ -326,5 +331,6 @@ void gs_http_workers_stop(struct gs_http_workers *workers) {
     (void)mg_exit_library();
     for (uint32_t i = 0; i < workers->link_count; i++) {
         gs_caller_close(&workers->links[i].caller);
+        sem_destroy(&workers->links[i].has_input);
     }
 }

@@ -11,6 +11,7 @@
 #include "node/front/http/ring.h"
 #include "node/service/service.h"
 
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <uv.h>
 
@@ -28,6 +29,7 @@ struct gs_http_link {
         bool closes; /* the client's connection is closed after the response */
     } client;
     atomic_size_t response_length;
+    sem_t has_input; /* posted once for each request, and when the socket is closed */
 
     /* For the worker. */
     bool is_confirmed;

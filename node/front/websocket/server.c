@@ -15,7 +15,7 @@ enum {
     FINISH_MS = 5000,    /* before that, for the requests in progress */
     POLL_MS = 5,         /* between checks for the end of requests */
     DRAINED = 256,       /* clients that are written to before others are listened to */
-    READ_BYTES = 8192,   /* of one read; libwebsockets allocates as much for each connection */
+    READ_BYTES = 2048,   /* of one read; libwebsockets allocates as much for each connection */
     SEND_BUFFER = 65536, /* what the system keeps for a client that does not read */
     ALIVE_S = 60,
     ALIVE_PROBES = 4,
@@ -109,6 +109,9 @@ static void tick(void *owner) {
 static void on_tick(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
     gs_sessions_visit(server->sessions, tick);
+    if (gs_sessions_count(server->sessions) == 0) {
+        uv_timer_stop(timer);
+    }
 }
 
 /* The loop ends when nothing is left in it. */
@@ -179,6 +182,9 @@ static int admit(struct gs_stream_server *server, struct lws *wsi) {
     int size = SEND_BUFFER;
     (void)setsockopt(lws_get_socket_fd(wsi), SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
     lws_set_opaque_user_data(wsi, connection);
+    if (uv_is_active((uv_handle_t *)&server->tick) == 0) {
+        uv_timer_start(&server->tick, on_tick, TICK_MS, TICK_MS);
+    }
     return 0;
 }
 
@@ -301,7 +307,6 @@ static void init_loop(struct gs_stream_server *server) {
         uv_timer_init(&server->loop, timers[i]);
         timers[i]->data = server;
     }
-    uv_timer_start(&server->tick, on_tick, TICK_MS, TICK_MS);
 }
 
 static int open_context(struct gs_stream_server *server, struct gs_problem *problem) {

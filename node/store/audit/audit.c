@@ -20,7 +20,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { WRITE_EVERY_MS = 200, RETRY_EVERY_MS = 1000, TRIM_EVERY = 1500, /* turns, five minutes */ TEXTS = 5 };
+enum { WRITE_EVERY_MS = 200, RETRY_EVERY_MS = 1000, IDLE_MS = 5000, TRIM_EVERY_MS = 300000, TEXTS = 5 };
 
 enum {
     WAKE_AT = GS_AUDIT_WAITING_MAX / 4
@@ -41,6 +41,7 @@ struct gs_audit {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t wake;
     bool stopping;
+    bool is_idle; /* the thread waits for the first entry */
     struct gs_audit_row *first, *last;
     struct gs_arena rows; /* holds them */
     uint32_t count;
@@ -180,7 +181,8 @@ static struct gs_audit_row *row_new(struct gs_audit *audit, const struct gs_audi
 static void push(struct gs_audit *audit, struct gs_audit_row *row) {
     *(audit->last != NULL ? &audit->last->next : &audit->first) = row;
     audit->last = row;
-    if (++audit->count == WAKE_AT) {
+    if (++audit->count == WAKE_AT || audit->is_idle) {
+        audit->is_idle = false;
         pthread_cond_signal(&audit->wake);
     }
 }
@@ -253,10 +255,16 @@ static void sleep_until_due(struct gs_audit *audit, long ms) {
 static void *run(void *argument) {
     struct gs_audit *audit = argument;
     bool away = false;
-    uint32_t turns = 0;
+    bool has_work = true; /* other than entries */
+    uint64_t trim_ms = 0; /* monotonic */
     pthread_mutex_lock(&audit->lock);
     while (!audit->stopping) {
-        if (away || audit->count < WAKE_AT) {
+        if (!away && !has_work && audit->count == 0 && audit->lost == 0) {
+            audit->is_idle = true;
+            sleep_until_due(audit, IDLE_MS);
+            audit->is_idle = false;
+        }
+        if (!audit->stopping && (away || audit->count < WAKE_AT)) {
             sleep_until_due(audit, away ? RETRY_EVERY_MS : WRITE_EVERY_MS);
         }
         if (audit->stopping) {
@@ -266,11 +274,11 @@ static void *run(void *argument) {
         pthread_mutex_lock(&audit->writing);
         away = write_all(audit) != 0;
         uint64_t now = gs_removal_clock_ms();
-        if (!away && audit->engine->methods->tend != NULL) {
-            audit->engine->methods->tend(audit->engine);
-        }
-        if (!away && audit->retention_ms != 0 && now > audit->retention_ms && turns++ % TRIM_EVERY == 0) {
-            turns = audit->engine->methods->trim(audit->engine, now - audit->retention_ms) ? 0 : turns;
+        has_work = !away && audit->engine->methods->tend != NULL && audit->engine->methods->tend(audit->engine);
+        if (!away && audit->retention_ms != 0 && now > audit->retention_ms && gs_mono_ms() >= trim_ms) {
+            const bool more = audit->engine->methods->trim(audit->engine, now - audit->retention_ms);
+            trim_ms = more ? 0 : gs_mono_ms() + TRIM_EVERY_MS;
+            has_work = has_work || more;
         }
         pthread_mutex_unlock(&audit->writing);
         pthread_mutex_lock(&audit->lock);

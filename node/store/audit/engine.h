@@ -44,9 +44,8 @@ struct gs_audit_engine_methods {
     /* gs_audit_query, without the brackets. */
     int (*query)(struct gs_audit_engine *engine, const struct gs_audit_query *query, struct gs_buffer *out,
                  uint64_t *ret_next);
-    /* Goes on with what it does behind the entries, for a moment; called a few times a second. NULL: there is nothing.
-     */
-    void (*tend)(struct gs_audit_engine *engine);
+    /* Goes on with what it does behind the entries, for a moment; true if more is left. NULL: there is nothing. */
+    bool (*tend)(struct gs_audit_engine *engine);
     void (*close)(struct gs_audit_engine *engine); /* frees it */
 };
 

@@ -124,8 +124,8 @@ static bool trim(struct gs_audit_engine *base, uint64_t before_ms) {
     return result == SQLITE_OK && (more_rows || more_packs);
 }
 
-static void tend(struct gs_audit_engine *engine) {
-    (void)gs_audit_blocks_go_on(&engine_of(engine)->blocks); /* at the next turn, too */
+static bool tend(struct gs_audit_engine *engine) {
+    return gs_audit_blocks_go_on(&engine_of(engine)->blocks);
 }
 
 static struct gs_slice column(sqlite3_stmt *statement, int index) {
