@@ -81,6 +81,7 @@ core_lib = static_library(
     'log/keep_queue.c',
     'log/lag.c',
     'log/ledger_journal.c',
+    'log/priors.c',
     'log/seal.c',
     'log/truncate.c',
     'origins/advance.c',

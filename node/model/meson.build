@@ -7,6 +7,7 @@ model_lib = static_library(
     'erasure.c',
     'heads.c',
     'keep.c',
+    'priors.c',
     'readers.c',
     'retention.c',
     'shard_cluster.c', 'truncation.c',

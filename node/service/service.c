@@ -180,6 +180,8 @@ static void attach(struct gs_service *service, struct gs_caller *caller, struct 
     GS_ASSERT(request->head.method != NULL || request->fault.problem.code != 0);
     request->service = service;
     request->caller = caller;
+    caller->previous_request_us = caller->request_us;
+    caller->request_us = request->begun_us;
     gs_request_set_id(request);
     gs_request_find_client(request);
 }

@@ -145,6 +145,7 @@ process_tests = [
 if get_option('b_sanitize') == 'none'
   process_tests += [
     ['allocations', files('budgets/test_allocations.py'), [count_allocations], 120],
+    ['background_work', files('budgets/test_background_work.py'), [], 240],
     ['clocks', files('replication/test_clocks.py'), [], 240],
     ['clocks_removal', files('replication/test_clocks_removal.py'), [], 240],
     ['expiry_together', files('types/test_expiry_together.py'), [], 240],

@@ -138,6 +138,8 @@ unit_tests = [
   ['causal_gate', files('test_causal_gate.c'), [runtime]],
   ['cursor', files('test_cursor.c'), [runtime]],
   ['http_connection', files('test_http_connection.c'), [http, fake_gateway]],
+  ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
+  ['pacing', files('test_pacing.c'), [runtime]],
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
   ['judge', files('test_judge.c'), [runtime]],

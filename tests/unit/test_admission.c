@@ -121,6 +121,7 @@ static void test_the_pulse_says_how_late_it_is(void **state) {
     (void)state;
     struct gs_pulse pulse = {0};
     assert_int_equal(gs_pulse_delay_ms(&pulse, 5000), 0); /* it does not run */
+    gs_pulse_quicken(&pulse, 1000);
     gs_pulse_beat(&pulse, 1000);
     assert_int_equal(gs_pulse_delay_ms(&pulse, 1000 + GS_PULSE_BEAT_MS), 0);
     assert_int_equal(gs_pulse_delay_ms(&pulse, 1300 + GS_PULSE_BEAT_MS), 300); /* before the late beat has come */
@@ -129,6 +130,7 @@ static void test_the_pulse_says_how_late_it_is(void **state) {
     gs_pulse_beat(&pulse, 1300 + 2 * GS_PULSE_BEAT_MS); /* one that is in time is no proof yet … */
     assert_int_equal(gs_pulse_delay_ms(&pulse, 1300 + 2 * GS_PULSE_BEAT_MS), 300);
     gs_pulse_beat(&pulse, 1300 + 3 * GS_PULSE_BEAT_MS); /* … two are */
+    assert_false(gs_pulse_is_quick(&pulse, 1000 + GS_PULSE_QUICK_FOR_MS));
     assert_int_equal(gs_pulse_delay_ms(&pulse, 1300 + 3 * GS_PULSE_BEAT_MS), 0);
 }
 

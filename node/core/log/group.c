@@ -36,6 +36,7 @@ bool gs_group_is_empty(const struct gs_core *core) {
 void gs_group_close(struct gs_group *group) {
     gs_buffer_close(&group->records);
     gs_buffer_close(&group->own_records);
+    gs_buffer_close(&group->priors);
     gs_vector_close(&group->heads);
     free(group->commands);
     free(group->touched);

@@ -23,6 +23,7 @@ struct gs_group {
     uint32_t command_count, command_capacity;
     struct gs_cell **touched; /* owned array; may name a cell twice */
     uint32_t touched_count, touched_capacity;
+    struct gs_buffer priors; /* priors.h; `failed` is set if they are incomplete */
     /* set when sealed */
     struct gs_vector heads;       /* applied, at the seal */
     struct gs_buffer own_records; /* our own batches, as they are in `records`; nearly always one */
@@ -36,6 +37,7 @@ struct gs_groups {
     struct gs_group open;
     struct gs_group flight;
     bool in_flight;
+    bool records_priors;
     uint64_t stored_group;   /* the number of the newest stored group */
     struct gs_vector stored; /* the heads that the store has confirmed */
     uint64_t position;       /* the log position of the last sealed or recovered record */

@@ -9,6 +9,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
+#include "node/core/log/priors.h"
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
@@ -53,6 +54,7 @@ int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
 
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     GS_ASSERT(cell->aggregate != NULL);
+    gs_priors_note(core, cell);
     struct gs_delta absorbed;
     if (cell->erased) { /* no module may derive anything from a write that was concurrent with the erasure */
         absorbed = (struct gs_delta){.origin = delta->origin, .seq = delta->seq, .clock = delta->clock, .erases = true};

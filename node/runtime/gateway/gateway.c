@@ -10,6 +10,7 @@
 #include "node/runtime/gateway/gather.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/overload.h"
+#include "node/runtime/gateway/pacing.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/runtime/health/pulse.h"
@@ -28,6 +29,7 @@ struct gs_gateway {
     struct gs_overload overload;
     int64_t front_since_ms; /* gs_gateway_set_front_queue */
     struct gs_gather gather;
+    struct gs_pacing pacing;
     struct gs_pulse pulse;
     struct gs_node_status status;
     struct gs_view_cache *cache;
@@ -102,14 +104,19 @@ void gs_gateway_free(struct gs_gateway *gateway) {
 static bool must_reject(struct gs_gateway *gateway, int64_t now_ms) {
     const int64_t since_ms = gateway->front_since_ms;
     const uint64_t front_ms = since_ms != 0 && now_ms > since_ms ? (uint64_t)(now_ms - since_ms) : 0;
-    return gs_overload_sample(&gateway->overload, &gateway->admission, gs_pulse_delay_ms(&gateway->pulse, now_ms),
-                              front_ms, now_ms);
+    struct gs_pulse *pulse = &gateway->pulse;
+    if (gateway->admission.waiting >= GS_ADMISSION_ALWAYS) { /* fewer calls are never rejected */
+        gs_pulse_quicken(pulse, now_ms);
+    }
+    const uint64_t processor_ms = gs_pulse_is_quick(pulse, now_ms) ? gs_pulse_delay_ms(pulse, now_ms) : 0;
+    return gs_overload_sample(&gateway->overload, &gateway->admission, processor_ms, front_ms, now_ms);
 }
 
 /* 0, or why the command is not taken. */
 static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_wakes) {
     struct gs_pending_command *call = command->owner;
-    int64_t now_ms = (int64_t)gs_mono_ms();
+    const uint64_t now_us = gs_mono_us();
+    const int64_t now_ms = (int64_t)(now_us / 1000);
     int error = 0;
     call->waiting.is_player = command->player.length > 0;
     pthread_mutex_lock(&gateway->lock);
@@ -122,10 +129,13 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
         gateway->admission.refused += call->waiting.will_retry ? 0 : 1;
         error = GS_EOVERLOADED;
     } else {
+        if (call->may_be_paced && command->kind == GS_COMMAND_WRITE && gateway->admission.waiting > 0) {
+            gs_pacing_note_overlap(&gateway->pacing, now_us);
+        }
         gs_admission_enter(&gateway->admission, &call->waiting, now_ms);
         gateway->queue[(gateway->head + gateway->count) % GS_CORE_COMMANDS_MAX] = command;
         gateway->count++;
-        *ret_wakes = gs_gather_add(&gateway->gather, command);
+        *ret_wakes = gs_gather_add(&gateway->gather, command, call->may_be_paced);
     }
     pthread_mutex_unlock(&gateway->lock);
     return error;
@@ -248,7 +258,8 @@ uint32_t gs_gateway_take(struct gs_gateway *gateway, struct gs_command **ret_com
 
 bool gs_gateway_gather(struct gs_gateway *gateway, bool enabled) {
     pthread_mutex_lock(&gateway->lock);
-    bool wakes = gs_gather_expect(&gateway->gather, enabled ? gateway->admission.waiting : 0);
+    const bool paces = gs_pacing_end_interval(&gateway->pacing, gs_mono_us()) && enabled;
+    bool wakes = gs_gather_expect(&gateway->gather, enabled ? gateway->admission.waiting : 0, paces);
     bool gathers = gateway->gather.wanted > 0;
     pthread_mutex_unlock(&gateway->lock);
     if (wakes) {

@@ -3,7 +3,7 @@
  * A commit costs a signature and a disk sync however few writes it holds, and each wake-up of the loop costs a context
  * switch. While many callers write at once, their writes therefore stay in the gateway's queue until there are enough
  * for a commit, but at most GS_GATHER_MS. Any other command wakes the loop at once, and so does every write while fewer
- * than GS_GATHER_CALLERS_MIN callers are active.
+ * than GS_GATHER_CALLERS_MIN callers are active, unless the write is paced (pacing.h).
  *
  * Not thread-safe: the gateway holds its lock. Zero-initialize. */
 #ifndef GS_NODE_RUNTIME_GATHER_H
@@ -20,13 +20,15 @@ enum {
 struct gs_gather {
     uint32_t wanted; /* events that are worth a wake-up; 0: any command is */
     uint32_t queued; /* events since the queue was empty, up to GS_GATHER_EVENTS_MAX */
+    bool paces;      /* only paced writes wait */
     bool woken;      /* the loop has been woken, and has not emptied the queue since */
 };
 
 /* Counts a command that was queued. True if the caller must wake the loop. */
-bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command);
-/* Sets the threshold for a number of active callers; 0 ends the gathering. True if the caller must wake the loop. */
-bool gs_gather_expect(struct gs_gather *gather, uint64_t callers);
+bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command, bool may_be_paced);
+/* Sets the threshold for a number of active callers; 0 without `paces` ends the gathering. True if the caller must wake
+ * the loop. */
+bool gs_gather_expect(struct gs_gather *gather, uint64_t callers, bool paces);
 /* The loop has emptied the queue. */
 void gs_gather_emptied(struct gs_gather *gather);
 

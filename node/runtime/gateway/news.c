@@ -1,6 +1,7 @@
 #include "node/runtime/gateway/news.h"
 
 #include "node/model/readers.h"
+#include "node/runtime/gateway/commit_feed.h"
 
 #include <stdlib.h>
 
@@ -12,12 +13,14 @@ struct gs_news {
     struct gs_buffer names;
     bool lost;
     struct gs_buffer reader_changes;
+    struct gs_commit_feed commits;
 };
 
 struct gs_news *gs_news_new(void) {
     struct gs_news *news = calloc(1, sizeof *news);
     if (news != NULL) {
         pthread_mutex_init(&news->lock, NULL);
+        gs_commit_feed_init(&news->commits);
         gs_signal_init(&news->signal);
     }
     return news;
@@ -26,6 +29,7 @@ struct gs_news *gs_news_new(void) {
 void gs_news_free(struct gs_news *news) {
     if (news != NULL) {
         pthread_mutex_destroy(&news->lock);
+        gs_commit_feed_destroy(&news->commits);
         gs_signal_destroy(&news->signal);
         gs_buffer_close(&news->names);
         gs_buffer_close(&news->reader_changes);
@@ -59,6 +63,10 @@ void gs_news_shut(struct gs_news *news) {
 
 struct gs_signal *gs_news_signal(struct gs_news *news) {
     return &news->signal;
+}
+
+struct gs_commit_feed *gs_news_commits(struct gs_news *news) {
+    return &news->commits;
 }
 
 uint64_t gs_news_count(struct gs_news *news) {

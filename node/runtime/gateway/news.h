@@ -12,6 +12,7 @@
 
 #include <globalstate/memory.h>
 
+struct gs_commit_feed;
 struct gs_news;
 
 enum { GS_NEWS_NAMES_BYTES_MAX = 4 * 1024 * 1024 };
@@ -31,6 +32,9 @@ void gs_news_shut(struct gs_news *news);
 uint64_t gs_news_count(struct gs_news *news);
 /* A signal with that count, closed by gs_news_shut. Borrowed. */
 struct gs_signal *gs_news_signal(struct gs_news *news);
+
+/* The commits behind the notifications (commit_feed.h). Borrowed. */
+struct gs_commit_feed *gs_news_commits(struct gs_news *news);
 
 /* NULL: nobody listens any more; afterwards the one before is not called. */
 void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *context);

@@ -9,6 +9,7 @@ struct gs_pending_command {
     /* Called once, usually on the core's thread, when the command is the submitter's again. It must not block. */
     void (*done)(void *context);
     void *context;
+    bool may_be_paced; /* gs_pacing_applies */
 
     /* The gateway's own. */
     struct gs_admission_call waiting;

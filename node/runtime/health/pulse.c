@@ -6,12 +6,36 @@
 
 #include <time.h>
 
+bool gs_pulse_is_quick(const struct gs_pulse *pulse, int64_t now_ms) {
+    return now_ms < pulse->quick_until_ms;
+}
+
+static uint32_t interval_ms(const struct gs_pulse *pulse, int64_t now_ms) {
+    return gs_pulse_is_quick(pulse, now_ms) ? GS_PULSE_BEAT_MS : GS_PULSE_SLOW_BEAT_MS;
+}
+
+/* The thread may already be in a slow wait when the quick period is about to end, so the wait is checked too. */
+void gs_pulse_quicken(struct gs_pulse *pulse, int64_t now_ms) {
+    const bool was_quick = gs_pulse_is_quick(pulse, now_ms);
+    atomic_store(&pulse->quick_until_ms, now_ms + GS_PULSE_QUICK_FOR_MS);
+    const int64_t due_ms = atomic_load(&pulse->due_ms);
+    if (due_ms == 0 || (was_quick && due_ms < now_ms + (GS_PULSE_SLOW_BEAT_MS / 2))) {
+        return;
+    }
+    pthread_mutex_lock(&pulse->lock);
+    pulse->last_ms = 0;
+    atomic_store(&pulse->late_ms, 0);
+    atomic_store(&pulse->due_ms, now_ms);
+    pthread_mutex_unlock(&pulse->lock);
+    pthread_cond_signal(&pulse->wake);
+}
+
 void gs_pulse_beat(struct gs_pulse *pulse, int64_t now_ms) {
     int64_t due_ms = atomic_load(&pulse->due_ms);
     uint32_t late_ms = due_ms > 0 && now_ms > due_ms ? (uint32_t)(now_ms - due_ms) : 0;
     atomic_store(&pulse->late_ms, late_ms > pulse->last_ms ? late_ms : pulse->last_ms);
     pulse->last_ms = late_ms;
-    atomic_store(&pulse->due_ms, now_ms + GS_PULSE_BEAT_MS);
+    atomic_store(&pulse->due_ms, now_ms + interval_ms(pulse, now_ms));
 }
 
 uint64_t gs_pulse_delay_ms(const struct gs_pulse *pulse, int64_t now_ms) {
@@ -27,8 +51,9 @@ static void *run(void *argument) {
     gs_priority_serve(&pulse->priority);
     pthread_mutex_lock(&pulse->lock);
     while (!pulse->stop) {
-        gs_pulse_beat(pulse, (int64_t)gs_mono_ms());
-        struct timespec until = gs_mono_after(GS_PULSE_BEAT_MS);
+        const int64_t now_ms = (int64_t)gs_mono_ms();
+        gs_pulse_beat(pulse, now_ms);
+        struct timespec until = gs_mono_after((uint64_t)(atomic_load(&pulse->due_ms) - now_ms));
         (void)pthread_cond_timedwait(&pulse->wake, &pulse->lock, &until);
     }
     pthread_mutex_unlock(&pulse->lock);

@@ -2,8 +2,10 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/core/check.h"
+#include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
 #include "node/runtime/gateway/bans.h"
+#include "node/runtime/gateway/commit_feed.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
@@ -105,6 +107,21 @@ static void tell_cache(void *purger, struct gs_slice key) {
     gs_purger_put(purger, key);
 }
 
+static void feed_listeners(const struct gs_node *node, enum gs_core_event_type event, const struct gs_update *update) {
+    struct gs_commit_feed *feed = gs_news_commits(gs_gateway_news(node->gateway));
+    if (update->reload || event == GS_CORE_START || event == GS_CORE_TRUNCATED || update->erased_count > 0) {
+        gs_commit_feed_interrupt(feed); /* a failed commit always causes a reload */
+    } else if (event == GS_CORE_STORED) {
+        gs_commit_feed_stored(feed);
+    }
+    if (update->has_commit) {
+        const struct gs_commit *commit = &update->commit;
+        struct gs_fed_commit fed = {.count = commit->count,
+                                    .records = gs_slice_make(commit->records.bytes, commit->records.length)};
+        gs_commit_feed_hold(feed, gs_core_commit_priors(node->core, &fed.priors, &fed.position) ? &fed : NULL);
+    }
+}
+
 /* Views first: who gets an answer must find what it says. The result is the append's, which the core has to hear of. */
 static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     int error = 0;
@@ -114,6 +131,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
                       event == GS_CORE_START && !update->reload) != 0) {
         gs_node_fail(node, "out of memory; the node is stopping so that it returns no values of erased aggregates");
     }
+    feed_listeners(node, event, update);
     if (stored) {
         announce(node);
     }
@@ -216,6 +234,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     struct gs_update update = {0};
     event->now_ms = gs_wall_ms();
     event->mono_ms = gs_mono_ms();
+    gs_core_record_priors(node->core, gs_news_commits(gs_gateway_news(node->gateway))->has_consumer);
     (void)gs_core_step(node->core, event, &update);
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);

@@ -6,6 +6,8 @@ enum {
     COMMANDS_PER_WAKE = 1024, /* then the links, the store and the timers are served */
 };
 
+static void take_commands(struct gs_node *node);
+
 /* Too few writes have arrived in time, so the loop takes those that have. The gathering continues while they are being
  * stored, and ends at the second timeout without a commit. */
 static void on_gathered(uv_timer_t *timer) {
@@ -16,7 +18,7 @@ static void on_gathered(uv_timer_t *timer) {
     }
     node->gather_timed_out = true;
     uv_timer_start(timer, on_gathered, GS_GATHER_MS, 0);
-    gs_wake_send(&node->wake);
+    take_commands(node);
 }
 
 void gs_node_gather_writes(struct gs_node *node) {
@@ -45,12 +47,8 @@ static uint32_t run_commands(struct gs_node *node, struct gs_command *const *com
     return 1 + gs_node_step(node, &event);
 }
 
-void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
-    struct gs_node *node = poll->data;
+static void take_commands(struct gs_node *node) {
     struct gs_command *commands[COMMANDS_PER_WAKE];
-    (void)status;
-    (void)events;
-    gs_wake_heard(&node->wake);
     uint32_t count = gs_gateway_take(node->gateway, commands, COMMANDS_PER_WAKE);
     if (count > 0 && uv_is_active((uv_handle_t *)&node->gather) != 0) {
         uv_timer_start(&node->gather, on_gathered, GS_GATHER_MS, 0);
@@ -61,4 +59,12 @@ void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
     if (count == COMMANDS_PER_WAKE) {
         gs_wake_send(&node->wake);
     }
+}
+
+void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
+    struct gs_node *node = poll->data;
+    (void)status;
+    (void)events;
+    gs_wake_heard(&node->wake);
+    take_commands(node);
 }

@@ -23,10 +23,11 @@ struct gs_caller {
     bool may_block;   /* disk reads may run on the front's thread; otherwise they run on the service's pool */
 
     /* Set by the service. */
-    bool admitted;                      /* by gs_service_admit: requests carry no token and no X-Forwarded-For */
-    bool needs_token;                   /* admitted by a ticket: requests are rejected until gs_service_renew */
-    struct in6_addr client;             /* of an admitted caller, behind trusted proxies */
-    struct gs_credentials *credentials; /* a reference, or NULL */
+    bool admitted;                            /* by gs_service_admit: requests carry no token and no X-Forwarded-For */
+    bool needs_token;                         /* admitted by a ticket: requests are rejected until gs_service_renew */
+    struct in6_addr client;                   /* of an admitted caller, behind trusted proxies */
+    struct gs_credentials *credentials;       /* a reference, or NULL */
+    uint64_t request_us, previous_request_us; /* monotonic: when the last two requests began; 0: there was none */
 };
 
 /* Requests of the caller hold their own reference to the credentials. */

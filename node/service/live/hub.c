@@ -16,6 +16,8 @@ enum {
     HURRY_MS = 4,       /* between demands for the index, each of which costs writers some of the disk … */
     HURRY_MANY_MS = 20, /* … so that they are rarer where more than HURRY_FEW records wait */
     HURRY_FEW = 2,
+    FREQUENT_MS = 5,    /* commits that are closer together are read in batches, … */
+    BATCH_MS = 10,      /* … this often, which saves wake-ups and merges the changes of busy aggregates */
     WAITING_MS = 5,     /* for the core, or other regions */
     AWAY_MS = 100,      /* for a store that does not answer */
     DISTANT_MS = 200,   /* between looks at clients that wait for other regions */
@@ -25,7 +27,7 @@ enum {
 static const struct gs_slice no_id;
 
 int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner)) {
-    *hub = (struct gs_hub){.tail = {.gateway = gateway, .region = region}, .wake = wake};
+    *hub = (struct gs_hub){.wake = wake};
     TAILQ_INIT(&hub->waiters[GS_WAITS_A_MOMENT]);
     TAILQ_INIT(&hub->waiters[GS_WAITS_FOR_REGIONS]);
     randombytes_buf(hub->recent.secret, sizeof hub->recent.secret);
@@ -34,7 +36,8 @@ int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *regi
     hub->watcher_count = WATCHERS;
     hub->views = gs_hub_views_new();
     hub->scratch = malloc(sizeof *hub->scratch);
-    if (hub->watchers == NULL || hub->views == NULL || hub->scratch == NULL) {
+    if (gs_tail_open(&hub->tail, gateway, region) != 0 || hub->watchers == NULL || hub->views == NULL ||
+        hub->scratch == NULL) {
         gs_hub_close(hub);
         return GS_ENOMEM;
     }
@@ -111,7 +114,7 @@ void gs_hub_leave(struct gs_hub *hub, struct gs_client *client) {
     free(client);
     if (hub->client_count == 0) {
         hub->idle = true;
-        gs_tail_rest(&hub->tail);
+        gs_tail_suspend(&hub->tail);
     }
 }
 
@@ -313,6 +316,13 @@ static uint32_t hurry(struct gs_hub *hub, uint64_t now_ms) {
     return SOON_MS;
 }
 
+/* Notes that a turn has read `records`. */
+static bool commits_are_frequent(struct gs_hub *hub, uint64_t records, uint64_t now_ms) {
+    const bool frequent = now_ms - hub->read_ms < records * FREQUENT_MS;
+    hub->read_ms = records > 0 ? now_ms : hub->read_ms;
+    return frequent;
+}
+
 uint32_t gs_hub_turn(struct gs_hub *hub) {
     bool more = false;
     if (hub->client_count == 0) {
@@ -337,6 +347,9 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
     }
     if ((more && hub->tail.position >= hub->tail.indexed) || (waiting && gs_tail_is_ahead_of_index(&hub->tail))) {
         return hurry(hub, now_ms);
+    }
+    if (commits_are_frequent(hub, hub->tail.position - position, now_ms) && !more && !waiting) {
+        return BATCH_MS;
     }
     return more ? SOON_MS : waiting ? WAITING_MS : distant ? DISTANT_MS : 0;
 }

@@ -65,6 +65,7 @@ struct gs_hub {
     uint64_t woken_ms;                                         /* when those were woken last */
     uint32_t distant;                  /* clients that wait for other regions: woken rarely, and only after news */
     uint64_t distant_ms, distant_news; /* when that was, and after how many of them */
+    uint64_t read_ms;                  /* when a turn last read a record */
     uint64_t hurried_ms;               /* when the index was asked for last */
     uint64_t hurried_for;              /* up to this record */
     void (*wake)(void *owner);         /* the client has something to read now; may be called again and again */

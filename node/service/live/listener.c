@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/queue.h>
 
 enum {
@@ -232,6 +233,9 @@ static void run_timers(struct gs_listeners *all) {
         atomic_store(&all->has_changes, false);
         uint32_t again_ms = gs_hub_turn(&all->hub);
         all->turn_ms = again_ms > 0 ? now_ms + again_ms : 0;
+        if (again_ms > 0) {
+            atomic_store(&all->has_changes, true); /* so that no commit wakes the thread before then */
+        }
         all->rest_ms = now_ms + REST_MS;
     } else if (all->rest_ms != 0 && now_ms >= all->rest_ms) {
         all->rest_ms = 0;
@@ -257,6 +261,7 @@ static void await_work(struct gs_listeners *all) {
 
 static void *run_hub(void *context) {
     struct gs_listeners *all = context;
+    (void)prctl(PR_SET_NAME, "listeners");
     pthread_mutex_lock(&all->lock);
     while (!all->stopping) {
         await_work(all);

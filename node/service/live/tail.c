@@ -1,9 +1,18 @@
 #include "node/service/live/tail.h"
 
+#include "node/runtime/gateway/news.h"
+#include "node/service/live/cached_reader.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 enum { NEWEST = 8 /* entries that are looked at before the rest is halved */ };
+
+int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region) {
+    *tail = (struct gs_tail){.gateway = gateway, .region = region};
+    tail->reader = gs_cached_reader_new(gs_gateway_history(gateway), gs_news_commits(gs_gateway_news(gateway)));
+    return tail->reader != NULL ? 0 : GS_ENOMEM;
+}
 
 static int load_names(struct gs_tail *tail) {
     struct gs_command *names = gs_command_new(GS_COMMAND_ORIGINS);
@@ -106,12 +115,13 @@ static int check_log(struct gs_tail *tail, uint64_t generation) {
 static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
     struct gs_history_pool *pool = gs_gateway_history(tail->gateway);
     uint64_t generation = gs_history_generation(pool);
-    int error = gs_history_follow(pool, &tail->past.reader);
+    struct gs_history_reader *reader = tail->reader;
+    gs_cached_reader_seek(reader, tail->position + 1);
+    int error = reader->methods->begin(reader);
     if (error != 0) {
-        tail->past.reader = NULL;
         return error;
     }
-    struct gs_history_reader *reader = tail->past.reader;
+    tail->past.reader = reader;
     error = reader->methods->extent(reader, &tail->last, &tail->indexed);
     error = error == 0 ? reader->methods->base(reader, &tail->base) : error;
     error = error == 0 ? check_log(tail, generation) : error;
@@ -142,13 +152,20 @@ int gs_tail_look(struct gs_tail *tail) {
 
 void gs_tail_rest(struct gs_tail *tail) {
     if (tail->past.reader != NULL) {
-        gs_history_return(gs_gateway_history(tail->gateway), tail->past.reader);
+        tail->reader->methods->end(tail->reader);
         tail->past.reader = NULL;
     }
 }
 
-void gs_tail_close(struct gs_tail *tail) {
+void gs_tail_suspend(struct gs_tail *tail) {
     gs_tail_rest(tail);
+    gs_cached_reader_suspend(tail->reader);
+}
+
+void gs_tail_close(struct gs_tail *tail) {
+    if (tail->reader != NULL) {
+        tail->reader->methods->close(tail->reader);
+    }
     gs_past_records_close(&tail->records);
     gs_command_free(tail->names);
     gs_base_close(&tail->base);

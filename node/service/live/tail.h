@@ -1,7 +1,7 @@
 /* Follows the region's log: the one source of what streams send.
  *
- * A look is one unchanging cut of the log, as far as it is indexed. It is taken anew for each step, and given back soon
- * (gs_tail_rest), because a store cannot tidy up behind an old cut. One thread owns a tail. */
+ * A look is one unchanging cut of the log, as far as it is indexed or cached. It is taken anew for each step, and given
+ * back soon (gs_tail_rest), because a store cannot tidy up behind an old cut. One thread owns a tail. */
 #ifndef GS_NODE_STREAM_TAIL_H
 #define GS_NODE_STREAM_TAIL_H
 
@@ -12,9 +12,10 @@
 enum { GS_TAIL_RECORDS_MAX = 256, GS_TAIL_CHANGES_MAX = 65536 /* of one step */ };
 
 struct gs_tail {
-    struct gs_gateway *gateway; /* borrowed */
-    const char *region;         /* borrowed */
-    struct gs_past past;        /* its reader is NULL between looks */
+    struct gs_gateway *gateway;       /* borrowed */
+    const char *region;               /* borrowed */
+    struct gs_history_reader *reader; /* cached_reader.h; owned */
+    struct gs_past past;              /* its reader is NULL between looks */
     struct gs_past_records records;
     struct gs_command *names; /* past.origins are in it */
     struct gs_cursor_log log;
@@ -28,10 +29,14 @@ struct gs_tail {
     uint32_t head_count, head_capacity;
 };
 
+/* Borrows the gateway and the region. GS_ENOMEM. */
+int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region);
 /* Takes a look. GS_ESTORE, GS_EOVERLOADED, GS_EIO …: try again soon. GS_EWENTBACK: the log is another one than before,
  * and positions of before mean nothing; the tail has begun anew at its end. */
 int gs_tail_look(struct gs_tail *tail);
 void gs_tail_rest(struct gs_tail *tail);
+/* Like gs_tail_rest, for a long time: commits are not cached until the next gs_tail_look. */
+void gs_tail_suspend(struct gs_tail *tail);
 void gs_tail_close(struct gs_tail *tail);
 
 /* True if the index does not cover `position`: PostgreSQL can lose the newest index rows in a crash or failover, and a

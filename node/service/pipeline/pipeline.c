@@ -54,7 +54,8 @@ struct gs_pipeline {
     void *owner;
     bool packed, cancelled, closed;
     uint32_t count;
-    size_t size; /* of the calls */
+    size_t size;         /* of the calls */
+    uint64_t request_us; /* of the connection's gs_caller, of which each call has only a copy */
     struct call_list calls;
     struct call_queue stalled; /* could run, but the client is not reading its responses */
     struct gs_outbox outbox;
@@ -236,6 +237,8 @@ static void run(struct call *call) {
     if (call->state == CALL_NEW && pipeline->cancelled) {
         discard(call);
     } else if (call->state == CALL_NEW) {
+        call->caller.request_us = pipeline->request_us;
+        pipeline->request_us = call->request.begun_us;
         proceed(call, gs_service_submit(pipeline->all->service, &call->caller, &call->request, completion));
     } else if (pipeline->cancelled || !is_out_of_order(call)) {
         proceed(call, gs_service_resume(&call->request));

@@ -4,6 +4,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/runtime/gateway/pacing.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
@@ -271,6 +272,7 @@ static int begin_wait(struct gs_request *request) {
     case GS_AWAIT_COMMAND:
         steps->pending =
             (struct gs_pending_command){.done = steps->completion.wake, .context = steps->completion.context};
+        steps->pending.may_be_paced = gs_pacing_applies(request->caller->previous_request_us, request->begun_us);
         if (steps->completion.submit != NULL) {
             steps->completion.submit(steps->completion.context);
             return GS_PENDING;
