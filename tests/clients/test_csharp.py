@@ -47,6 +47,14 @@ class Mono(unittest.TestCase):
         run("mcs", "-langversion:7.2", "-warn:4", "-warnaserror", "-codepage:utf8", "-out:" + path, *arguments)
         return path
 
+    def test_the_command_of_the_readme(self):
+        client = os.path.join(HERE, "..", "..", "clients", "csharp")
+        command = re.search(r"`(mcs [^`]+)`", read(client, "README.md"))[1]
+        with tempfile.TemporaryDirectory() as folder:
+            os.symlink(os.path.join(client, "Runtime"), os.path.join(folder, "Runtime"))
+            subprocess.run(command, shell=True, cwd=folder, check=True)
+            self.assertIn("GlobalState.dll", os.listdir(folder))
+
     def case(self, name, *more, **environment):
         self.assertEqual(run("mono", self.cases, name, *self.urls, *more, TOKEN=token(), **environment), "passed\n")
 

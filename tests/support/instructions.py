@@ -66,7 +66,7 @@ class Profiler:
     def __init__(self, stack, program, **settings):
         cluster = stack.enter_context(
             Cluster(program, regions=("eu-west",), start=False, node_type=ProfiledNode, **settings))
-        node = cluster["eu-west"]
+        node = self.node = cluster["eu-west"]
         self.profiles, self.marks = os.path.join(node.directory, "profile"), 0
         node.start(wait=False)
         node.wait_ready(seconds=300)

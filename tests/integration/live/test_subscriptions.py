@@ -353,6 +353,8 @@ class WritingRegions(Case):
             self.cluster.wait_converged()
             self.put(name, US, 201, **settings)
             self.cluster.wait_converged()
+            for spelling in ("True", "1", ""):
+                self.assertEqual(self.call("DELETE", f"/{name}?forget={spelling}", status=400)["field"], "forget")
             self.call("DELETE", f"/{name}?forget=true", status=204)
             self.call("GET", "/" + name, status=404)
             self.assertNotIn(name, [item["name"] for item in self.call("GET", "")["items"]])

@@ -147,6 +147,7 @@ class Schemas(unittest.TestCase):
                 history = node.call("GET", "/events/hero/ada").json["events"]
                 self.assertIn(items[0]["eventId"], [event["eventId"] for event in history])
                 for query, count in (("type=hero&id=bob", 1), ("region=" + EU, 0), ("actor=tester&limit=1", 1),
+                                     ("region=" + US, 2), (f"region={US}~1a2b", 2),
                                      ("since=" + items[0]["timestamp"], 2), ("since=2100-01-01T00:00:00Z", 0)):
                     self.assertEqual(len(node.call("GET", "/violations?" + query).json["items"]), count, query)
                 first = node.call("GET", "/violations?limit=1").json
