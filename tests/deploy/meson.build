@@ -20,7 +20,7 @@ test('reload', python3, args: [files('reload.py')], suite: 'deploy', timeout: 40
 # it builds from the network, so only `tests/run.sh --all` includes that suite.
 test('containers', python3, args: [files('containers.py'), globalstate_exe], suite: 'deploy', timeout: 400)
 test('image', python3, args: [files('containers.py'), '--build'], suite: 'image', timeout: 1800)
-add_test_setup('offline', exclude_suites: ['image'], is_default: true)
+add_test_setup('offline', exclude_suites: ['image', 'upgrade'], is_default: true)
 
 # Shards: up.sh --shards, moving a shard under load, and the example of a trade between shards.
 foreach name : ['up_shards', 'move_shard', 'transfers']

@@ -139,6 +139,9 @@ process_tests = [
   ['confirm_disk', files('membership/test_confirm_disk.py'), [], 300],
   ['left_behind', files('replication/test_left_behind.py'), [], 300],
   ['successor_identity', files('standby/test_successor_identity.py'), [], 600],
+  ['incarnations', files('history/test_incarnations.py'), [], 120],
+  ['season_cache', files('types/test_season_cache.py'), [], 120],
+  ['many_readers', files('access/test_many_readers.py'), [], 120],
   ['successor_state', files('standby/test_successor_state.py'), [], 600],
 ]
 # What sanitizers cannot run: they get on with libfaketime as badly as it with them, and are too slow for thin lines.
@@ -154,7 +157,7 @@ if get_option('b_sanitize') == 'none'
     ['live_long_sleep', files('live/test_live_long_sleep.py'), [], 120],
     ['live_overslept', files('live/test_live_overslept.py'), [], 240],
     ['alerts_of_troubles', files('monitoring/test_alerts.py'), [], 400],
-    ['released', files('compatibility/test_released.py'), [], 120],
+    ['released', files('compatibility/test_released.py'), [], 300],
     ['wan', files('replication/test_wan.py'), [wan_router], 300],
   ]
 endif
@@ -162,7 +165,11 @@ endif
 if get_option('b_sanitize') == 'none' and not get_option('b_coverage') and get_option('optimization') == '2' and cc.get_id() == 'gcc' and host_machine.cpu_family() == 'x86_64'
   process_tests += [['instructions', files('budgets/test_instructions.py'), [], 400]]
   process_tests += [['realistic_instructions', files('budgets/test_realistic_instructions.py'), [], 400]]
+  process_tests += [['lookups', files('budgets/test_lookups.py'), [], 400]]
 endif
 foreach t : process_tests
   test(t[0], python3, args: [t[1], globalstate_exe] + t[2], suite: 'integration', timeout: t[3])
 endforeach
+# Builds the previous release from git history, so only `tests/run.sh --all` runs it.
+test('upgrade', python3, suite: 'upgrade', timeout: 1800,
+  args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.current_build_dir() / 'previous'])

@@ -3,8 +3,7 @@
     with Postgres() as server, Released(program, server, "4ab509e") as cluster:  # both are ready, in the hour after
         cluster.expected["eu-west"]["/state/player/ada"]
 
-usage: released.py GLOBALSTATE FILE      writes FILE (tests/data/released/VERSION/cluster.tar.gz) with the program of
-                                         that version, built from its commit
+usage: released.py VERSION GLOBALSTATE      writes tests/data/released/COMMIT/cluster.tar.gz with that release's program
 
 The archive holds `trust`, `expected.json` and for each region its `key`, its `data` directory and, for PostgreSQL, a
 `dump.sql`. No address is in it: nodes that are started from it dial nobody but each other.
@@ -17,14 +16,16 @@ import sys
 import tarfile
 import time
 
+from features import write_features
 from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
+from support.releases import BY_VERSION, DATA
 from support.timed_node import TimedNode
 
 REGIONS = ("eu-west", "us-east")
 PLAYERS = ("ada", "bob", "cid", "dot", "eva")
 TYPES = ("player", "guild", "world", "board")
-DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "data", "released")
+SETTLE_SECONDS = 15  # for the events that nodes write by themselves, such as the positions of subscriptions
 REPEATED = {"aggregateType": "player", "aggregateId": "ada", "eventType": "gift", "data": {"from": "bob"},
             "ops": [{"op": "increment", "path": "/gifts", "by": 1}]}
 
@@ -40,8 +41,8 @@ class Released(Cluster):
             with open(os.path.join(self.directory, "expected.json"), encoding="utf-8") as file:
                 self.expected = json.load(file)
                 made = os.fstat(file.fileno()).st_mtime
-            for node in self:  # an hour later: a region forgets requests after a day
-                node.set_clock(int(made + 3600 - time.time()))
+            for node in self:  # at most an hour later: a region forgets requests after a day
+                node.set_clock(min(0, int(made + 3600 - time.time())))
             self["us-east"].extra["DATABASE_URL"] = server.create("us-east")
             server.load(os.path.join(self["us-east"].directory, "dump.sql"), "us-east")
             if start:
@@ -99,8 +100,8 @@ def write_others(cluster):
     assert first.call("POST", "/events", REPEATED, headers={"Idempotency-Key": "kept"}).status == 201
 
 
-def answers(node):
-    paths = ["/conflicts?limit=1000", "/events?limit=1000"]
+def answers(node, more):
+    paths = ["/conflicts?limit=1000", "/events?limit=1000", *more]
     for type in TYPES:
         page = ask(node, f"/state/{type}?limit=500")["body"]
         for item in page["items"]:
@@ -110,16 +111,19 @@ def answers(node):
     return {path: ask(node, path) for path in paths}
 
 
-def make(program, path):
+def make(release, program):
+    path = release.folder / "cluster.tar.gz"
     with Postgres() as server, Cluster(program, regions=REGIONS, start=False, GS_ADVERTISE_ADDR="off") as cluster:
         cluster["us-east"].extra["DATABASE_URL"] = server.create("us-east")
         cluster.start()
         cluster.wait_linked()
         write_players(cluster)
         write_others(cluster)
+        more = write_features(release, cluster)
+        time.sleep(SETTLE_SECONDS)
         cluster.wait_converged()
         wait_for("all is projected", lambda: ask(cluster["us-east"], "/events/player/ada?limit=1")["status"] == 200)
-        expected = {node.region: answers(node) for node in cluster}
+        expected = {node.region: answers(node, more) for node in cluster}
         vector = cluster["eu-west"].status()["vector"]
         for node in cluster:
             node.stop(signal.SIGTERM)
@@ -137,6 +141,6 @@ def make(program, path):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) != 3 or sys.argv[1] not in BY_VERSION:
         sys.exit(__doc__)
-    make(sys.argv[1], sys.argv[2])
+    make(BY_VERSION[sys.argv[1]], sys.argv[2])

@@ -2,14 +2,15 @@
 
 usage: test_released.py GLOBALSTATE
 """
-import os
 import signal
 import sys
 import unittest
 
-from released import DATA, REPEATED, Released, ask, op, patch  # adds tests/support to the path
+from features import features_of
+from released import REPEATED, Released, ask, op, patch
 from support.cluster import assert_equal_digests, wait_for
 from support.postgres import Postgres
+from support.releases import RELEASES
 
 PROGRAM = sys.argv.pop(1)
 FEED = "/events?limit=1000"
@@ -75,11 +76,13 @@ class ReleasedData(unittest.TestCase):
         self.assertEqual(done.returncode, 0, f"{node.region}: {done.stdout}{done.stderr}")
 
     def test_all_versions(self):
-        versions = [name for name in sorted(os.listdir(DATA)) if os.path.isdir(os.path.join(DATA, name))]
-        self.assertIn("4ab509e", versions)
-        for version in versions:
-            with self.subTest(version), Postgres() as server, Released(PROGRAM, server, version) as cluster:
+        for release in RELEASES:
+            with self.subTest(release), Postgres() as server, Released(PROGRAM, server, release.commit) as cluster:
                 self.check_answers(cluster)
+                cluster.wait_linked()
+                for feature in features_of(release, cluster):
+                    with self.subTest(release, feature=type(feature).__name__):
+                        feature.check(self)
                 self.check_writes(cluster)
                 wait_for("the log's events are in PostgreSQL", lambda: server.query(
                     "SELECT (SELECT max(position) FROM global_state.delta_log) = position FROM "

@@ -1,0 +1,278 @@
+"""What a game can store with each release after 0.1, and how that data must behave in every later version.
+
+Each feature is written by a released program, and checked after the upgrade. Archives are never written again, so do
+not change what a feature writes: add another feature, with the release that introduces it.
+"""
+import unittest
+from typing import Any
+
+from support.builders import assign, increment, op
+from support.cluster import Cluster
+from support.http_client import token
+from support.players import player, succeed
+from support.releases import Release
+from support.waits import wait_for_progress
+
+WAIT = {"Wait": "10000"}  # for homes and rights that another region holds
+YEAR = 365 * 86400
+
+
+class Feature:
+    since = "0.2.0"
+    schemas: dict[str, Any] = {}
+    reads: tuple[str, ...] = ()  # paths whose responses must stay as they were
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.eu, self.us = cluster, cluster["eu-west"], cluster["us-east"]
+
+    def write(self) -> None:
+        raise NotImplementedError
+
+    def check(self, test: unittest.TestCase) -> None:
+        """Makes requests whose outcome depends on the stored data. It runs once, after the `reads` were compared."""
+        raise NotImplementedError
+
+    def rejected(self, test: unittest.TestCase, code: str, aggregate: str, *ops: Any) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.patch(aggregate, *ops, headers=WAIT).json.get("code"), code, (node.region, ops))
+
+
+class Rules(Feature):
+    schemas = {"knight": {
+        "closed": True, "check": "function check(before, after) if (after.xp or 0) > 99 then return 'too much' end end",
+        "fields": {"/name": {"type": "register", "was": "/nick"}, "/xp": {"type": "counter"},
+                   "/items": {"type": "set", "maxSize": 1},
+                   "/quest": {"type": "register", "transitions": {"": ["open"], "open": ["done"]}}}}}
+    reads = ("/state/knight/ada", "/events/knight/ada")
+
+    def write(self) -> None:
+        self.eu.write("knight/ada", assign("/nick", "Adá"), op("add", "/items", value="axe"), assign("/quest", "open"))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for one in (increment("/xp", 100), op("add", "/items", value="bow"), assign("/rank", 1), assign("/quest", "x")):
+            self.rejected(test, "rule_violated", "knight/ada", one)
+        test.assertEqual(self.us.write("knight/ada", assign("/name", "A"), assign("/quest", "done")).json["state"],
+                         {"name": "A", "nick": "A", "items": ["axe"], "quest": "done"})
+
+
+class Grants(Feature):
+    schemas = {"wallet": {"fields": {"/gold": {"type": "bounded_counter", "min": 0, "initial": 100}}}}
+    reads = ("/state/wallet/ada",)
+    reward = (increment("/gold", 10, once="daily"), increment("/xp", 3, once="quest"))
+
+    def write(self) -> None:
+        self.eu.write("wallet/ada", *self.reward)
+        self.cluster.wait_converged()
+        self.us.write("wallet/ada", increment("/gold", -30), headers=WAIT)
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.write("wallet/ada", *self.reward).json["state"], {"gold": 80, "xp": 3})
+        self.us.write("wallet/ada", increment("/gold", -80), headers=WAIT)
+        self.cluster.wait_converged()
+        self.rejected(test, "insufficient_rights", "wallet/ada", increment("/gold", -1))
+
+
+class Homes(Feature):
+    schemas = {"relic": {"writes": "home"}}
+    reads = ("/state/relic",)
+    claim = (op("require", "/owner", exists=False), assign("/owner", "ada"))
+
+    def write(self) -> None:
+        self.us.write("relic/taken", *self.claim, headers=WAIT)
+        self.eu.write("relic/free", assign("/price", 5), headers=WAIT)
+
+    def check(self, test: unittest.TestCase) -> None:
+        test.assertEqual(self.us.write("relic/free", *self.claim, headers=WAIT).json["home"]["region"], "us-east")
+        for name in ("taken", "free"):
+            self.rejected(test, "guard_failed", "relic/" + name, *self.claim)
+
+
+class LargePlayers(Feature):
+    """Players of about 7 and 70 KB."""
+    schemas = {"hero": {"fields": {"/bag/*/count": {"type": "counter"}, "/stats/*": {"type": "counter"},
+                                   "/xp": {"type": "counter"}, "/friends": {"type": "set"}}}}
+    sizes = {"hero/typical": 200, "hero/hoarder": 2000}
+    reads = ("/state/hero", "/state/hero/typical?atVersion=1")
+    purchase = (increment("/bag/i0007/count"), increment("/xp", 10))
+
+    def write(self) -> None:
+        for name, size in self.sizes.items():
+            succeed(self.eu.call("PUT", "/state/" + name, {
+                "name": name, "xp": 0, "bag": {f"i{n:04}": {"count": 1, "level": n % 5} for n in range(size)},
+                "quests": {f"quest-{n}": "done" for n in range(30)}, "stats": {f"stat-{n}": n for n in range(20)},
+                "friends": [f"p{n * 37}" for n in range(20)]}))
+            self.cluster.wait_converged()
+            self.us.write(name, *self.purchase, op("unset", "/bag/i0000"), op("remove", "/friends", value="p0"))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for name in self.sizes:
+            wanted = self.eu.state(name)
+            for node in self.cluster:
+                node.write(name, *self.purchase)
+                wanted["xp"] += 10
+                wanted["bag"]["i0007"]["count"] += 1
+            self.cluster.wait_converged()
+            for node in self.cluster:
+                test.assertEqual(node.state(name), wanted)
+
+
+class Seasons(Feature):
+    """The leaderboard is large enough to be stored and hashed in parts."""
+    entries = "/state/ladder/main/entries?path=/board"
+    reads = (entries + "&top=5", entries + "&around=p77&n=5", entries + "&from=4490")
+
+    def write(self) -> None:
+        self.eu.write("ladder/main", op("score", "/board", member="winner", to=7))
+        self.eu.write("ladder/main", op("reset", "/board", season=2))
+        for first in range(0, 4500, 250):
+            self.eu.write("ladder/main", *(op("score", "/board", member=f"p{n}", to=n % 50)
+                                           for n in range(first, first + 250)))
+
+    def check(self, test: unittest.TestCase) -> None:
+        self.us.write("ladder/main", op("reset", "/board", season=2), op("score", "/board", member="p1", by=99))
+        self.cluster.wait_converged()
+        for node in self.cluster:
+            for query, total, member, score in (("&top=1", 4500, "p1", 100), ("&season=0", 1, "winner", 7)):
+                page = node.call("GET", self.entries + query).json
+                test.assertEqual((page["total"], page["entries"]),
+                                 (total, [{"rank": 1, "member": member, "score": score}]))
+
+
+class Indexes(Feature):
+    schemas = {"offer": {"fields": {"/price": {"type": "register", "index": True}}, "public": {"maxAgeSeconds": 5}}}
+    search = "/state/offer?where=/price:lte:20&order=-/price"
+    reads = (search, "/public/offer/o10", "/history?eventType=listed")
+
+    def write(self) -> None:
+        for price in (10, 20, 30):
+            self.us.write(f"offer/o{price}", assign("/price", price), eventType="listed")
+
+    def check(self, test: unittest.TestCase) -> None:
+        self.eu.write("offer/o30", assign("/price", 15))
+        self.cluster.wait_converged()
+        for node in self.cluster:
+            test.assertEqual([item["aggregateId"] for item in node.call("GET", self.search).json["items"]],
+                             ["o20", "o30", "o10"])
+
+
+class Lifetimes(Feature):
+    schemas = {"presence": {"lifetime": {"kind": "volatile", "ttlSeconds": 600}}}
+    reads = ("/state/boost/long", "/state/boost/short")
+
+    def write(self) -> None:
+        for name, seconds in (("long", YEAR), ("short", 1)):
+            self.eu.write("boost/" + name, assign("/factor", 2), op("expire", inSeconds=seconds))
+        wait_for_progress("the deletion", lambda: len(self.eu.call("GET", "/events/boost/short").json["events"]) > 1)
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertIn("expiresAt", node.write("boost/long", assign("/factor", 3)).json)
+            node.write("presence/ada", assign("/zone", 1))
+            test.assertEqual(node.call("GET", "/events/presence/ada").json["code"], "volatile_type")
+
+
+class Subscriptions(Feature):
+    """Each region has a subscription of its own, with one processed and one pending event."""
+
+    def take(self, node: Any) -> list[str]:
+        queue = "/subscriptions/" + node.region
+        taken = succeed(node.call("POST", queue + "/take", {"limit": 100, "waitMs": 10000})).json
+        succeed(node.call("POST", queue + "/done", {"lease": taken["lease"]}))
+        return [event["eventType"] for event in taken["events"]]
+
+    def write(self) -> None:
+        for node in (self.eu, self.us):
+            succeed(node.call("PUT", "/subscriptions/" + node.region, {"types": [node.region]}))
+            node.write(node.region + "/letter", increment("/n"), eventType="processed")
+            assert self.take(node) == ["processed"]
+            node.write(node.region + "/letter", increment("/n"), eventType="pending")
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in (self.eu, self.us):
+            test.assertEqual(self.take(node), ["pending"])
+
+
+class Bans(Feature):
+    def write(self) -> None:
+        succeed(self.eu.call("POST", "/subjects/cheater/ban", {"reason": "duplicated gold"}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual([node.call("GET", "/state/knight/ada", bearer=token(subject, "state:read")).status
+                              for subject in ("cheater", "honest")], [403, 200])
+
+
+class Chat(Feature):
+    since = "0.3.0"
+    schemas = {"hall": {"fields": {"/chat": {"type": "log", "keep": 3}, "/members": {"type": "set"}}, "access": {
+        "read": ["/members"], "write": {"/chat": {"who": ["/members"], "ops": ["append"]}}}}}
+    entries = "/state/hall/red/entries?path=/chat"
+    reads = (entries, "/events/hall/red")
+
+    def write(self) -> None:
+        self.eu.write("hall/red", op("add", "/members", value="ada"))
+        for line in "abcd":
+            self.eu.write("hall/red", op("append", "/chat", value=line), bearer=player("ada"))
+
+    def check(self, test: unittest.TestCase) -> None:
+        self.us.write("hall/red", op("append", "/chat", value="e"), bearer=player("ada"))
+        self.cluster.wait_converged()
+        for node in self.cluster:
+            page = node.call("GET", self.entries, bearer=player("ada")).json
+            test.assertEqual([entry["value"] for entry in page["entries"]], ["c", "d", "e"])
+            test.assertEqual(node.call("GET", self.entries, bearer=player("bob")).status, 403)
+
+
+class BestScoresAndNamedChanges(Feature):
+    since = "0.3.0"
+    reads = ("/state/race/one",)
+
+    def finish(self, node: Any, points: int, seconds: int) -> Any:
+        node.write("race/one", op("score", "/best", member="ada", max=points),
+                   op("score", "/fastest", member="ada", min=seconds))
+        return node.write("race/one", increment("/prizes"), once="first finish").json["state"]
+
+    def write(self) -> None:
+        self.finish(self.eu, 10, 60)
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.state("race/one"), self.finish(node, 9, 61))
+
+
+class Erasures(Feature):
+    since = "0.3.0"
+    schemas = {"profile": {"personal": True}}
+    reads = ("/state/profile/ada", "/state/profile/ada?atVersion=1", "/events/profile/ada", "/state/profile/bob")
+
+    def write(self) -> None:
+        for name in ("ada", "bob"):
+            for node in self.cluster:
+                node.write("profile/" + name, assign("/mail/" + node.region, name + "@example.com"))
+        self.cluster.wait_converged()
+        succeed(self.eu.call("POST", "/state/profile/bob/erase", {"reason": "request"}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        succeed(self.us.call("POST", "/state/profile/ada/erase", {"reason": "request"}))
+        self.cluster.wait_converged()
+        for name in ("ada", "bob"):
+            self.rejected(test, "erased", "profile/" + name, assign("/mail", "back"))
+
+
+def features_of(release: Release, cluster: Cluster) -> list[Feature]:
+    return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
+
+
+def write_features(release: Release, cluster: Cluster) -> list[str]:
+    """Returns the paths whose responses must stay as they are."""
+    paths = []
+    for feature in features_of(release, cluster):
+        for name, schema in feature.schemas.items():
+            succeed(feature.eu.call("PUT", "/schema/" + name, schema))
+            paths.append("/schema/" + name)
+        cluster.wait_converged()
+        feature.write()
+        paths += feature.reads
+    cluster.wait_converged()
+    return paths

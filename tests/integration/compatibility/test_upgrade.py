@@ -1,0 +1,158 @@
+"""The previous release and the current program in one cluster: a rolling upgrade under writes, and snapshots.
+
+usage: test_upgrade.py GLOBALSTATE FOLDER [TEST...]
+
+The previous release is built from git history in FOLDER, unless the variable PREVIOUS_GLOBALSTATE names its program.
+"""
+import contextlib
+import os
+import shutil
+import subprocess
+import sys
+import threading
+import time
+import unittest
+from pathlib import Path
+
+from features import LargePlayers, features_of, write_features
+from released import write_others, write_players
+from support import builders
+from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
+from support.postgres import Postgres
+from support.releases import RELEASES, ROOT, VERSION
+from support.waits import wait_for
+from support.writers import Writer, Writers
+
+PROGRAM, FOLDER = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+PREVIOUS = [release for release in RELEASES if release.version != VERSION][-1]
+
+
+def build_previous():
+    source = Path(FOLDER, PREVIOUS.commit)
+    if not (source / "build/build.ninja").exists():
+        archive = subprocess.run(["git", "-c", "safe.directory=*", "-C", ROOT, "archive", PREVIOUS.commit],
+                                 stdout=subprocess.PIPE)
+        if archive.returncode != 0:
+            raise AssertionError(f"commit {PREVIOUS.commit} is missing: fetch the history, or set PREVIOUS_GLOBALSTATE")
+        source.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["tar", "-x"], cwd=source, input=archive.stdout, check=True)
+        subprocess.run(["meson", "setup", "-Dtests=false", "-Dbuildtype=plain", "build"], cwd=source, check=True)
+    subprocess.run(["ninja", "-j2", "-C", "build", "node/cli/globalstate"], cwd=source, check=True)
+    return source / "build/node/cli/globalstate"
+
+
+class UpgradableNode(Node):
+    is_upgraded = False
+
+    def command(self):
+        *guard, previous, serve = super().command()
+        return [*guard, PROGRAM if self.is_upgraded else previous, serve]
+
+    def upgrade(self):
+        self.stop()
+        self.is_upgraded = True
+        self.start()
+
+
+class Buyer(Writer):
+    """Each event also changes the large players. The writer pauses while the test holds its `turn`."""
+
+    def __init__(self, node):
+        super().__init__(node, node.region)
+        self.turn = threading.Lock()
+
+    def event(self, number):
+        event = super().event(number)
+        event["changes"] += [builders.change(name, *LargePlayers.purchase) for name in LargePlayers.sizes]
+        return event
+
+    def write_one(self):
+        with self.turn:
+            super().write_one()
+        time.sleep(0.02)
+
+
+class Upgrade(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.previous = str(os.environ.get("PREVIOUS_GLOBALSTATE") or build_previous())
+
+    def start(self, server=None, **settings):
+        """A cluster of the previous release, with data of all its features."""
+        cluster = self.enterContext(Cluster(self.previous, start=False, node_type=UpgradableNode, **settings))
+        for node in cluster:
+            node.extra["DATABASE_URL"] = server and server.create(node.region)
+        cluster.start()
+        cluster.wait_linked()
+        write_players(cluster)
+        write_others(cluster)
+        write_features(PREVIOUS, cluster)
+        return cluster
+
+    def compare(self, cluster):
+        cluster.wait_converged()
+        assert_equal_digests(*cluster)
+        states = [node.states("hero", "ladder", "player") for node in cluster]
+        self.assertTrue(all(one == states[0] for one in states), "the regions show different states")
+        for node in cluster:
+            self.assertEqual(node.call("GET", "/health").json["version"] == VERSION, node.is_upgraded)
+            self.assertEqual(node.call("GET", "/quarantine").json["items"], [])
+            self.assertEqual(node.metric("gs_verify_differing_total"), 0)
+
+    def check_features(self, cluster):
+        for feature in features_of(PREVIOUS, cluster):
+            with self.subTest(type(feature).__name__):
+                feature.check(self)
+        self.compare(cluster)
+
+    def roll(self, server):
+        cluster = self.start(server)
+        writers = Writers(cluster)
+        writers.writers = {node.region: Buyer(node) for node in cluster}
+        with writers:
+            for node in cluster:
+                writers.wait_progress(writes=10)
+                node.upgrade()
+                writers.wait_progress(writes=30)
+                with contextlib.ExitStack() as pause:
+                    for writer in writers.writers.values():
+                        pause.enter_context(writer.turn)
+                    self.compare(cluster)
+        for node in cluster:  # each now loads what the current program has stored
+            node.stop()
+            store = node.extra["DATABASE_URL"] or f"sqlite:{node.directory}/data/globalstate.db"
+            subprocess.run([PROGRAM, "verify", "--store", store, "--trust", cluster.trust_file], check=True)
+            node.start()
+        cluster.wait_linked()
+        self.compare(cluster)
+        writers.check(self)
+        for name in LargePlayers.sizes:
+            self.assertEqual(cluster[REGIONS[0]].state(name)["xp"], 10 * (1 + sum(writers.counts().values())))
+        self.check_features(cluster)
+
+    def test_rolling_upgrade_on_sqlite(self):
+        self.roll(None)
+
+    def test_rolling_upgrade_on_postgresql(self):
+        self.roll(self.enterContext(Postgres()))
+
+    def test_features_and_snapshots_between_versions(self):
+        cluster = self.start(regions=REGIONS[:2])
+        cluster[REGIONS[0]].upgrade()
+        cluster.wait_linked()
+        self.check_features(cluster)
+        for _ in range(20):  # a node takes a snapshot only if the log is larger
+            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
+            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
+        cluster.wait_converged()
+        for node in cluster:
+            node.stop()
+            shutil.rmtree(Path(node.directory, "data"))
+            node.start()
+            cluster.wait_converged(120)
+            self.compare(cluster)
+            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
