@@ -1,6 +1,6 @@
 """Runs tests as an ordinary Debian user would: without root, with that user's PATH, and in a path with a space.
 
-usage: unprivileged.py BUILD [TEST...]     TEST is a Meson test's name, optionally followed by ":" and one of its cases
+usage: unprivileged.py BUILD [TEST...]     TEST is a Meson test's name, optionally followed by ":CASE" for each case
 
 The sources and the programs that the tests need are copied, because the user may be unable to read the originals.
 Root runs the tests as `nobody`. A test must pass, or be skipped with a reason. The default selection is short. It
@@ -22,7 +22,7 @@ from runner.record import Test
 
 ROOT = Path(__file__).resolve().parents[2]
 USER_PATH = "/usr/bin:/bin"
-SELECTION = ["page_readme", "page_queries", "cli:Settings.test_real_time_is_not_allowed",
+SELECTION = ["page_readme", "page_queries", "cli:Settings.test_real_time_is_not_allowed:Life.test_real_time",
              "redis_health:RedisHealth.test_tls_through_haproxy",
              "chaos", "containers"]
 

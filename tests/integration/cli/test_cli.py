@@ -462,6 +462,8 @@ class Life(Cli):
         self.node.start()
         self.assertNotIn(os.SCHED_RR, policies())
         self.node.stop()
+        if os.geteuid() != 0:
+            self.skipTest("real-time scheduling needs root")
         self.node.extra.update(GS_SCHEDULING="realtime")
         self.node.start()
         self.assertEqual(self.node.call("PATCH", "/state/t/x", WRITE).status, 200)
