@@ -360,8 +360,12 @@ async function operator() {
   await fewerRights();
 }
 
-for (const group of [support, presentation, operator, large, longList, byTheStream, inTrouble, standby]) {
-  if (only.length === 0 || only.includes(group.name)) await group().catch(fail);
+async function run(...groups) {
+  for (const group of groups) if (only.length === 0 || only.includes(group.name)) await group().catch(fail);
 }
+
+await run(support, presentation, operator);
+await tell("end writes"); // The other groups do not use the three regions.
+await run(large, longList, byTheStream, inTrouble, standby);
 await browser.close();
 process.exit(0);

@@ -57,7 +57,7 @@ def with_standby(browser):
             reply("done")
 
 
-def answer(cluster, network, browser):
+def answer(cluster, network, browser, end_writes):
     """Does what the browser's script asks for, until it ends."""
     troubled = None
     for line in browser.stdout:
@@ -70,6 +70,8 @@ def answer(cluster, network, browser):
             network.heal()
         elif line in ("forked\n", "ahead\n"):
             troubled = getattr(scenes, line.strip())(PROGRAM)
+        elif line == "end writes\n":
+            end_writes()
         elif line == "standby\n":
             with_standby(browser)
         elif line == "over\n":
@@ -114,6 +116,11 @@ def main():
         players = [threading.Thread(target=target, args=(cluster, over)) for target in (play, scenes.battles)]
         for player in players:
             player.start()
+
+        def end_writes():
+            assert all(player.is_alive() for player in players), "the writes have stopped"
+            over.set()
+
         try:
             lasting = {"exp": int(time.time()) + 3600}
             question = {"node": f"http://127.0.0.1:{cluster['eu-west'].http_port}", "shots": shots,
@@ -128,8 +135,7 @@ def main():
                         "watcher": token("watcher", "state:read sync:read", **lasting)}
             with subprocess.Popen(["node", "dashboard.mjs", json.dumps(question)], cwd=FOLDER, text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE) as browser:
-                status = answer(cluster, network, browser)
-            assert all(player.is_alive() for player in players), "the writes have stopped"
+                status = answer(cluster, network, browser, end_writes)
         finally:
             over.set()
             for player in players:

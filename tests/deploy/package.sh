@@ -165,6 +165,7 @@ in_copy() {
 namespaces=(unshare --mount --net --pid --fork --kill-child)
 packages=$(mktemp -d)
 trap 'rm -rf "$home" "$packages"' EXIT
+export DPKG_DEB_COMPRESSOR_LEVEL=0 # The default level takes most of the CPU time of building a package.
 for version in 0.0.1 0.0.2; do
     made=$("$source/deploy/package.sh" --binary "$program" --version "$version" "$packages")
     [[ -s $made ]] || fail "package.sh made nothing: $made"
