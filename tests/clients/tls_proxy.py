@@ -1,8 +1,8 @@
 """HAProxy with deploy/haproxy.cfg and a self-signed certificate, in front of one node."""
 import http.client, os, pathlib, ssl, subprocess, tempfile
 
-from support.cluster import wait_for
 from support.ports import free_port
+from support.waits import wait_for_progress
 
 CONFIGURATION = pathlib.Path(__file__).resolve().parents[2] / "deploy/haproxy.cfg"
 
@@ -23,7 +23,7 @@ class TlsProxy:
         self.process = test.enterContext(subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "haproxy", "-f", CONFIGURATION], env=settings))
         test.addCleanup(self.process.kill)
-        wait_for("the proxy", self.serves, 120)
+        wait_for_progress("the proxy", self.serves, 120)
 
     def serves(self):
         assert self.process.poll() is None, "the proxy has exited"

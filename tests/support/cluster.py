@@ -22,6 +22,7 @@ from support.waits import wait_for, wait_for_progress  # noqa: F401 (tests impor
 REGIONS = ("eu-west", "us-east", "ap-south")
 READY_SECONDS = 30
 STOP_SECONDS = 15
+STATUS_AFTER = {signal.SIGTERM: 0, signal.SIGINT: 0, signal.SIGKILL: -signal.SIGKILL}
 # ThreadSanitizer and friends make one line of text per finding; a clean node writes none of these.
 SANITIZER_MARKS = ("ERROR: AddressSanitizer", "ERROR: LeakSanitizer", "runtime error:", "WARNING: ThreadSanitizer")
 
@@ -59,7 +60,7 @@ class Node:
         self.key_file = os.path.join(self.directory, "key")
         self.log_path = os.path.join(self.directory, "node.log")
         self.seeds, self.extra, self.process, self.starts = [], {}, None, 0
-        self.is_stopping = False  # the test has told the process to exit
+        self.requested = ()  # the exit statuses that the signals of the test explain
         os.makedirs(self.directory)
         self.trust_line = cluster.run("keygen", "--region", region, "--out", self.key_file).stdout.strip()
 
@@ -94,7 +95,7 @@ class Node:
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(), env=self.environment(), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
-        _running[self.process], self.is_stopping = self, False
+        _running[self.process], self.requested = self, ()
         self.starts += 1
         if wait:
             self.wait_ready()
@@ -118,19 +119,21 @@ class Node:
             raise AssertionError(f"{self.region} ended with {self.process.returncode}: {self.log()[-2000:]}")
 
     def send_signal(self, number):
-        self.is_stopping |= number in (signal.SIGTERM, signal.SIGINT)
+        if number in STATUS_AFTER and self.alive():
+            self.requested += (STATUS_AFTER[number],)
         self.process.send_signal(number)
 
     def wait(self, seconds=STOP_SECONDS, expected=(0, 1, 2)):
         """Waits for an exit that the test expects, and returns its status for the test to check.
 
-        Any other status, such as that of a crash, fails the test, and so does a sanitizer report in the log."""
+        A status that is neither `expected` nor requested by a signal fails the test, and so does a sanitizer report.
+        """
         status = self.process.wait(seconds)
         del _running[self.process]
         self.process = None
         log = self.log()
         has_report = any(mark in log for mark in SANITIZER_MARKS)
-        if has_report or status not in expected:
+        if has_report or status not in (*expected, *self.requested):
             reason = f"{self.region} ended with {'a sanitizer report' if has_report else status}"
             failures.record(reason, log.split("Shadow bytes")[0][-8000:])
             raise AssertionError(reason)
@@ -139,20 +142,13 @@ class Node:
     def kill(self):
         """kill -9. The test fails if the node has already exited by itself."""
         if self.process is not None:
-            expected = [0] if self.is_stopping else []
-            if self.alive():
-                expected.append(-signal.SIGKILL)
-                self.process.kill()
-            self.wait(None, expected)
+            self.send_signal(signal.SIGKILL)
+            self.wait(None, expected=())
 
     def stop(self, number=signal.SIGTERM):
         """Sends a signal and waits for the exit. Unless the signal is SIGKILL, the node must shut down cleanly."""
-        if number == signal.SIGKILL:
-            expected = [-signal.SIGKILL]
-        else:
-            expected = [0] if self.alive() or self.is_stopping else []
         self.send_signal(number)
-        return self.wait(expected=expected)
+        return self.wait(expected=())
 
     def log(self):
         if not os.path.exists(self.log_path):
@@ -364,7 +360,7 @@ class Cluster:
     def wait_converged(self, seconds=30):
         """Equal vectors in all running regions, which include the feature level and the members that each declares."""
         def agree():
-            _kill(node for node in self if not node.alive() and not node.is_stopping)  # reports a crashed node
+            _kill(node for node in self if not node.alive() and not node.requested)  # reports a crashed node
             answers = [node.call("GET", "/cluster") for node in self if node.alive()]
             if any(answer.status == 503 for answer in answers):  # for example, while a snapshot is installed
                 return False

@@ -9,7 +9,7 @@ import os
 import re
 
 from support.cluster import Cluster, Node
-from support.waits import wait_for
+from support.waits import wait_for_progress
 
 ROUNDS, REQUESTS = 5, 20
 # A request to this route makes callgrind write the counts since the previous one.
@@ -82,7 +82,7 @@ class Profiler:
         self.call("GET", MARKER)
         self.marks += 1
         path = f"{self.profiles}.{self.marks}"
-        wait_for("callgrind's profile", lambda: is_complete(path), 120)
+        wait_for_progress("callgrind's profile", lambda: is_complete(path), 120)
         return path
 
     def measure(self, *request):

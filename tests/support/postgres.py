@@ -12,7 +12,7 @@ its process id, and ended by the kernel when this process dies.
 import atexit, glob, os, pwd, shutil, signal, subprocess, sys, tempfile, time
 
 from support.ports import free_port
-from support.waits import wait_for
+from support.waits import wait_for_progress
 
 START_SECONDS = 60
 _running = []
@@ -152,7 +152,7 @@ class Postgres:
             self.process = None
             # After kill -9 its children end by themselves, and a new server does not start until they have.
             if number == signal.SIGKILL:
-                wait_for("the server's children end", lambda: children.isdisjoint(running_processes()), 60)
+                wait_for_progress("the server's children end", lambda: children.isdisjoint(running_processes()), 60)
 
     def restart(self, number=signal.SIGQUIT):
         self.stop(number)

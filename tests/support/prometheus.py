@@ -10,7 +10,8 @@ import urllib.request
 
 import yaml
 
-from support.cluster import free_port, wait_for
+from support.cluster import free_port
+from support.waits import wait_for_progress
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / "deploy"
 # These alerts depend on the machine that runs the test.
@@ -50,7 +51,7 @@ class Prometheus:
                 [*guard, "prometheus", f"--config.file={self.folder / 'prometheus.yml'}",
                  f"--storage.tsdb.path={self.folder / 'data'}", f"--web.listen-address=127.0.0.1:{self.port}"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_for(lambda: f"Prometheus is ready: {self.log()}", self.ready)
+        wait_for_progress(lambda: f"Prometheus is ready: {self.log()}", self.ready)
         return self
 
     def __exit__(self, *_):

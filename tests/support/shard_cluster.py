@@ -8,7 +8,7 @@ One token serves all shards. A router serves HTTP and /stream on the same port.
 """
 import contextlib, itertools, os, pathlib, signal, subprocess, tempfile, zlib
 
-from support.cluster import REGIONS, Client, Cluster, free_port, wait_for
+from support.cluster import REGIONS, Client, Cluster, free_port
 from support.waits import wait_for_progress
 
 GENERATOR = pathlib.Path(__file__).resolve().parents[2] / "deploy/router.sh"
@@ -63,7 +63,7 @@ class Router:
         """Returns when HAProxy logs `until`; by default, when the previous process has exited."""
         start = len(self.log())
         self.configure(addresses)
-        wait_for("the router accepts a reload", self.handles_reloads, PATIENCE)
+        wait_for_progress("the router accepts a reload", self.handles_reloads, PATIENCE)
         self.process.send_signal(signal.SIGUSR2)
         self.wait_logged("Loading success", start)
         self.wait_logged(until, start)
@@ -80,7 +80,7 @@ class Router:
         def is_logged():
             assert self.process.poll() is None, f"the router has exited: {self.log()[-2000:]}"
             return text in self.log()[start:]
-        wait_for(lambda: f"the router logs {text}: {self.log()[-2000:]}", is_logged, PATIENCE)
+        wait_for_progress(lambda: f"the router logs {text}: {self.log()[-2000:]}", is_logged, PATIENCE)
 
     def client(self, bearer=None, timeout=PATIENCE):
         return Client(self.port, bearer, timeout)

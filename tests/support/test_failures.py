@@ -33,6 +33,7 @@ class Programs(unittest.TestCase):
 
     def test_exits_that_the_test_requests_pass(self):
         done = self.run_program("node.kill(); node.start(); node.stop(); node.start()\n"
+                                "node.send_signal(signal.SIGKILL); node.wait(); node.start()\n"
                                 "node.send_signal(signal.SIGTERM); node.process.wait(); cluster.close()")
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 

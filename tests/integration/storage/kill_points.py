@@ -134,7 +134,8 @@ class Run:
             self.check_ours(client)
             self.live(client, point)
             self.missed[point] += 1
-            self.node.stop(9)  # it may have reached the failpoint by now
+            self.node.send_signal(9)
+            self.node.wait(expected=[-9])  # it may have reached the failpoint by now
         except Died:
             self.node.wait(expected=[-9])
             self.deaths[point] += 1
