@@ -64,6 +64,7 @@ crdt_lib = static_library(
     'list/point_index.c',
     'list/sequence.c',
     'list/tree.c',
+    'packed/members.c',
     'packed/pack.c',
     'packed/packer.c',
     'packed/pages.c',

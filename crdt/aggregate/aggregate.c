@@ -67,7 +67,22 @@ int gs_aggregate_join(struct gs_aggregate *aggregate, const struct gs_aggregate 
     return error;
 }
 
+/* A join would unpack the original. */
+static struct gs_aggregate *clone_packed(const struct gs_aggregate *aggregate, const struct gs_memory *memory) {
+    struct gs_memory temporary = gs_memory_like(&aggregate->memory);
+    struct gs_buffer bytes = {.memory = &temporary};
+    struct gs_aggregate *clone = NULL;
+    if (gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &bytes) == 0) {
+        (void)gs_aggregate_decode(bytes.bytes, bytes.length, memory, &clone);
+    }
+    gs_buffer_close(&bytes);
+    return clone;
+}
+
 struct gs_aggregate *gs_aggregate_clone(const struct gs_aggregate *aggregate, const struct gs_memory *memory) {
+    if (gs_aggregate_is_packed(aggregate)) {
+        return clone_packed(aggregate, memory ? memory : &aggregate->memory);
+    }
     struct gs_aggregate *clone = gs_aggregate_new(memory ? memory : &aggregate->memory);
     if (clone && gs_aggregate_join(clone, aggregate) != 0) {
         gs_aggregate_free(clone);

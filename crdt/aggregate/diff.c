@@ -1,6 +1,7 @@
 #include "crdt/aggregate/impl.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
+#include "crdt/packed/members.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
@@ -9,6 +10,7 @@ struct diffing {
     struct gs_op_list list;
     struct gs_op_list surplus; /* goes last, so that no map vanishes before its new members are there */
     struct gs_problem *problem;
+    struct gs_buffer json; /* scratch */
 };
 
 static int fail(struct diffing *diffing, int code, const struct gs_path *path, const char *message) {
@@ -72,6 +74,21 @@ static int diff_name(struct diffing *diffing, const struct gs_field *field, stru
                  : gs_op_list_push(&diffing->list, GS_OP_SET, &below, *value);
 }
 
+/* The current member has the name `key`. A packed one stays packed if it shows the wanted value. */
+static int diff_member(struct diffing *diffing, const struct gs_map_members *members, struct gs_slice key,
+                       struct gs_slice value, const struct gs_path *path) {
+    struct gs_buffer *json = &diffing->json;
+    if (members->field) {
+        return diff_name(diffing, members->field, key, &value, path);
+    }
+    json->length = 0;
+    gs_json_write(value, json);
+    if (json->failed == 0 && gs_slice_compare(gs_slice_make(json->bytes, json->length), members->json) == 0) {
+        return 0;
+    }
+    return diff_name(diffing, gs_map_members_unpack(members), key, &value, path);
+}
+
 /* Both sides are sorted by name: one pass. */
 static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struct gs_slice object,
                     const struct gs_path *path) {
@@ -79,7 +96,8 @@ static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struc
     gs_reader_init(&reader, object.bytes, object.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t left = gs_read_map(&reader, UINT32_MAX);
-    struct gs_field *field = gs_level_next_shown(map, NULL, path->depth);
+    struct gs_map_members members = gs_map_members_begin(map, path->depth == 0);
+    bool has_member = gs_map_members_next(&members);
     struct gs_slice key = {0};
     struct gs_slice value = {0};
     bool has_key = false;
@@ -87,9 +105,9 @@ static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struc
         return gs_op_list_push(&diffing->list, GS_OP_SET, path, object); /* all at once */
     }
     /* Also where it has presence: the ops may be for a later state, in which somebody has unset it. */
-    bool empties = left == 0 && (field || map->presence.count == 0) && reader.error == 0;
+    bool empties = left == 0 && (has_member || map->presence.count == 0) && reader.error == 0;
     int error = empties ? gs_op_list_push(&diffing->list, GS_OP_MAKE_MAP, path, (struct gs_slice){0}) : 0;
-    while (error == 0 && (field || has_key || left > 0)) {
+    while (error == 0 && (has_member || has_key || left > 0)) {
         if (!has_key && left > 0) {
             key = gs_read_str(&reader, SIZE_MAX);
             value = gs_read_nested(&reader);
@@ -99,10 +117,11 @@ static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struc
         if (reader.error != 0) {
             return fail(diffing, GS_EINVAL, path, "the document is not a canonical value");
         }
-        int order = !has_key ? -1 : !field ? 1 : gs_slice_compare(gs_field_name(field), key);
-        error = diff_name(diffing, order <= 0 ? field : NULL, order < 0 ? gs_field_name(field) : key,
-                          order >= 0 ? &value : NULL, path);
-        field = order <= 0 ? gs_level_next_shown(map, field, path->depth) : field;
+        int order = !has_key ? -1 : !has_member ? 1 : gs_slice_compare(members.name, key);
+        error = order < 0   ? diff_name(diffing, NULL, members.name, NULL, path)
+                : order > 0 ? diff_name(diffing, NULL, key, &value, path)
+                            : diff_member(diffing, &members, key, value, path);
+        has_member = order <= 0 ? gs_map_members_next(&members) : has_member;
         has_key = order >= 0 ? false : has_key;
     }
     return error;
@@ -120,6 +139,7 @@ int gs_aggregate_diff(const struct gs_aggregate *aggregate, struct gs_slice docu
     }
     int error = gs_aggregate_exists(aggregate) ? diff_map(&diffing, &aggregate->root, document, &root)
                                                : gs_op_list_push(&diffing.list, GS_OP_SET, &root, document);
+    gs_buffer_close(&diffing.json);
     for (uint32_t i = 0; i < diffing.surplus.count && error == 0; i++) {
         error = gs_op_list_append(&diffing.list, &diffing.surplus.ops[i]);
     }

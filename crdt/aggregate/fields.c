@@ -3,6 +3,7 @@
 #include "crdt/aggregate/impl.h"
 #include "crdt/aggregate/outline.h"
 #include "crdt/dots/root.h"
+#include "crdt/packed/members.h"
 #include "crdt/types/elements.h"
 
 struct gs_preview {
@@ -64,13 +65,17 @@ static void write_names(const struct gs_dot_map *root, const struct gs_path *pat
                                    : field && field->type == GS_TYPE_MAP ? field->store.map
                                                                          : NULL;
     uint32_t count = 0;
-    for (const struct gs_field *f = NULL; map && (f = gs_level_next_shown(map, f, path->depth));) {
+    if (!map) {
+        gs_write_array(out, 0);
+        return;
+    }
+    struct gs_map_members members = gs_map_members_begin(map, path->depth == 0);
+    for (struct gs_map_members ahead = members; gs_map_members_next(&ahead);) {
         count++;
     }
     gs_write_array(out, count);
-    for (const struct gs_field *f = NULL; map && (f = gs_level_next_shown(map, f, path->depth));) {
-        struct gs_slice name = gs_field_name(f);
-        gs_write_str(out, name.bytes, name.length);
+    while (gs_map_members_next(&members)) {
+        gs_write_str(out, members.name.bytes, members.name.length);
     }
 }
 

@@ -7,12 +7,15 @@ enum {
     GROWTH_BYTES_MIN = 4096,
     GROWTH_SHARE = 8,
     WORK_BYTES_MAX = 3 * 1024 * 1024, /* bounds one step */
-    UNPACKED_ENTRY_BYTES = 128        /* a typical size */
+    SAVED_ENTRY_BYTES = 96            /* what packing typically saves */
 };
 
-/* The memory that packing processes if it has to unpack everything first. */
-static size_t most_work(const struct gs_packing *packing) {
-    return packing->aggregate->memory.used + (size_t)packing->entries * UNPACKED_ENTRY_BYTES;
+bool gs_aggregate_is_packed(const struct gs_aggregate *aggregate) {
+    return aggregate->packing && aggregate->packing->entries > 0;
+}
+
+size_t gs_aggregate_unpacked_bytes(const struct gs_aggregate *aggregate) {
+    return aggregate->memory.used + (aggregate->packing ? (size_t)aggregate->packing->entries * SAVED_ENTRY_BYTES : 0);
 }
 
 static void dequeue(struct gs_packing *packing) {
@@ -91,7 +94,7 @@ void *gs_packer_pack_oldest(struct gs_packer *packer, size_t *spent) {
     if (!packing) {
         return NULL;
     }
-    if (most_work(packing) <= WORK_BYTES_MAX && update_origins(packing) == 0) {
+    if (gs_aggregate_unpacked_bytes(packing->aggregate) <= WORK_BYTES_MAX && update_origins(packing) == 0) {
         *spent += packing->aggregate->memory.used;
         gs_pages_pack(&packing->aggregate->root, packing);
     }

@@ -76,6 +76,8 @@ void gs_pages_unpack(const struct gs_dot_map *map, struct gs_slice first, const 
 /* Packs the settled fields in and below the map. Without memory, it packs fewer. */
 void gs_pages_pack(struct gs_dot_map *map, struct gs_packing *packing);
 
+/* True if any of its fields is packed. */
+bool gs_aggregate_is_packed(const struct gs_aggregate *aggregate);
 /* Queues the aggregate if it has grown enough. */
 void gs_packing_review(struct gs_packing *packing);
 /* Removes the aggregate, whose maps have no pages, from its packer, if it has one. */

@@ -1,8 +1,10 @@
 /* What a change would leave, held against the schema: field by field, each once. */
+#include "crdt/aggregate/impl.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/encoding/number.h"
 #include "crdt/encoding/utf8.h"
+#include "crdt/packed/members.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/fields.h>
@@ -576,11 +578,38 @@ int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *a
     return error;
 }
 
-static int take_field(void *context, const struct gs_path *path, int type) {
-    struct judging *judging = context;
+static int take_field(struct judging *judging, const struct gs_path *path, int type) {
     int error = add_along(judging, path, path->depth);
     error = error != 0 ? error : judge_old_container(judging, path, type);
     return error != 0 ? error : judge_known(judging, path);
+}
+
+/* True if the schema says anything about the field at the path, or about one below it. */
+static bool reaches(const struct gs_schema *schema, const struct gs_path *path) {
+    bool found = schema->closed || gs_schema_find(schema, path);
+    for (uint32_t i = 0; i < schema->count && !found; i++) {
+        found = begins(&schema->fields[i], path);
+    }
+    return found;
+}
+
+/* Takes the fields of the map at `depth` names that the schema reaches. The others stay packed. */
+static int take_map(struct judging *judging, const struct gs_dot_map *map, struct gs_slice *names, uint32_t depth) {
+    const struct gs_path path = {.depth = depth + 1, .names = names};
+    struct gs_map_members members = gs_map_members_begin(map, depth == 0);
+    int error = 0;
+    while (error == 0 && depth < GS_PATH_DEPTH_MAX && gs_map_members_next(&members)) {
+        names[depth] = members.name;
+        const struct gs_field *field = reaches(judging->schema, &path) ? gs_map_members_unpack(&members) : NULL;
+        if (field) {
+            names[depth] = gs_field_name(field);
+            error = take_field(judging, &path, field->type);
+        }
+        if (field && error == 0 && field->type == GS_TYPE_MAP) {
+            error = take_map(judging, field->store.map, names, depth + 1);
+        }
+    }
+    return error;
 }
 
 /* A region that did not know of a rename yet can have made a second field under the new name. */
@@ -600,14 +629,20 @@ static int judge_rename(const struct judging *judging, const struct gs_rename *r
 int gs_schema_judge_state(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                           struct gs_violations *violations) {
     struct judging judging = {.schema = schema, .aggregate = aggregate, .violations = violations};
-    const struct gs_path root = {0};
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    struct gs_aggregate *copy = NULL;
     if (!gs_aggregate_exists(aggregate)) {
         return 0;
     }
-    int error = add_required(&judging);
+    if (schema->closed && gs_aggregate_is_packed(aggregate)) { /* a copy is cheaper than packing every field again */
+        judging.aggregate = copy = gs_aggregate_clone(aggregate, NULL);
+    }
+    int error = judging.aggregate ? add_required(&judging) : GS_ENOMEM;
     for (uint32_t i = 0; i < schema->rename_count && error == 0; i++) {
         error = judge_rename(&judging, &schema->renames[i]);
     }
-    error = error != 0 ? error : gs_aggregate_visit_fields(aggregate, &root, take_field, &judging);
-    return error != 0 ? error : judge_items(&judging);
+    error = error != 0 ? error : take_map(&judging, &judging.aggregate->root, names, 0);
+    error = error != 0 ? error : judge_items(&judging);
+    gs_aggregate_free(copy);
+    return error;
 }

@@ -3,7 +3,7 @@
  * with the path to it. One name with two types is a conflict (type_precedence): both are kept, the least type number is
  * shown. Store: struct gs_dot_map. */
 #include "crdt/dots/root.h"
-#include "crdt/packed/pages.h"
+#include "crdt/packed/members.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
@@ -44,13 +44,13 @@ static uint32_t count_entries(const union gs_store *store) {
 }
 
 static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
-    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
     struct gs_slice name;
     uint32_t place = 0;
     if (!gs_text_read(value, &name) || !gs_dot_map_shown(store->map, name)) {
         return false;
     }
-    for (const struct gs_field *f = NULL; (f = step(&cursor, f)) && gs_slice_compare(gs_field_name(f), name) != 0;) {
+    struct gs_map_members members = gs_map_members_begin(store->map, false);
+    while (gs_map_members_next(&members) && gs_slice_compare(members.name, name) != 0) {
         place++;
     }
     *ret_place = place;
@@ -66,29 +66,32 @@ void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, stru
 }
 
 static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
-    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
-    const struct gs_field *field = NULL;
-    for (uint32_t i = 0; i < from + count && (field = step(&cursor, field)); i++) {
-        if (i >= from) {
-            gs_map_write_entry(gs_field_name(field), field, out);
+    struct gs_map_members members = gs_map_members_begin(store->map, false);
+    for (uint32_t i = 0; i < from + count && gs_map_members_next(&members); i++) {
+        if (i >= from && members.field) {
+            gs_map_write_entry(members.name, members.field, out);
+        } else if (i >= from) {
+            gs_json_object(out, NULL);
+            gs_json_slice(out, "key", members.name);
+            gs_json_raw(out, "value", members.json);
+            gs_json_end_object(out);
         }
     }
 }
 
 /* The key is the name before the gap. */
 static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
-    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
-    const struct gs_field *last = step(&cursor, NULL);
-    for (uint32_t i = 1; i < place; i++) {
-        last = step(&cursor, last);
+    struct gs_map_members members = gs_map_members_begin(store->map, false);
+    for (uint32_t i = 0; i < place; i++) {
+        gs_map_members_next(&members);
     }
-    gs_buffer_append(out, last->name, last->name_length);
+    gs_buffer_append(out, members.name.bytes, members.name.length);
 }
 
 static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
-    struct gs_ordered_cursor cursor = gs_dot_map_cursor(store->map);
+    struct gs_map_members members = gs_map_members_begin(store->map, false);
     uint32_t place = 0;
-    for (const struct gs_field *f = NULL; (f = step(&cursor, f)) && gs_slice_compare(gs_field_name(f), key) <= 0;) {
+    while (gs_map_members_next(&members) && gs_slice_compare(members.name, key) <= 0) {
         place++;
     }
     *ret_place = place;

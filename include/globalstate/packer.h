@@ -34,4 +34,7 @@ void gs_packer_add(struct gs_packer *packer, struct gs_aggregate *aggregate, voi
  * `*spent`. Without memory, it packs less. */
 void *gs_packer_pack_oldest(struct gs_packer *packer, size_t *spent);
 
+/* An estimate of what gs_aggregate_bytes would return if no field were packed. */
+size_t gs_aggregate_unpacked_bytes(const struct gs_aggregate *aggregate);
+
 #endif

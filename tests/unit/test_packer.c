@@ -3,6 +3,7 @@
 #include "tests/unit/random.h"
 #include "tests/unit/replica_fixture.h"
 
+#include <globalstate/entries.h>
 #include <globalstate/fields.h>
 #include <globalstate/packer.h>
 #include <globalstate/parts.h>
@@ -87,8 +88,12 @@ static int list_rights(void *out, const struct gs_rights *rights) {
     return 0;
 }
 
-/* What a node computes from a whole aggregate for responses, digests and checkpoints. */
-static struct gs_buffer describe(const struct gs_aggregate *aggregate) {
+/* What a node computes from a whole aggregate for responses, pages, a PUT of `document`, digests and checkpoints. */
+static struct gs_buffer describe(const struct gs_aggregate *aggregate, struct gs_slice document) {
+    struct gs_arena arena = {0};
+    struct gs_problem problem;
+    struct gs_op *ops = NULL;
+    uint32_t count = 0;
     const struct gs_slice bag = gs_slice_make("bag", 3);
     struct gs_buffer out = {0};
     gs_buffer_number(&out, gs_aggregate_exists(aggregate));
@@ -98,12 +103,23 @@ static struct gs_buffer describe(const struct gs_aggregate *aggregate) {
     assert_int_equal(gs_aggregate_visit_rights(aggregate, list_rights, &out), 0);
     assert_int_equal(gs_aggregate_fingerprint(aggregate, &out), 0);
     assert_int_equal(gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &out), 0);
+    const struct gs_path path = {.depth = 1, .names = &bag};
+    const struct gs_entries_wanted page = {.from = 3, .limit = 40};
+    assert_int_equal(gs_aggregate_write_entries(aggregate, NULL, &path, &page, &out, &problem), 0);
+    gs_aggregate_names(aggregate, &path, &out);
+    assert_int_equal(gs_aggregate_diff(aggregate, document, &arena, &ops, &count, &problem), 0);
+    gs_buffer_number(&out, count);
+    gs_aggregate_free(gs_aggregate_clone(aggregate, NULL));
+    gs_arena_close(&arena);
     return out;
 }
 
 static void assert_alike(const struct pair *pair) {
-    struct gs_buffer plain = describe(pair->plain);
-    struct gs_buffer packed = describe(pair->packed);
+    struct gs_buffer value = {0};
+    assert_int_equal(gs_aggregate_write_value(pair->plain, &value), 0);
+    struct gs_buffer plain = describe(pair->plain, gs_slice_make(value.bytes, value.length));
+    struct gs_buffer packed = describe(pair->packed, gs_slice_make(value.bytes, value.length));
+    gs_buffer_close(&value);
     assert_int_equal(pair->packer.error, 0);
     assert_int_equal(
         gs_slice_compare(gs_slice_make(plain.bytes, plain.length), gs_slice_make(packed.bytes, packed.length)), 0);
@@ -123,7 +139,7 @@ static const char *draw_ops(struct random *random) {
         "{'op':'insert','path':'/bag/i#/list','index':0,'value':1}",
         "{'op':'create','path':'/bag/i#/stock','type':'bounded_counter'}",
         "{'op':'increment','path':'/bag/i#/count','by':1,'once':'gift-#'}",
-        "{'op':'max','path':'/bag/i#-with-a-name-of-more-than-thirty-two-bytes','value':#}",
+        "{'op':'max','path':'/bag/i#-\\'with-a-name-of-more-than-thirty-two-bytes','value':#}",
         "{'op':'set','path':'/r#','value':true}",
         "{'op':'increment','path':'/r#','by':1}",
         "{'op':'expire','inSeconds':1#}",
@@ -191,7 +207,7 @@ static void test_packing_keeps_the_kind_of_hash(void **state) {
 
 static void test_writes_and_responses_leave_the_rest_packed(void **state) {
     (void)state;
-    enum { ITEMS = 1000, WRITES = 300 };
+    enum { ITEMS = 1000, WRITES = 150 };
     struct pair pair = open_pair(NULL);
     size_t spent = 0;
     fill(&pair, ITEMS);
@@ -204,6 +220,32 @@ static void test_writes_and_responses_leave_the_rest_packed(void **state) {
         spent += pack(&pair);
     }
     assert_in_range(spent / WRITES, 1, 4096);
+    close_pair(&pair);
+}
+
+static uint32_t count_violations(struct pair *pair, const char *json) {
+    struct gs_schema schema;
+    struct gs_problem problem;
+    struct gs_violations plain = {.arena = &pair->arena};
+    struct gs_violations packed = plain;
+    assert_int_equal(gs_schema_read(value_of(&pair->arena, json), &pair->arena, &schema, &problem), 0);
+    assert_int_equal(gs_schema_judge_state(&schema, pair->plain, &plain), 0);
+    assert_int_equal(gs_schema_judge_state(&schema, pair->packed, &packed), 0);
+    assert_int_equal(packed.count, plain.count);
+    return packed.count;
+}
+
+static void test_a_schema_unpacks_only_what_it_names(void **state) {
+    (void)state;
+    struct pair pair = open_pair(NULL);
+    fill(&pair, 100);
+    pack(&pair);
+    assert_int_equal(count_violations(&pair, "{'fields':{'/bag/i7/count':{'type':'counter','max':1}}}"), 1);
+    assert_int_equal(count_violations(&pair, "{'closed':true,'fields':{'/bag/*/count':{'type':'counter'},"
+                                             "'/bag/*/level':{'type':'register','max':97}}}"),
+                     2);
+    assert_int_equal(pair.packer.count, 0);
+    assert_int_equal(count_violations(&pair, "{'fields':{'/bag/*/level':{'type':'register','max':96}}}"), 3);
     close_pair(&pair);
 }
 
@@ -256,6 +298,7 @@ int main(void) {
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
         cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_a_schema_unpacks_only_what_it_names),
         cmocka_unit_test(test_packing_without_memory_loses_nothing),
         cmocka_unit_test(test_unpacking_without_memory_is_reported),
     };

@@ -18,6 +18,7 @@ enum {
     PROMPT_KIB_MAX = 4,               /* hashing a larger aggregate costs more than the write that changed it */
     BACKLOG_KIB_MAX = 256 * STEP_KIB, /* bounds the time for which a flush waits */
     HURRY_ROUNDS = 3,                 /* a flush waits for this multiple of the backlog that it finds */
+    ABANDONED_MS = 1000,              /* after which a flush that has not come is no longer expected */
     BUSY_MS = 1                       /* between ticks that have work left */
 };
 
@@ -224,6 +225,7 @@ bool gs_digest_prepare_flush(struct gs_core *core) {
     if (digest->backlog_kib <= STEP_KIB && !digest->parts_left) {
         return true;
     }
+    digest->asked_mono_ms = core->mono_ms;
     if (!digest->hurries) {
         digest->hurries = true;
         digest->hurry_kib = HURRY_ROUNDS * digest->backlog_kib;
@@ -306,7 +308,8 @@ int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
         digest->parts_mono_ms = core->mono_ms + 1 + work.part_bytes / GS_PARTS_BYTES_A_MS;
     }
     digest->cells_left = digest->backlog_kib > BACKLOG_KIB_MAX && work.kib >= STEP_KIB;
-    digest->hurries = digest->hurries && digest->dirty_count > 0;
+    bool is_abandoned = digest->hurry_kib == 0 && core->mono_ms - digest->asked_mono_ms > ABANDONED_MS;
+    digest->hurries = digest->hurries && digest->dirty_count > 0 && !is_abandoned;
     return error;
 }
 

@@ -45,6 +45,7 @@ struct gs_digest {
     uint64_t dirty_count;           /* of both */
     uint64_t backlog_kib;           /* the work of hashing both */
     uint64_t hurry_kib;             /* while `hurries`: the work after which a flush waits no longer */
+    uint64_t asked_mono_ms;         /* when a flush last had to wait */
     uint64_t large_mono_ms;         /* until then no tick hashes all of a large one, … */
     uint64_t parts_mono_ms;         /* … nor any parts */
     struct gs_fingerprinted fingerprinted;

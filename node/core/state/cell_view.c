@@ -145,7 +145,7 @@ static const struct gs_aggregate *pick(const struct gs_core *core, const struct 
 
 struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
                              const struct gs_view_fields *fields) {
-    if (cell == NULL || fields->count == 0 || gs_aggregate_bytes(cell->aggregate) < GS_VIEW_LARGE) {
+    if (cell == NULL || fields->count == 0 || gs_aggregate_unpacked_bytes(cell->aggregate) < GS_VIEW_LARGE) {
         return gs_cell_view(core, cell, type, id);
     }
     struct gs_arena arena = {0};
