@@ -6,6 +6,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
+#include "node/model/manifest.h"
 #include "node/store/store.h"
 
 #include <globalstate/json_document.h>
@@ -74,12 +75,23 @@ static void print_text(const struct gs_verify_report *report, bool signatures) {
     }
 }
 
-/* `damage`: what was found before, or "". */
+/* What a start would find in the checkpoint. */
+struct checkpoint {
+    uint64_t low;
+    struct gs_manifest_check manifest;
+    struct gs_problem damage;
+};
+
 static int verify_reader(struct gs_history_reader *reader, const struct gs_trust *trust, bool json,
-                         const char *damage) {
+                         const struct checkpoint *checkpoint) {
+    const char *damage = checkpoint->damage.detail;
     struct gs_progress progress;
     struct gs_verify_report report = {0};
-    struct gs_verify verify = {.reader = reader, .trust = trust, .progress = on_progress, .context = &progress};
+    struct gs_verify verify = {.reader = reader,
+                               .trust = trust,
+                               .checkpoint_low = checkpoint->low,
+                               .progress = on_progress,
+                               .context = &progress};
     uint64_t last = 0;
     uint64_t indexed = 0;
     int error = reader->methods->begin(reader);
@@ -110,39 +122,49 @@ static int verify_reader(struct gs_history_reader *reader, const struct gs_trust
     return status;
 }
 
-static int skip_checkpoint(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
-    (void)context;
-    (void)low;
+static int on_checkpoint(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
+    struct checkpoint *checkpoint = context;
     (void)position;
-    (void)core;
+    checkpoint->low = low;
+    (void)gs_manifest_check_begin(&checkpoint->manifest, core);
     return 0;
 }
 
-static int skip_entries(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last,
-                        struct gs_slice entries) {
-    (void)context;
-    (void)journal;
-    (void)first;
-    (void)last;
+static int on_entries(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last,
+                      struct gs_slice entries) {
     (void)entries;
+    gs_manifest_check_entries(&((struct checkpoint *)context)->manifest, journal, first, last);
     return 0;
 }
 
-static int skip_state(void *context, const struct gs_keep_state *state) {
+static int on_state(void *context, const struct gs_keep_state *state) {
+    gs_manifest_check_state(&((struct checkpoint *)context)->manifest, state);
+    return 0;
+}
+
+/* gs_verify_run reads the states of the aggregates in the log. If the log is truncated, the store checks all states. */
+static bool wants_no_bytes(void *context, struct gs_slice type, struct gs_slice id) {
     (void)context;
-    (void)state;
-    return 0;
+    (void)type;
+    (void)id;
+    return false;
 }
 
-/* Where records are gone, a start stands on what is kept: all of that, also of aggregates that the log has nothing of.
- */
-static void check_kept(struct gs_store *store, struct gs_problem *problem) {
-    const struct gs_kept_visitor visitor = {
-        .checkpoint = skip_checkpoint, .entries = skip_entries, .state = skip_state};
-    int error = store->log_base.position > 0 ? store->methods->visit_kept(store, &visitor, problem) : 0;
-    if (error != 0 && problem->detail[0] == '\0') {
-        gs_problem_set(problem, error, NULL, "cannot read the state at the base of the log: %s",
-                       gs_error_message(error));
+static void check_kept(struct gs_store *store, struct checkpoint *checkpoint) {
+    const struct gs_kept_visitor visitor = {.context = checkpoint,
+                                            .checkpoint = on_checkpoint,
+                                            .entries = on_entries,
+                                            .state = on_state,
+                                            .wants_bytes = wants_no_bytes};
+    struct gs_problem *problem = &checkpoint->damage;
+    const bool is_truncated = store->log_base.position > 0;
+    int error = store->methods->visit_kept(store, &visitor, problem);
+    const char *mismatch = error == 0 ? gs_manifest_check_end(&checkpoint->manifest) : NULL;
+    if (mismatch != NULL) {
+        gs_problem_set(problem, GS_ECORRUPT, NULL, "%s", mismatch);
+    } else if (error != 0 && (error != GS_ENOTFOUND || is_truncated) && problem->detail[0] == '\0') {
+        gs_problem_set(problem, error, NULL, "cannot read %s: %s",
+                       is_truncated ? "the state at the base of the log" : "the checkpoint", gs_error_message(error));
     }
 }
 
@@ -153,11 +175,11 @@ static int verify_store(const char *url, const struct gs_trust *trust, bool json
     if (gs_store_open(url, &store, &problem) != 0) {
         return gs_cli_fail("verify", "%s", problem.detail);
     }
-    struct gs_problem damage = {0};
-    check_kept(store, &damage);
+    struct checkpoint checkpoint = {0};
+    check_kept(store, &checkpoint);
     int error = store->methods->open_history(store, &reader);
     int status = error != 0 ? gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error))
-                            : verify_reader(reader, trust, json, damage.detail);
+                            : verify_reader(reader, trust, json, &checkpoint);
     if (reader != NULL) {
         reader->methods->close(reader);
     }

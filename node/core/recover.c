@@ -12,6 +12,7 @@
 #include "node/core/identity/start.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
@@ -133,9 +134,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
 
 int gs_core_recover(struct gs_core *core, struct gs_slice bytes) {
     int error = core->keep.checkpoint_position < core->base.position ? GS_ECORRUPT : 0; /* nothing to go on from */
-    if (error == 0 && core->log.position == core->keep.checkpoint_position) {
-        error = gs_base_check_root(core);
-    }
+    error = error == 0 ? gs_checkpoint_verify(core) : error;
     error = error == 0 ? recover_record(core, bytes) : error;
     core->log.position += error == 0 ? 1 : 0;
     return error;
@@ -240,9 +239,7 @@ static bool is_witnessed(const struct gs_core *core) {
 int gs_core_start(struct gs_core *core) {
     core->mode.recovering = false;
     int error = core->log.position < core->keep.checkpoint_position ? GS_ECORRUPT : verify_tails(core);
-    if (error == 0 && core->log.position == core->keep.checkpoint_position) {
-        error = gs_base_check_root(core);
-    }
+    error = error == 0 ? gs_checkpoint_verify(core) : error;
     error = error == 0 ? gs_base_check_heads(core) : error;
     if (error == 0) {
         error = gs_vector_copy(&core->log.stored, &core->origins.applied);

@@ -29,6 +29,8 @@ struct aggregate {
     uint32_t kept_count, kept_capacity;
     struct gap *gaps; /* versions that were dropped from the index, rising; owned */
     uint32_t gap_count;
+    uint64_t newest_kept; /* the version of its newest checkpointed state, intact or not */
+    uint64_t low_version; /* its version at gs_verify.checkpoint_low */
     uint8_t key[];
 };
 
@@ -94,6 +96,7 @@ static int list_kept(struct run *run, struct aggregate *aggregate, const struct 
             }
             aggregate->kept[aggregate->kept_count++] = run->kept.version;
         }
+        aggregate->newest_kept = version == UINT64_MAX ? run->kept.version : aggregate->newest_kept;
         version = run->kept.version - 1;
     }
     return 0;
@@ -325,6 +328,8 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
             agrees = agrees && error == 0 && (!has_versions || index_agrees(&list, aggregate->version));
             if (error == 0) {
                 aggregate->later += position > run->report->indexed ? 1 : 0;
+                aggregate->low_version =
+                    position <= run->verify->checkpoint_low ? aggregate->version : aggregate->low_version;
                 error = compare_kept(run, aggregate, &events[i].changes[j]);
             }
         }
@@ -511,6 +516,10 @@ static int check_aggregates(struct run *run) {
          entry = gs_table_next(&run->aggregates, entry)) {
         const struct aggregate *aggregate = (const struct aggregate *)entry;
         error = check_entries(run, aggregate);
+        if (aggregate->newest_kept < aggregate->low_version) {
+            find(run, "the checkpoint of %.*s is missing or outdated: it must include version %" PRIu64,
+                 (int)entry->key.length, (const char *)entry->key.bytes, aggregate->low_version);
+        }
         if (aggregate->kept_count > 0) {
             find(run, "the checkpoint of %.*s at version %" PRIu64 ": the log has no such version",
                  (int)entry->key.length, (const char *)entry->key.bytes, aggregate->kept[aggregate->kept_count - 1]);

@@ -37,6 +37,7 @@ void gs_verify_report_close(struct gs_verify_report *report);
 struct gs_verify {
     struct gs_history_reader *reader; /* between begin and end */
     const struct gs_trust *trust;     /* NULL: signatures are not checked */
+    uint64_t checkpoint_low; /* checkpointed states must include all events up to this position; 0: not checked */
     /* Called after each record. */
     void (*progress)(void *context, uint64_t done);
     void *context;

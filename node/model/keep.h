@@ -32,10 +32,11 @@ enum {
     GS_KEEP_BEHIND_MS = 30000,     /* … and how old they may be */
     GS_KEEP_BUSY_EVENTS = 400000,  /* the most changes that heavy traffic raises that bound to: gs_keep_slack */
     GS_KEEP_BUSY_SECONDS = 15,
+    GS_KEEP_KEYS = 2048,           /* so many new idempotency keys make a checkpoint due */
     GS_KEEP_INTERVAL_MS = 50,      /* between two keeps */
     GS_KEEP_STATES = 256,          /* in one keep, … */
     GS_KEEP_STATES_MAX = 1024,     /* … and where a start would have to replay more than it should */
-    GS_KEEP_BYTES_MAX = 512 * 1024 /* of its states; one more may go past it */
+    GS_KEEP_BYTES_MAX = 128 * 1024 /* of its states; one more may go past it */
 };
 
 /* How often; 0 stands for the constants above. */

@@ -8,6 +8,7 @@ model_lib = static_library(
     'heads.c',
     'keep.c',
     'priors.c',
+    'manifest.c',
     'readers.c',
     'retention.c',
     'shard_cluster.c', 'truncation.c',

@@ -190,6 +190,10 @@ bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, stru
             }
         }
     }
+    const char *mismatch = states ? gs_manifest_check_end(&core->keep.restored) : NULL;
+    if (mismatch != NULL) { /* also for a truncated log, where only `globalstate verify` uses the manifest */
+        sim_fail(world, "keep: node %u: %s", node->index, mismatch);
+    }
     *ret_low = newest->low;
     return true;
 }

@@ -102,6 +102,18 @@ static int restore_journal(struct core_fixture *fixture, int journal) {
     return error;
 }
 
+static bool is_newest(const struct core_fixture *fixture, uint32_t keep, const struct gs_keep_state *state) {
+    for (uint32_t i = keep + 1; i < fixture->keep_count; i++) {
+        for (uint32_t j = 0; j < fixture->keeps[i]->count; j++) {
+            const struct gs_keep_state *other = &fixture->keeps[i]->states[j];
+            if (gs_slice_compare(state->id, other->id) == 0 && gs_slice_compare(state->type, other->type) == 0) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 /* As a store does; a newer state of an aggregate takes the place of an older one. */
 static int restore_kept(struct core_fixture *fixture) {
     const struct gs_keep *newest = fixture->keeps[fixture->keep_count - 1];
@@ -114,6 +126,9 @@ static int restore_kept(struct core_fixture *fixture) {
     }
     for (uint32_t i = 0; i < fixture->keep_count; i++) {
         for (uint32_t j = 0; error == 0 && j < fixture->keeps[i]->count; j++) {
+            if (!is_newest(fixture, i, &fixture->keeps[i]->states[j])) {
+                continue;
+            }
             error = try_step(fixture, (struct gs_core_event){
                                           .type = GS_CORE_RESTORE,
                                           .restore = {.states = &fixture->keeps[i]->states[j], .state_count = 1}});

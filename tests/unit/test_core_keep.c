@@ -116,6 +116,84 @@ static void test_replayed_leaves_follow_a_start(void **state) {
     assert_false(fixture->core->digest.hurries);
 }
 
+static int try_restart(struct core_fixture *fixture) {
+    gs_update_clear(&fixture->update);
+    gs_core_free(fixture->core);
+    assert_int_equal(gs_core_new(&fixture->config, &fixture->core), 0);
+    return core_start(fixture);
+}
+
+static void test_a_start_detects_missing_and_outdated_states(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_ms = 1;
+    while (kept(fixture) > 0) {
+    }
+    core_write(fixture, "a7", "[{'op':'increment','path':'/n','by':1}]");
+    assert_int_equal(kept(fixture), 1);
+    struct gs_keep *keeps[] = {fixture->keeps[0], fixture->keeps[fixture->keep_count - 1]};
+    for (int i = 0; i < 2; i++) {
+        keeps[i]->count--;
+        assert_int_equal(try_restart(fixture), GS_ECORRUPT);
+        keeps[i]->count++;
+        assert_int_equal(try_restart(fixture), 0);
+    }
+}
+
+static void test_a_failed_checkpoint_is_not_taken_for_damage(void **state) {
+    struct core_fixture *fixture = *state;
+    fixture->core->config.keep.behind_events = fixture->core->config.keep.busy_events = 1;
+    core_tick(fixture, GS_KEEP_INTERVAL_MS);
+    assert_int_equal(fixture->update.keep->count, GS_KEEP_STATES_MAX);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_KEPT, .kept = GS_ESTORE});
+    fixture->core->config.keep.behind_events = AGGREGATES;
+    fixture->mono_ms += 1000;
+    assert_int_equal(kept(fixture), GS_KEEP_STATES); /* only some of the states that failed */
+    assert_int_equal(try_restart(fixture), 0);
+}
+
+static void test_states_with_many_events_are_bounded_by_bytes(void **state) {
+    enum { COUNT = 40, BYTES = 8000 };
+    static char ids[COUNT][8];
+    static char ops[BYTES + 64];
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = core_write_new(COUNT, &answered);
+    (void)snprintf(ops, sizeof ops, "[{'op':'set','path':'/text','value':'%0*d'}]", BYTES, 0);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        (void)snprintf(ids[i], sizeof ids[i], "a%u", i);
+        core_write_set(command, i, ids[i], ops);
+    }
+    fixture->core->config.keep.spacing = 2;
+    fixture->core->keep.next_mono_ms = fixture->mono_ms + 1;
+    core_ask(fixture, command);
+    core_settle(fixture);
+    gs_command_free(command);
+    uint32_t total = 0;
+    for (uint32_t count = kept(fixture); count > 0; count = kept(fixture)) {
+        assert_in_range(count, 1, GS_KEEP_BYTES_MAX / BYTES + 1);
+        total += count;
+    }
+    assert_int_equal(total, COUNT);
+}
+
+static void test_an_attested_checkpoint_waits_for_the_digest(void **state) {
+    struct core_fixture *fixture = *state;
+    core_restart(fixture);
+    struct gs_core *core = fixture->core;
+    core->config.attest_keeps = true;
+    core->config.keep.behind_events = 1;
+    assert_int_equal(gs_keep_consider(core, &fixture->update), 0);
+    assert_null(fixture->update.keep);
+    assert_in_range(core->digest.dirty_count, AGGREGATES, AGGREGATES + 1);
+    assert_true(gs_keep_deadline(core) > fixture->mono_ms);
+    for (int i = 0; i < 100 && fixture->update.keep == NULL; i++) {
+        core_tick(fixture, 2);
+    }
+    core_keep(fixture);
+    assert_int_equal(try_restart(fixture), 0);
+    assert_true(fixture->core->base.attested);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_is_old_is_kept_by_and_by, open_with_many, close_fixture),
@@ -126,6 +204,14 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_states_with_neighboring_names_share_a_checkpoint, open_with_many,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_replayed_leaves_follow_a_start, open_with_many, close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_start_detects_missing_and_outdated_states, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_a_failed_checkpoint_is_not_taken_for_damage, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_states_with_many_events_are_bounded_by_bytes, open_with_many,
+                                        close_fixture),
+        cmocka_unit_test_setup_teardown(test_an_attested_checkpoint_waits_for_the_digest, open_with_many,
+                                        close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,11 +66,30 @@ static void test_damage(void **state) {
     for (size_t length = 0; length <= sizeof marks; length++) {
         assert_int_equal(reads(marks, length, &kept, &found), length == GS_KEPT_MARKS_SIZE);
     }
+    uint64_t *columns[] = {&kept.version, &kept.position, &kept.updated};
+    for (size_t i = 0; i < 3; i++) {
+        *columns[i] ^= 1;
+        assert_false(reads(marks, GS_KEPT_MARKS_SIZE, &kept, &found));
+        *columns[i] ^= 1;
+    }
     kept.hash[3] ^= 1; /* they are another state's */
     assert_false(reads(marks, GS_KEPT_MARKS_SIZE, &kept, &found));
 }
 
+static void test_marks_of_earlier_releases(void **state) {
+    (void)state;
+    struct random random = {3};
+    const struct gs_keep_state kept = random_state(&random);
+    uint8_t marks[GS_KEPT_MARKS_SIZE + 8];
+    struct gs_keep_marks found;
+    gs_kept_marks_write(&kept, marks);
+    gs_hash16("gs-marks-v2", kept.hash, sizeof kept.hash, marks, GS_KEPT_MARKS_SIZE - 8,
+              marks + GS_KEPT_MARKS_SIZE - 8);
+    assert_true(reads(marks, GS_KEPT_MARKS_SIZE, &kept, &found));
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_round_trip), cmocka_unit_test(test_damage)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_round_trip), cmocka_unit_test(test_damage),
+                                       cmocka_unit_test(test_marks_of_earlier_releases)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

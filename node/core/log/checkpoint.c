@@ -169,6 +169,7 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
 int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, struct gs_slice bytes) {
     struct gs_reader reader;
     uint8_t cluster[GS_CLUSTER_SIZE];
+    bytes = gs_manifest_check_begin(&core->keep.restored, bytes);
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t parts = gs_read_array(&reader, 6);
@@ -243,6 +244,7 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
     struct gs_reader reader;
     /* A keep that failed may be there all the same: the one after it has its entries once more. */
     uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->keep.idempotency : core->keep.ledger;
+    gs_manifest_check_entries(&core->keep.restored, journal, first, last);
     gs_reader_init(&reader, entries.bytes, entries.length);
     reader.nodes_left = UINT32_MAX;
     int error = 0;
@@ -271,7 +273,8 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
-static void note_kept(struct gs_cell *cell, const struct gs_keep_state *state) {
+static void note_kept(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {
+    gs_manifest_check_state(&core->keep.restored, state);
     cell->version = state->version;
     cell->updated = state->updated;
     cell->kept_position = state->position;
@@ -293,7 +296,7 @@ static int begin_cold(struct gs_core *core, const struct gs_keep_state *states, 
     *ret_count = count;
     int error = gs_cells_add_cold(core, states, count, cells);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
-        note_kept(cells[i], &states[i]);
+        note_kept(core, cells[i], &states[i]);
         error = gs_cold_restore(core, cells[i], &states[i]);
         error = error != 0 ? error : gs_spend_restored(core, cells[i]);
     }
@@ -314,7 +317,7 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = aggregate;
     gs_cell_account(core, cell);
-    note_kept(cell, state);
+    note_kept(core, cell, state);
     cell->warm->kept_version = state->version;
     cell->warm->kept_bytes = (uint32_t)state->state.length;
     error = gs_cell_changed(core, cell);
@@ -336,4 +339,15 @@ int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *
         }
     }
     return error;
+}
+
+const char *gs_checkpoint_mismatch(const struct gs_core *core) {
+    return core->base.position == 0 ? gs_manifest_check_end(&core->keep.restored) : NULL;
+}
+
+int gs_checkpoint_verify(struct gs_core *core) {
+    if (gs_checkpoint_mismatch(core) != NULL) {
+        return GS_ECORRUPT;
+    }
+    return core->log.position == core->keep.checkpoint_position ? gs_base_check_root(core) : 0;
 }

@@ -15,4 +15,11 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
                                struct gs_slice entries);
 int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *states, uint32_t count);
 
+/* Once all rows are read: a static message if they do not match the manifest, and otherwise NULL. A truncated log
+ * cannot rebuild the checkpoint, so there the attested root alone decides whether the node starts. */
+const char *gs_checkpoint_mismatch(const struct gs_core *core);
+/* Before each replayed record and after the last: checks the manifest, and the attested root if the replay is at the
+ * checkpoint's position. GS_ECORRUPT, GS_ENOMEM. */
+int gs_checkpoint_verify(struct gs_core *core);
+
 #endif

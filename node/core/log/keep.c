@@ -15,6 +15,7 @@
 enum {
     RETRY_MS = 1000,       /* after a keep that failed */
     PRESSED = 5,           /* so many times as often where there is no room in memory */
+    FULL_SPEED = 10,       /* checkpoints that reach GS_KEEP_BYTES_MAX are so many times as frequent */
     NEIGHBOR_BYTES = 8192, /* the state of an aggregate that takes more memory shares no database page with others */
     NEIGHBOR_DENSITY = 64, /* with more aggregates than this for each pending change, few pages are shared */
     NEIGHBOR_AGE = 16,     /* a neighbor's first pending change is at least this fraction as old as the due cell's */
@@ -126,6 +127,11 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         return error;
     }
     *bytes += state->state.length;
+    if (cell->kept_position > 0) {
+        core->keep.sum_change -=
+            gs_manifest_term(state->type, state->id, cell->warm->kept_version, cell->kept_position);
+    }
+    core->keep.sum_change += gs_manifest_term(state->type, state->id, state->version, state->position);
     cell->warm->kept_version = cell->version;
     cell->kept_position = core->log.position;
     cell->warm->kept_in = core->cold.keeps + 1;
@@ -178,15 +184,26 @@ static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struc
     return error;
 }
 
-static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most, uint32_t *ret_neighbors) {
-    size_t bytes = 0;
+/* Cells that do not fit stay in the list for the next checkpoint. */
+static int add_far(struct gs_core *core, struct gs_keep *keep, size_t *bytes) {
+    struct gs_cell **far = core->keep.far;
+    uint32_t taken = 0;
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->keep.far_count && keep->count < most; i++) {
-        if (is_far(core, core->keep.far[i])) {
-            error = add_state(core, keep, core->keep.far[i], &bytes);
+    for (; error == 0 && taken < core->keep.far_count && *bytes < GS_KEEP_BYTES_MAX; taken++) {
+        if (far[taken]->behind && is_far(core, far[taken])) {
+            error = add_state(core, keep, far[taken], bytes);
         }
     }
-    core->keep.far_count = 0;
+    core->keep.far_count -= taken;
+    memmove(far, far + taken, core->keep.far_count * sizeof(struct gs_cell *));
+    return error;
+}
+
+/* `ret_speed`: how many times sooner than usual the next checkpoint may follow. */
+static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most, uint64_t *ret_speed) {
+    size_t bytes = 0;
+    uint32_t neighbors = 0;
+    int error = add_far(core, keep, &bytes);
     for (struct gs_erased_cells *erased = &core->erasures.unkept;
          error == 0 && erased->count > 0 && keep->count < most;) {
         struct gs_cell *cell = erased->cells[--erased->count];
@@ -197,7 +214,13 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
         error = add_state(core, keep, cell, &bytes);
         const uint32_t count = keep->count;
         error = error == 0 ? add_neighbors(core, keep, cell, most, &bytes) : error;
-        *ret_neighbors += keep->count - count;
+        neighbors += keep->count - count;
+    }
+    /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
+     * but they take the place of the states that move `low` forward. */
+    *ret_speed = core->cold.is_pressed ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
+    if (bytes >= GS_KEEP_BYTES_MAX) { /* a large state that overshoots the limit gets a longer pause */
+        *ret_speed *= ((size_t)FULL_SPEED * GS_KEEP_BYTES_MAX + bytes - 1) / bytes;
     }
     return error;
 }
@@ -214,10 +237,16 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
     }
 }
 
+/* A checkpoint must include all new idempotency keys, so only frequent checkpoints keep its size bounded. */
+static bool has_work(const struct gs_core *core) {
+    return core->keep.far_count > 0 || core->erasures.unkept.count > 0 || is_late(core) ||
+           core->idempotency.number >= core->keep.idempotency + GS_KEEP_KEYS;
+}
+
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
 static bool is_due(const struct gs_core *core) {
     return !core->keep.under_way && !core->mode.waiting_for_peers && core->mono_ms >= core->keep.next_mono_ms &&
-           (core->keep.far_count > 0 || core->erasures.unkept.count > 0 || is_late(core));
+           has_work(core);
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
@@ -225,16 +254,29 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
         !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
+    if (gs_base_matters(core) && core->digest.hurries && core->digest.hurry_kib > 0) {
+        return gs_digest_deadline(core); /* each of its ticks may end the wait */
+    }
     const struct gs_cell *first = first_behind(core);
     uint64_t late =
         first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep.next_large_mono_ms;
-    bool now = core->keep.far_count > 0 || core->erasures.unkept.count > 0 || is_late(core);
-    return now || late < core->keep.next_mono_ms ? core->keep.next_mono_ms : late;
+    return has_work(core) || late < core->keep.next_mono_ms ? core->keep.next_mono_ms : late;
+}
+
+/* A checkpoint that failed may be in the store nonetheless. Until its cells, which `undo` puts first in the queue, are
+ * stored again, the core cannot tell which rows the store has. */
+static int add_manifest(const struct gs_core *core, struct gs_keep *keep) {
+    const struct gs_cell *oldest = core->keep.behind_oldest;
+    const bool is_uncertain = oldest != NULL && oldest->warm->behind_changes == 0;
+    return is_uncertain ? 0 : gs_manifest_prepend(keep, core->keep.restored.found_sum + core->keep.sum_change);
 }
 
 int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     measure_rate(core);
     if (!is_due(core) || !gs_group_is_empty(core) || core->mode.recovering || !gs_vouch_whole(core)) {
+        return 0;
+    }
+    if (gs_base_matters(core) && !gs_digest_prepare_flush(core)) { /* the attestation needs the digest of all changes */
         return 0;
     }
     struct gs_keep *keep = calloc(1, sizeof *keep);
@@ -243,9 +285,9 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     }
     core->keep.undo = (struct gs_keep_undo){.idempotency = core->keep.idempotency, .ledger = core->keep.ledger};
     uint32_t most = states_at_once(core);
-    uint32_t neighbors = 0;
+    uint64_t speed = 1;
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
-    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &neighbors);
+    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &speed);
     keep->position = core->log.position;
     keep->low = core->keep.behind_oldest != NULL ? core->keep.behind_oldest->warm->behind_position : core->log.position;
     const struct gs_digest_tree *attested = gs_base_matters(core) ? &core->digest.tree : NULL;
@@ -253,6 +295,7 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     if (error == 0) {
         error = gs_checkpoint_write(core, attested, keep);
     }
+    error = error == 0 ? add_manifest(core, keep) : error;
     if (error != 0) {
         gs_keep_free(keep);
         return error;
@@ -260,9 +303,6 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     core->keep.under_way = true;
     core->cold.keeps++;
     core->keep.low = gs_base_matters(core) ? keep->low : 0;
-    /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
-     * but they take the place of the states that move `low` forward. */
-    const uint64_t speed = core->cold.is_pressed ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
     core->keep.next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
     update->keep = keep;
     return 0;

@@ -3,6 +3,7 @@
 #define GS_NODE_CORE_LOG_KEEPING_H
 
 #include "node/model/keep.h"
+#include "node/model/manifest.h"
 
 struct gs_cell;
 struct gs_core;
@@ -33,6 +34,9 @@ struct gs_keeping {
     uint64_t rate;               /* changes per second in the previous measurement */
     uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
     uint64_t next_large_mono_ms; /* the same for a checkpoint with a large aggregate */
+
+    struct gs_manifest_check restored; /* of the rows that the start loaded */
+    uint64_t sum_change;               /* what the states stored since then add to `restored.found_sum` */
 };
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy);

@@ -85,6 +85,7 @@ int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t p
         struct gs_cell *cell = (struct gs_cell *)entry;
         cell->warm->kept_version = cell->version;
         cell->kept_position = position;
+        core->keep.sum_change += gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, position);
         core->stats.aggregates++;
         gs_cell_account(core, cell);
         if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0) {

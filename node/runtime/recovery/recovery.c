@@ -1,6 +1,7 @@
 #include "node/runtime/recovery/recovery.h"
 
 #include "node/base/clock.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/snapshot/giving.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/recovery/gains_reader.h"
@@ -112,7 +113,9 @@ static int restore(struct recovery *recovery, struct gs_store *store, struct gs_
     if (error != 0) {
         return error;
     }
-    return store->methods->visit_kept != NULL ? gs_kept_read(store, &taker, damage) : GS_ENOTFOUND;
+    error = store->methods->visit_kept != NULL ? gs_kept_read(store, &taker, damage) : GS_ENOTFOUND;
+    const char *mismatch = error == 0 ? gs_checkpoint_mismatch(recovery->core) : NULL;
+    return mismatch != NULL ? gs_problem_set(damage, GS_ECORRUPT, NULL, "%s", mismatch) : error;
 }
 
 static int replay(struct recovery *recovery, struct gs_store *store) {
@@ -159,6 +162,7 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         ret_report->used_kept = kept == 0;
         error = kept == GS_ENOTFOUND ? 0 : kept;
         error = error == 0 ? replay(&recovery, store) : error;
+        error = error == 0 ? gs_checkpoint_verify(recovery.core) : error;
         if (error != 0 && is_damage(error) && store->log_base.position > 0) {
             error = name_loss(store, &damage, problem);
         } else if (error != 0 && is_damage(error) && kept != GS_ENOTFOUND) {

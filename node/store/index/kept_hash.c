@@ -1,6 +1,7 @@
 #include "node/store/index/kept_hash.h"
 
 #include "gossip/bytes.h"
+#include "node/model/manifest.h"
 
 #include <string.h>
 
@@ -25,7 +26,19 @@ enum {
     CHECK_SIZE = 8
 };
 
+/* A start uses a row's other columns without reading its state, so the check covers them, too. */
 static void check_marks(const struct gs_keep_state *state, const uint8_t *marks, uint8_t ret_check[CHECK_SIZE]) {
+    uint8_t head[GS_KEEP_HASH_SIZE + 16];
+    uint8_t hash[16];
+    memcpy(head, state->hash, GS_KEEP_HASH_SIZE);
+    gs_put_be(head + GS_KEEP_HASH_SIZE, gs_manifest_term(state->type, state->id, state->version, state->position), 8);
+    gs_put_be(head + GS_KEEP_HASH_SIZE + 8, state->updated, 8);
+    gs_hash16("gs-marks-v3", head, sizeof head, marks, CHECK_AT, hash);
+    memcpy(ret_check, hash, CHECK_SIZE);
+}
+
+/* The check that releases up to 0.3 wrote. */
+static void check_marks_v2(const struct gs_keep_state *state, const uint8_t *marks, uint8_t ret_check[CHECK_SIZE]) {
     uint8_t hash[16];
     gs_hash16("gs-marks-v2", state->hash, sizeof state->hash, marks, CHECK_AT, hash);
     memcpy(ret_check, hash, CHECK_SIZE);
@@ -48,6 +61,9 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
         return;
     }
     check_marks(state, bytes.bytes, check);
+    if (memcmp(check, bytes.bytes + CHECK_AT, CHECK_SIZE) != 0) {
+        check_marks_v2(state, bytes.bytes, check);
+    }
     if (memcmp(check, bytes.bytes + CHECK_AT, CHECK_SIZE) != 0) {
         return;
     }

@@ -1,0 +1,79 @@
+/* manifest := sum of the states ‖ (oldest entry ‖ last entry) of each journal; big-endian, 8 bytes each */
+#include "node/model/manifest.h"
+
+#include "gossip/bytes.h"
+
+#include <globalstate/codec.h>
+
+#include <sodium.h>
+
+enum { MANIFEST_SIZE = 8 + 16 * GS_KEEP_JOURNALS };
+
+/* Each SipHash is keyed with a number and with the result so far. */
+static uint64_t absorb(uint64_t hash, uint64_t number, struct gs_slice text) {
+    uint8_t key[crypto_shorthash_siphash24_KEYBYTES];
+    uint8_t result[crypto_shorthash_siphash24_BYTES];
+    gs_put_be(key, hash, 8);
+    gs_put_be(key + 8, number, 8);
+    (void)crypto_shorthash_siphash24(result, text.bytes, text.length, key); /* never fails */
+    return gs_get_be(result, 8);
+}
+
+uint64_t gs_manifest_term(struct gs_slice type, struct gs_slice id, uint64_t version, uint64_t position) {
+    return absorb(absorb(0, version, type), position, id);
+}
+
+int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum) {
+    uint8_t manifest[MANIFEST_SIZE];
+    struct gs_buffer both = {0};
+    gs_put_be(manifest, state_sum, 8);
+    for (size_t i = 0; i < GS_KEEP_JOURNALS; i++) {
+        gs_put_be(manifest + 8 + 16 * i, keep->journals[i].oldest, 8);
+        gs_put_be(manifest + 16 + 16 * i, keep->journals[i].last, 8);
+    }
+    gs_write_bin(&both, manifest, sizeof manifest);
+    gs_buffer_append(&both, keep->core.bytes, keep->core.length);
+    gs_buffer_close(&keep->core);
+    keep->core = both;
+    return both.failed;
+}
+
+struct gs_slice gs_manifest_check_begin(struct gs_manifest_check *check, struct gs_slice checkpoint) {
+    uint8_t manifest[MANIFEST_SIZE];
+    struct gs_reader reader;
+    gs_reader_init(&reader, checkpoint.bytes, checkpoint.length);
+    gs_read_bin_exact(&reader, manifest, sizeof manifest);
+    *check = (struct gs_manifest_check){.has_manifest = reader.error == 0};
+    if (!check->has_manifest) {
+        return checkpoint;
+    }
+    check->expected_sum = gs_get_be(manifest, 8);
+    for (size_t i = 0; i < GS_KEEP_JOURNALS; i++) {
+        check->journals[i].next = gs_get_be(manifest + 8 + 16 * i, 8);
+        check->journals[i].last = gs_get_be(manifest + 16 + 16 * i, 8);
+    }
+    return gs_slice_make(reader.at, checkpoint.length - (size_t)(reader.at - checkpoint.bytes));
+}
+
+void gs_manifest_check_entries(struct gs_manifest_check *check, enum gs_keep_journal journal, uint64_t first,
+                               uint64_t last) {
+    if (first <= check->journals[journal].next && check->journals[journal].next <= last) {
+        check->journals[journal].next = last + 1;
+    }
+}
+
+void gs_manifest_check_state(struct gs_manifest_check *check, const struct gs_keep_state *state) {
+    check->found_sum += gs_manifest_term(state->type, state->id, state->version, state->position);
+}
+
+const char *gs_manifest_check_end(const struct gs_manifest_check *check) {
+    if (!check->has_manifest) {
+        return NULL;
+    }
+    for (size_t i = 0; i < GS_KEEP_JOURNALS; i++) {
+        if (check->journals[i].next <= check->journals[i].last) {
+            return "checkpoint entries are missing";
+        }
+    }
+    return check->found_sum != check->expected_sum ? "a checkpointed state is missing, outdated or altered" : NULL;
+}
