@@ -1,5 +1,5 @@
 store_fixture = declare_dependency(
-  link_with: static_library('store_fixture', files('stores/store_fixture.c'), dependencies: [cmocka, store, libpq, test_batches], include_directories: root_include),
+  link_with: static_library('store_fixture', files('stores/store_fixture.c'), dependencies: [cmocka, store, libpq, sqlite, test_batches], include_directories: root_include),
   dependencies: [store, libpq, test_batches],
 )
 # One line a test: name, sources, the libraries it needs.
@@ -23,6 +23,7 @@ postgres_conformance_tests = [
   ['store_truncate', files('stores/test_store_truncate.c'), [store_fixture]],
   ['store_keep', files('stores/test_store_keep.c'), [store_fixture]],
   ['store_pieces', files('stores/test_store_pieces.c'), [store_fixture, sqlite]],
+  ['store_patches', files('stores/test_store_patches.c'), [store_fixture]],
   ['store_rewrite', files('stores/test_store_rewrite.c'), [store_fixture]],
   ['migrations', files('stores/test_migrations.c'), [store_fixture]],
   ['remembered', files('stores/test_remembered.c'), [store_fixture, core_fixture, runtime]],

@@ -1,5 +1,7 @@
 #include "node/store/postgres/copy.h"
 
+#include "gossip/bytes.h"
+
 #include <string.h>
 
 enum { COPY_CHUNK = 256 * 1024 };
@@ -10,9 +12,9 @@ enum { COPY_CHUNK = 256 * 1024 };
 static const char replacement[] = "\xef\xbf\xbd";
 
 void gs_pg_put(struct gs_buffer *out, uint64_t number, int size) {
-    for (int i = size - 1; i >= 0; i--) {
-        gs_buffer_byte(out, (uint8_t)(number >> (8 * i) & 0xff));
-    }
+    uint8_t bytes[8];
+    gs_put_be(bytes, number, 8);
+    gs_buffer_append(out, bytes + 8 - size, (size_t)size);
 }
 
 void gs_pg_put_array(struct gs_buffer *out, uint32_t count, uint32_t type) {
@@ -23,6 +25,16 @@ void gs_pg_put_array(struct gs_buffer *out, uint32_t count, uint32_t type) {
         gs_pg_put(out, count, 4);
         gs_pg_put(out, 1, 4); /* the first index */
     }
+}
+
+int gs_pg_add_array(struct gs_pg_parameters *parameters, struct gs_buffer *elements, uint32_t count, uint32_t type) {
+    struct gs_buffer array = {.failed = elements->failed};
+    gs_pg_put_array(&array, count, type);
+    gs_buffer_append(&array, elements->bytes, elements->length);
+    gs_buffer_close(elements);
+    *elements = array;
+    gs_pg_add_bytes(parameters, array.bytes, array.length);
+    return array.failed;
 }
 
 void gs_pg_put_int4(struct gs_buffer *out, uint32_t number) {

@@ -138,13 +138,19 @@ int gs_postgres_read_event(struct gs_store *store, const gs_origin *origin, uint
 
 int gs_postgres_replay_after(struct gs_store *store, uint64_t after, gs_store_record_fn visit, void *context);
 
+/* postgres/state_write.c: the part of gs_pg_send_keep that enters pipeline mode and sends the states. */
+int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep);
+
 /* postgres/keep.c */
-#define GS_PG_STATE                                                                                                 \
-    "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = $1::text AND id = $2::text " \
-    "AND version <= $3::bigint ORDER BY version DESC LIMIT 1"
+/* In a store that is opened without migration and has no column `body`, that name refers to the outer NULL. */
+#define GS_PG_STATE                                                                                         \
+    "SELECT found.* FROM (SELECT NULL::bytea AS body) AS absent, LATERAL ("                                 \
+    "SELECT version, position, updated, hash, state, body FROM aggregate_states WHERE type = $1::text AND " \
+    "id = $2::text AND version <= $3::bigint ORDER BY version DESC LIMIT 1) AS found"
 #define GS_PG_WITH_PIECES(states) \
     "SELECT *, CASE WHEN substring(state FOR 1) = '\\xc1' THEN joined_pieces(state) END FROM (" states ") AS states"
-/* Sends all of a keep in pipeline mode; the caller ends it with gs_pg_link_sync. 0 or GS_ESTORE. */
+/* Enters pipeline mode and sends all of a keep; after success, the caller ends it with gs_pg_link_sync. `base` is NULL
+ * if the store has no earlier states. GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep);
 int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep);
 /* On a new connection: GS_EWENTBACK if the stored checkpoint is older than the last acknowledged one, as after a
@@ -154,7 +160,8 @@ int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *s
 int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more);
 int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
 int gs_postgres_forget_kept(struct gs_store *store);
-/* The first row: version, position, updated, hash, state, and, last, its pieces if it has any. GS_ECORRUPT, GS_ENOMEM.
+/* The first row: version, position, updated, hash, state, a column named body, and, last, its pieces if it has any.
+ * GS_ECORRUPT, GS_ENOMEM.
  */
 int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice id, struct gs_kept_state *ret_state);
 

@@ -6,6 +6,7 @@
  */
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
+#include "node/store/index/patch.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 
@@ -18,34 +19,6 @@ static struct gs_slice slice_of(const struct gs_buffer *buffer) {
 
 static void add_slice(struct gs_pg_parameters *parameters, struct gs_slice bytes) {
     gs_pg_add_bytes(parameters, bytes.length > 0 ? (const void *)bytes.bytes : "", bytes.length);
-}
-
-static int send_state(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep_state *state) {
-    struct gs_keep_state named = *state;
-    struct gs_pg_parameters add = {.count = 0};
-    struct gs_pg_parameters thin = {.count = 0};
-    uint8_t marks[GS_KEPT_MARKS_SIZE];
-    gs_keep_state_hash(&named);
-    gs_kept_marks_write(&named, marks);
-    add_slice(&add, state->type);
-    add_slice(&add, state->id);
-    gs_pg_add_number(&add, state->version);
-    gs_pg_add_number(&add, state->position);
-    gs_pg_add_number(&add, state->updated);
-    gs_pg_add_bytes(&add, named.hash, sizeof named.hash);
-    add_slice(&add, slice_of(&state->state));
-    gs_pg_add_bytes(&add, marks, state->marks.known ? sizeof marks : 0);
-    int error = gs_pg_link_send(link, "keep_state", &add);
-    if (error != 0) {
-        return error;
-    }
-    add_slice(&thin, state->type);
-    add_slice(&thin, state->id);
-    gs_pg_add_number(&thin, state->version);
-    gs_pg_add_number(&thin, gs_pieces_spacing(slice_of(&state->state)));
-    /* Where the first events are gone, the oldest state stands for them. */
-    gs_pg_add_number(&thin, gs_base_floor(base, state->type) > 0 ? 2 : 1);
-    return gs_pg_link_send(link, "thin_out", &thin);
 }
 
 static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct gs_keep_entries *entries) {
@@ -84,10 +57,7 @@ static int send_checkpoint(struct gs_pg_link *link, const struct gs_keep *keep) 
 }
 
 int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep) {
-    int error = 0;
-    for (uint32_t i = 0; i < keep->count && error == 0; i++) {
-        error = send_state(link, base, &keep->states[i]);
-    }
+    int error = gs_pg_send_states(link, base, keep);
     for (int i = 0; i < GS_KEEP_JOURNALS && error == 0; i++) {
         error = send_entries(link, (uint64_t)i, &keep->journals[i]);
     }
@@ -147,7 +117,7 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
     if (keep->position >= postgres->next_position) {
         return GS_ESTORE; /* the commit that it goes with has failed */
     }
-    int error = begin_pipeline(postgres);
+    int error = gs_pg_connect(postgres, NULL);
     if (error == 0) {
         error = gs_pg_send_keep(link, &store->log_base, keep);
         GS_FAILPOINT("keep.commit");
@@ -189,6 +159,7 @@ struct visit {
     const struct gs_postgres *postgres;
     const struct gs_kept_visitor *visitor;
     struct gs_problem *problem;
+    struct gs_buffer wanted; /* type and id of the states whose bytes are still to be read, as msgpack binaries */
 };
 
 static struct gs_slice value_of(const PGresult *row, int column) {
@@ -235,8 +206,10 @@ int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice 
     ret_state->updated = gs_pg_number(row, 0, 2);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, bytes.bytes, bytes.length);
-    if (ret_state->state.failed != 0) {
-        return ret_state->state.failed;
+    int error = gs_is_patch(bytes) ? gs_patch_apply(value_of(row, PQfnumber(row, "body")), bytes, &ret_state->state)
+                                   : ret_state->state.failed;
+    if (error != 0) {
+        return error;
     }
     gs_kept_state_hash(type, id, ret_state, hash);
     if (!hash_matches(row, 3, hash)) {
@@ -271,6 +244,44 @@ static int visit_state(void *context, const PGresult *row) {
                        (const char *)state.id.bytes);
     }
     gs_buffer_close(&kept.state);
+    return error;
+}
+
+static int visit_marks(void *context, const PGresult *row) {
+    struct visit *visit = context;
+    const struct gs_kept_visitor *visitor = visit->visitor;
+    if (!PQgetisnull(row, 0, 4) || value_of(row, 3).length != GS_KEEP_HASH_SIZE) {
+        return visit_state(visit, row);
+    }
+    struct gs_keep_state state = {.type = value_of(row, 5),
+                                  .id = value_of(row, 6),
+                                  .version = gs_pg_number(row, 0, 0),
+                                  .position = gs_pg_number(row, 0, 1),
+                                  .updated = gs_pg_number(row, 0, 2)};
+    memcpy(state.hash, PQgetvalue(row, 0, 3), sizeof state.hash);
+    gs_kept_marks_read(value_of(row, 7), &state);
+    if (state.marks.known && !visitor->wants_bytes(visitor->context, state.type, state.id)) {
+        return visitor->state(visitor->context, &state);
+    }
+    gs_write_bin(&visit->wanted, state.type.bytes, state.type.length);
+    gs_write_bin(&visit->wanted, state.id.bytes, state.id.length);
+    return visit->wanted.failed;
+}
+
+static int visit_wanted(struct gs_pg_link *link, struct visit *visit) {
+    struct gs_reader reader;
+    int error = 0;
+    gs_reader_init(&reader, visit->wanted.bytes, visit->wanted.length);
+    reader.nodes_left = UINT32_MAX;
+    while (error == 0 && reader.at < reader.end) {
+        struct gs_pg_parameters name = {.count = 0};
+        PGresult *row = NULL;
+        add_slice(&name, gs_read_bin(&reader, SIZE_MAX));
+        add_slice(&name, gs_read_bin(&reader, SIZE_MAX));
+        error = gs_pg_link_run(link, "kept_state", &name, &row);
+        error = error != 0 ? error : PQntuples(row) == 1 ? visit_state(visit, row) : GS_ECORRUPT;
+        PQclear(row);
+    }
     return error;
 }
 
@@ -321,7 +332,14 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
     if (error == 0) {
         error = walk(postgres, "kept_entries", &visit, visit_entries, &count);
     }
-    return error == 0 ? walk(postgres, "kept_states", &visit, visit_state, &count) : error;
+    /* A truncated log cannot rebuild a damaged state later, so a start checks all of them. */
+    if (visitor->wants_bytes == NULL || store->log_base.position > 0) {
+        return error == 0 ? walk(postgres, "kept_states", &visit, visit_state, &count) : error;
+    }
+    error = error == 0 ? walk(postgres, "kept_marks", &visit, visit_marks, &count) : error;
+    error = error == 0 && visit.wanted.length > 0 ? visit_wanted(&postgres->link, &visit) : error;
+    gs_buffer_close(&visit.wanted);
+    return error;
 }
 
 int gs_postgres_forget_kept(struct gs_store *store) {

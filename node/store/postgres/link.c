@@ -439,7 +439,7 @@ void gs_pg_add_bytes(struct gs_pg_parameters *parameters, const void *bytes, siz
 }
 
 int gs_pg_link_send(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters) {
-    static const int binary[GS_PG_PARAMETERS_MAX] = {1, 1, 1, 1, 1, 1, 1, 1};
+    static const int binary[GS_PG_PARAMETERS_MAX] = {1, 1, 1, 1, 1, 1, 1, 1, 1, 1};
     if (link->conn == NULL) {
         return GS_ESTORE;
     }

@@ -68,7 +68,7 @@ int gs_pg_link_query(struct gs_pg_link *link, const char *sql, PGresult **ret_re
 
 /* Parameters of a prepared statement, all binary. Zero-initialise, add, use once. Values are borrowed, numbers are
  * kept here. */
-enum { GS_PG_PARAMETERS_MAX = 8 };
+enum { GS_PG_PARAMETERS_MAX = 10 };
 struct gs_pg_parameters {
     const char *values[GS_PG_PARAMETERS_MAX];
     int lengths[GS_PG_PARAMETERS_MAX];

@@ -12,6 +12,13 @@
     "SELECT next.* FROM tail CROSS JOIN LATERAL (SELECT " columns " FROM delta_log WHERE origin < tail.origin " \
     "ORDER BY origin DESC, last_seq DESC LIMIT 1) AS next) SELECT " columns " FROM tail"
 
+#define STATE_COLUMNS "type, id, version, position, updated, hash, state, marks"
+#define STATE_ARRAYS                                                     \
+    "$1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], " \
+    "$6::bytea[], $7::bytea[], $8::bytea[], $9::bytea[]"
+#define UP_TO_VERSION \
+    "FROM aggregate_states WHERE type = n.type AND id = n.id AND version <= n.version ORDER BY version DESC"
+
 static const struct {
     const char *name;
     const char *sql;
@@ -78,21 +85,34 @@ static const struct {
      "RETURNING set_config('synchronous_commit', 'off', true)",
      GS_PG_WRITER},
 
-    {"keep_state",
-     "INSERT INTO aggregate_states (type, id, version, position, updated, hash, state, marks) VALUES ($1::text, "
-     "$2::text, $3::bigint, $4::bigint, $5::bigint, $6::bytea, $7::bytea, $8::bytea) ON CONFLICT (type, id, version) "
-     "DO "
-     "UPDATE SET position = excluded.position, updated = excluded.updated, hash = excluded.hash, "
-     "state = excluded.state, marks = excluded.marks",
+    /* For the rest of the transaction. The planner would otherwise scan a whole table to join it with an array. */
+    {"join_by_index",
+     "SELECT set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true), "
+     "set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)",
      GS_PG_WRITER},
-    /* A state that is near enough to the one before it serves nobody who looks back, once a newer one is there for
-     * starts. */
-    {"thin_out",
-     "WITH before AS (SELECT version FROM aggregate_states WHERE type = $1::text AND id = $2::text AND "
-     "version < $3::bigint ORDER BY version DESC LIMIT 2) DELETE FROM aggregate_states WHERE type = $1::text AND "
-     "id = $2::text AND version = (SELECT max(version) FROM before) AND $3::bigint - "
-     "CASE WHEN (SELECT count(*) FROM before) = 2 THEN (SELECT min(version) FROM before) ELSE 0 END <= $4::bigint AND "
-     "(SELECT count(*) FROM before) >= $5::bigint",
+    {"stored_states",
+     "SELECT ARRAY (SELECT version " UP_TO_VERSION " LIMIT 3), "
+     "CASE WHEN needs_body = 1 THEN (SELECT body " UP_TO_VERSION " LIMIT 1) END "
+     "FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) WITH ORDINALITY "
+     "AS n(type, id, version, needs_body, place) ORDER BY place",
+     GS_PG_WRITER},
+    {"add_states",
+     "INSERT INTO aggregate_states (" STATE_COLUMNS ", body) SELECT " STATE_COLUMNS ", nullif(body, '') "
+     "FROM unnest(" STATE_ARRAYS ") AS n(" STATE_COLUMNS ", body) ON CONFLICT (type, id, version) DO UPDATE SET "
+     "position = excluded.position, updated = excluded.updated, hash = excluded.hash, state = excluded.state, "
+     "marks = excluded.marks, body = excluded.body",
+     GS_PG_WRITER},
+    /* A NULL body keeps the stored one. */
+    {"update_states",
+     "UPDATE aggregate_states s SET version = n.version, position = n.position, updated = n.updated, hash = n.hash, "
+     "state = n.state, marks = n.marks, removed = NULL, "
+     "body = CASE WHEN n.body IS NULL THEN s.body ELSE nullif(n.body, '') END "
+     "FROM unnest(" STATE_ARRAYS ", $10::bigint[]) AS n(" STATE_COLUMNS ", body, replaced) "
+     "WHERE s.type = n.type AND s.id = n.id AND s.version = n.replaced",
+     GS_PG_WRITER},
+    {"drop_states",
+     "DELETE FROM aggregate_states s USING unnest($1::text[], $2::text[], $3::bigint[]) AS n(type, id, version) "
+     "WHERE s.type = n.type AND s.id = n.id AND s.version = n.version",
      GS_PG_WRITER},
     /* One that is there is written only if it is damaged. */
     {"add_piece",
@@ -143,15 +163,24 @@ static const struct {
     {"kept_entries", "SELECT journal, last, first, hash, entries FROM kept_entries ORDER BY journal, last",
      GS_PG_WRITER},
     {"kept_states",
-     GS_PG_WITH_PIECES(
-         "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks FROM aggregate_states "
-         "ORDER BY type, id, version DESC"),
+     GS_PG_WITH_PIECES("SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks, body "
+                       "FROM aggregate_states ORDER BY type, id, version DESC"),
+     GS_PG_WRITER},
+    /* The same, but `state` is NULL unless all of it is in the row. */
+    {"kept_marks",
+     "SELECT DISTINCT ON (type, id) version, position, updated, hash, CASE WHEN body IS NULL AND "
+     "octet_length(state) <= 2048 AND substring(state FOR 1) <> '\\xc1' THEN state END, type, id, marks, "
+     "NULL::bytea AS body FROM aggregate_states ORDER BY type, id, version DESC",
+     GS_PG_WRITER},
+    {"kept_state",
+     GS_PG_WITH_PIECES("SELECT version, position, updated, hash, state, type, id, marks, body FROM aggregate_states "
+                       "WHERE type = $1::text AND id = $2::text ORDER BY version DESC LIMIT 1"),
      GS_PG_WRITER},
 
     {"projected", "SELECT position FROM projection", GS_PG_PROJECTOR},
     {"oldest_states",
      GS_PG_WITH_PIECES(
-         "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id FROM aggregate_states "
+         "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, body FROM aggregate_states "
          "ORDER BY type, id, version"),
      GS_PG_PROJECTOR},
     {"next_aggregate", "SELECT coalesce(max(number), 0) + 1 FROM aggregates", GS_PG_PROJECTOR},

@@ -53,7 +53,10 @@ enum gs_sqlite_statement {
     GS_SQLITE_VERSIONS_ADD,
     GS_SQLITE_STATE_ADD,
     GS_SQLITE_STATE_BEFORE,
-    GS_SQLITE_STATES_BEFORE,
+    GS_SQLITE_STATE_VERSIONS,
+    GS_SQLITE_STATE_UPDATE,
+    GS_SQLITE_BODY_ADD,
+    GS_SQLITE_BODY_FIND,
     GS_SQLITE_STATE_DROP,
     GS_SQLITE_PIECE_ADD, /* one that is there is written only if it is damaged */
     GS_SQLITE_PIECE_USE,
@@ -206,6 +209,13 @@ int gs_sqlite_forget_kept(struct gs_store *store);
 /* One transaction that is not synced; `write` returns SQLITE_OK or an SQLite error. Errors as gs_sqlite_keep. */
 int gs_sqlite_write_behind(struct gs_sqlite *sqlite, int (*write)(struct gs_sqlite *sqlite, const void *context),
                            const void *context);
+
+/* sqlite/state_write.c: writes a state, or the list of its pieces, in the open transaction. `is_first`: the aggregate
+ * has no rows yet. SQLITE_OK or an SQLite error. */
+int gs_sqlite_state_write(struct gs_sqlite *sqlite, const struct gs_keep_state *state, bool is_first);
+#define GS_SQLITE_BODY                                                                                                 \
+    "SELECT bytes FROM aggregate_states JOIN state_bodies ON number = body WHERE type = ?1 AND id = ?2 AND version = " \
+    "?3"
 
 /* sqlite/pieces.c */
 int gs_sqlite_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);

@@ -23,79 +23,6 @@ static int bind_blob(sqlite3_stmt *statement, int at, struct gs_slice bytes) {
                             : sqlite3_bind_zeroblob(statement, at, 0);
 }
 
-static int bind_name(sqlite3_stmt *statement, int at, struct gs_slice name) {
-    return sqlite3_bind_text(statement, at, (const char *)name.bytes, (int)name.length, SQLITE_STATIC);
-}
-
-static int insert_state(struct gs_sqlite *sqlite, const struct gs_keep_state *state) {
-    sqlite3_stmt *insert = sqlite->statements[GS_SQLITE_STATE_ADD];
-    struct gs_keep_state named = *state;
-    uint8_t marks[GS_KEPT_MARKS_SIZE];
-    gs_keep_state_hash(&named);
-    gs_kept_marks_write(&named, marks);
-    const int results[] = {
-        bind_name(insert, 1, state->type),
-        bind_name(insert, 2, state->id),
-        sqlite3_bind_int64(insert, 3, (int64_t)state->version),
-        sqlite3_bind_int64(insert, 4, (int64_t)state->position),
-        sqlite3_bind_int64(insert, 5, (int64_t)state->updated),
-        sqlite3_bind_blob(insert, 6, named.hash, sizeof named.hash, SQLITE_STATIC),
-        bind_blob(insert, 7, slice_of(&state->state)),
-        state->marks.known ? sqlite3_bind_blob(insert, 8, marks, sizeof marks, SQLITE_STATIC)
-                           : sqlite3_bind_null(insert, 8),
-    };
-    int bound = SQLITE_OK;
-    for (size_t i = 0; i < sizeof results / sizeof results[0] && bound == SQLITE_OK; i++) {
-        bound = results[i];
-    }
-    return finish(insert, bound);
-}
-
-/* The two versions kept before; 0: none. */
-static int find_before(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t ret_versions[2]) {
-    sqlite3_stmt *find = sqlite->statements[GS_SQLITE_STATES_BEFORE];
-    int result = bind_name(find, 1, state->type);
-    if (result == SQLITE_OK) {
-        result = bind_name(find, 2, state->id);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_int64(find, 3, (int64_t)state->version);
-    }
-    ret_versions[0] = ret_versions[1] = 0;
-    for (int i = 0; i < 2 && result == SQLITE_OK; i++) {
-        result = sqlite3_step(find);
-        if (result == SQLITE_ROW) {
-            ret_versions[i] = (uint64_t)sqlite3_column_int64(find, 0);
-            result = SQLITE_OK;
-        }
-    }
-    (void)sqlite3_reset(find);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(find); /* always SQLITE_OK; the bound bytes end here */
-    return result == SQLITE_DONE ? SQLITE_OK : result;
-}
-
-/* A state that is near enough to the one before it serves nobody who looks back, once a newer one is there for starts.
- */
-static int thin_out(struct gs_sqlite *sqlite, const struct gs_keep_state *state) {
-    uint64_t before[2];
-    int result = find_before(sqlite, state, before);
-    /* Where the first events are gone, the oldest state stands for them. */
-    bool is_first = before[1] == 0 && gs_base_floor(&sqlite->base.log_base, state->type) > 0;
-    if (result != SQLITE_OK || before[0] == 0 || is_first ||
-        state->version - before[1] > gs_pieces_spacing(slice_of(&state->state))) {
-        return result;
-    }
-    sqlite3_stmt *drop = sqlite->statements[GS_SQLITE_STATE_DROP];
-    result = bind_name(drop, 1, state->type);
-    if (result == SQLITE_OK) {
-        result = bind_name(drop, 2, state->id);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_int64(drop, 3, (int64_t)before[0]);
-    }
-    return finish(drop, result);
-}
-
 static int write_checkpoint(struct gs_sqlite *sqlite, const struct gs_keep *keep) {
     sqlite3_stmt *set = sqlite->statements[GS_SQLITE_CHECKPOINT_SET];
     const uint64_t numbers[] = {keep->low, keep->position};
@@ -150,9 +77,7 @@ static int write_state(struct gs_sqlite *sqlite, struct gs_keep_state state, boo
         result = gs_sqlite_write_pieces(sqlite, &state, &list);
         state.state = list;
     }
-    /* The old row is removed first, so that the new one fits into its page without a split. */
-    result = result == SQLITE_OK && !first ? thin_out(sqlite, &state) : result;
-    result = result == SQLITE_OK ? insert_state(sqlite, &state) : result;
+    result = result == SQLITE_OK ? gs_sqlite_state_write(sqlite, &state, first) : result;
     if (result == SQLITE_OK && gs_pieces_is_list(slice_of(&state.state))) {
         result = gs_sqlite_hold_pieces(sqlite, &state);
     }
@@ -371,7 +296,7 @@ int gs_sqlite_forget_kept(struct gs_store *store) {
     int result = sqlite->failed ? SQLITE_IOERR
                                 : sqlite3_exec(sqlite->db,
                                                "BEGIN IMMEDIATE; DELETE FROM checkpoints; DELETE FROM kept_entries; "
-                                               "DELETE FROM aggregate_states; COMMIT",
+                                               "DELETE FROM aggregate_states; DELETE FROM state_bodies; COMMIT",
                                                NULL, NULL, NULL);
     return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, false);
 }

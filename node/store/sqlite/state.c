@@ -1,9 +1,32 @@
 /* Kept states: a row's hash covers all of its columns, so that one that was damaged, or put into another's place, is
  * noticed and never served. */
 #include "node/store/index/kept_hash.h"
+#include "node/store/index/patch.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
+
+/* The statement is prepared here, because a store that is opened without migration may have no bodies. */
+static int apply_patch(sqlite3 *db, struct gs_slice type, struct gs_slice id, struct gs_slice patch,
+                       struct gs_kept_state *state) {
+    sqlite3_stmt *find = NULL;
+    int result = sqlite3_prepare_v2(db, GS_SQLITE_BODY, -1, &find, NULL);
+    if (result == SQLITE_OK) {
+        result = sqlite3_bind_text(find, 1, (const char *)type.bytes, (int)type.length, SQLITE_STATIC);
+    }
+    if (result == SQLITE_OK) {
+        result = sqlite3_bind_text(find, 2, (const char *)id.bytes, (int)id.length, SQLITE_STATIC);
+    }
+    result = result == SQLITE_OK ? sqlite3_bind_int64(find, 3, (int64_t)state->version) : result;
+    result = result == SQLITE_OK ? sqlite3_step(find) : result;
+    int error = result == SQLITE_DONE ? GS_ECORRUPT : gs_sqlite_error(result);
+    if (result == SQLITE_ROW) {
+        const void *body = sqlite3_column_blob(find, 0);
+        error = gs_patch_apply(gs_slice_make(body, (size_t)sqlite3_column_bytes(find, 0)), patch, &state->state);
+    }
+    (void)sqlite3_finalize(find); /* repeats the error of the step */
+    return error;
+}
 
 int gs_sqlite_state_load(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice id,
                          struct gs_kept_state *ret_state) {
@@ -18,14 +41,16 @@ int gs_sqlite_state_load(sqlite3_stmt *statement, struct gs_slice type, struct g
     ret_state->updated = (uint64_t)sqlite3_column_int64(statement, 2);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, sqlite3_column_blob(statement, 4), (size_t)sqlite3_column_bytes(statement, 4));
-    if (ret_state->state.failed != 0) {
-        return ret_state->state.failed;
+    struct gs_slice row = gs_slice_make(sqlite3_column_blob(statement, 4), ret_state->state.length);
+    int error = gs_is_patch(row) ? apply_patch(sqlite3_db_handle(statement), type, id, row, ret_state)
+                                 : ret_state->state.failed;
+    if (error != 0) {
+        return error;
     }
     gs_kept_state_hash(type, id, ret_state, hash);
     if (memcmp(hash, stored, sizeof hash) != 0) {
         return GS_ECORRUPT;
     }
-    struct gs_slice row = gs_slice_make(sqlite3_column_blob(statement, 4), ret_state->state.length);
     if (!gs_pieces_is_list(row)) {
         return 0;
     }

@@ -27,11 +27,15 @@ static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
     [GS_SQLITE_ORIGIN_ADD] = "INSERT INTO origins (origin) VALUES (?1)",
     [GS_SQLITE_EVENT_ADD] = "INSERT OR IGNORE INTO aggregate_events VALUES (?1, ?2, ?3, ?4, ?5)",
     [GS_SQLITE_VERSIONS_ADD] = "INSERT INTO event_versions VALUES (?1, ?2)",
-    [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, NULL)",
+    [GS_SQLITE_STATE_ADD] = "INSERT OR REPLACE INTO aggregate_states VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, NULL, ?9)",
     [GS_SQLITE_STATE_BEFORE] = "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = ?1 "
                                "AND id = ?2 AND position < ?3 ORDER BY version DESC LIMIT 1",
-    [GS_SQLITE_STATES_BEFORE] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version < ?3 "
-                                "ORDER BY version DESC LIMIT 2",
+    [GS_SQLITE_STATE_VERSIONS] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version <= ?3 "
+                                 "ORDER BY version DESC",
+    [GS_SQLITE_STATE_UPDATE] = "UPDATE aggregate_states SET version = ?3, position = ?4, updated = ?5, hash = ?6, "
+                               "state = ?7, marks = ?8, removed = NULL WHERE type = ?1 AND id = ?2 AND version = ?9",
+    [GS_SQLITE_BODY_ADD] = "INSERT INTO state_bodies (bytes) VALUES (?1)",
+    [GS_SQLITE_BODY_FIND] = GS_SQLITE_BODY,
     [GS_SQLITE_STATE_DROP] = "DELETE FROM aggregate_states WHERE type = ?1 AND id = ?2 AND version = ?3",
     [GS_SQLITE_PIECE_ADD] =
         "INSERT INTO state_pieces VALUES (?4, ?5) ON CONFLICT DO UPDATE SET bytes = ?5 WHERE bytes <> ?5",

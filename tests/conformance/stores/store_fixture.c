@@ -2,6 +2,7 @@
 
 #include <ftw.h>
 #include <libpq-fe.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -148,4 +149,25 @@ int expected_log_replay(const struct expected_log *log, struct gs_store *store, 
 
 int store_fixture_replay(struct store_fixture *fixture) {
     return expected_log_replay(&fixture->log, fixture->store, fixture->log.count);
+}
+
+static int copy_first(void *answer, int count, char **values, char **names) {
+    (void)names;
+    snprintf(answer, 32, "%s", count > 0 ? values[0] : "");
+    return 0;
+}
+
+long store_fixture_sql(const struct store_fixture *fixture, const char *sql) {
+    char answer[32] = "";
+    char text[512];
+    sqlite3 *db = NULL;
+    if (strcmp(fixture->engine, "postgres") == 0) {
+        snprintf(text, sizeof text, "SET search_path = global_state; %s", sql);
+        test_sql(fixture->url, text, answer, sizeof answer);
+    } else {
+        TEST_REQUIRE(sqlite3_open(fixture->path, &db) == SQLITE_OK);
+        TEST_REQUIRE(sqlite3_exec(db, sql, copy_first, answer, NULL) == SQLITE_OK);
+        TEST_REQUIRE(sqlite3_close(db) == SQLITE_OK);
+    }
+    return strtol(answer, NULL, 10);
 }

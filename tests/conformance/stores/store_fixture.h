@@ -30,6 +30,8 @@ struct store_fixture {
 
 /* Runs SQL on a connection of its own; the first column of the first row, "" if there is none. */
 void test_sql(const char *url, const char *sql, char *ret_answer, size_t size);
+/* The same for a number, in the database of either engine that has one. */
+long store_fixture_sql(const struct store_fixture *fixture, const char *sql);
 
 /* The engines: the only list of them in the tests. A test on all of them gets the engine's name as its initial state,
  * which `setup` of the same file, if it has one, finds in `*state` and makes something of. */

@@ -3,7 +3,6 @@
 #include "tests/unit/random.h"
 
 #include <setjmp.h>
-#include <sqlite3.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,36 +47,15 @@ static int teardown(void **state) {
     return 0;
 }
 
-static int copy_first(void *answer, int count, char **values, char **names) {
-    (void)names;
-    snprintf(answer, 32, "%s", count > 0 ? values[0] : "");
-    return 0;
-}
-
-static long ask(const struct test *test, const char *sql) {
-    char answer[32] = "";
-    char text[256];
-    sqlite3 *db = NULL;
-    if (strcmp(test->fixture->engine, "postgres") == 0) {
-        snprintf(text, sizeof text, "SET search_path = global_state; %s", sql);
-        test_sql(test->fixture->url, text, answer, sizeof answer);
-    } else {
-        assert_int_equal(sqlite3_open(test->fixture->path, &db), SQLITE_OK);
-        assert_int_equal(sqlite3_exec(db, sql, copy_first, answer, NULL), SQLITE_OK);
-        assert_int_equal(sqlite3_close(db), SQLITE_OK);
-    }
-    return strtol(answer, NULL, 10);
-}
-
 static long stored_bytes(const struct test *test) {
-    return ask(test, "SELECT coalesce(sum(length(bytes)), 0) FROM state_pieces");
+    return store_fixture_sql(test->fixture, "SELECT coalesce(sum(length(bytes)), 0) FROM state_pieces");
 }
 
 static void between(void *context) {
     struct test *test = context;
     store_fixture_append(test->fixture, &test->author, 1, 0);
     if (test->meanwhile != NULL) {
-        ask(test, test->meanwhile);
+        store_fixture_sql(test->fixture, test->meanwhile);
         test->meanwhile = NULL;
     }
 }
@@ -162,7 +140,7 @@ static void test_damage_is_noticed_and_mended(void **state) {
         "DELETE FROM state_pieces WHERE hash = (SELECT hash FROM state_pieces LIMIT 1)"};
     assert_int_equal(keep_at(test, FAR, 1), 0);
     for (uint64_t i = 0; i < 2; i++) {
-        ask(test, damages[i]);
+        store_fixture_sql(test->fixture, damages[i]);
         assert_int_equal(start(test), GS_ECORRUPT);
         assert_int_equal(look(test, FAR), GS_ECORRUPT);
         assert_int_equal(keep_at(test, FAR, 1), 0);
@@ -177,7 +155,7 @@ static void test_pieces_are_lost_meanwhile(void **state) {
     assert_int_equal(keep_at(test, FAR, 1), GS_ESTORE);
     assert_int_equal(start(test), GS_ENOTFOUND);
     assert_int_equal(keep_at(test, FAR, 1), 0);
-    assert_int_equal(ask(test, "SELECT bytes FROM cache_metadata"), BYTES);
+    assert_int_equal(store_fixture_sql(test->fixture, "SELECT bytes FROM cache_metadata"), BYTES);
 }
 
 int main(void) {

@@ -219,6 +219,9 @@ class Answers(unittest.TestCase):
         path = os.path.join(twins.small.directory, "data", "globalstate.db")
         with sqlite3.connect(path) as database:
             rows = database.execute("SELECT count(*) FROM aggregate_states").fetchone()[0]
+            self.assertEqual(database.execute("SELECT count(*) FROM state_bodies").fetchone(), (0,))
+            database.executescript("DROP TRIGGER state_drops_body; DROP TABLE state_bodies")
+            database.execute("ALTER TABLE aggregate_states DROP COLUMN body")
             database.execute("ALTER TABLE aggregate_states DROP COLUMN marks")
             database.execute("ALTER TABLE aggregate_states DROP COLUMN removed")
             database.executescript("DROP TRIGGER state_lets_go; DROP TABLE state_piece_uses; DROP TABLE state_pieces")

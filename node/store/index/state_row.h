@@ -1,0 +1,35 @@
+/* Decides how a checkpointed state becomes a row of `aggregate_states`, in the same way for every SQL engine.
+ *
+ * The column `state` holds a short state itself, the list of a large state's pieces (pieces.h), or a patch (patch.h).
+ * The body of a patch is stored outside the row, and belongs to that row alone. A new state usually replaces the
+ * aggregate's previous row. It then takes over that row's body, so that only the patch is written, until the patch
+ * outgrows its limit. Patches never form chains, so a load reads one row and one body. */
+#ifndef GS_NODE_STORE_INDEX_STATE_ROW_H
+#define GS_NODE_STORE_INDEX_STATE_ROW_H
+
+#include "node/store/index/kept_hash.h"
+
+enum { GS_STATE_ROW_VERSIONS = 3 };
+
+/* Returns the version of the older row that `state` replaces, or 0 if all stay for reads of the past. `stored` has the
+ * aggregate's newest stored versions up to and including that of `state`, in descending order, padded with 0. */
+uint64_t gs_state_row_replaces(const struct gs_base *base, const struct gs_keep_state *state,
+                               const uint64_t stored[GS_STATE_ROW_VERSIONS]);
+
+/* Whether the state is stored as a patch by an engine whose rows hold states of up to `inline_max` bytes. */
+bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max);
+
+struct gs_state_row {
+    uint8_t hash[GS_KEEP_HASH_SIZE];
+    uint8_t marks[GS_KEPT_MARKS_SIZE];
+    struct gs_slice stored;   /* the column `state`; borrowed from the state or from `patch` */
+    struct gs_slice new_body; /* borrowed from the state; empty if no body is to be written */
+    bool keeps_body;          /* the patch refers to the body of the replaced row */
+    struct gs_buffer patch;   /* owned */
+};
+
+/* `old_body` is the body of the replaced row, or empty. The caller closes `row->patch`, also after GS_ENOMEM. */
+int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
+                      struct gs_state_row *row);
+
+#endif

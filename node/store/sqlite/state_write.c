@@ -1,0 +1,109 @@
+/* Writes the row and the body of a checkpointed state (node/store/index/state_row.h). */
+#include "node/store/index/state_row.h"
+#include "node/store/sqlite/impl.h"
+
+/* A row of aggregate_states is a B-tree key. SQLite moves the end of a key of more than about 1,000 bytes to overflow
+ * pages, and reads all of them whenever a search passes the key. */
+enum { INLINE_MAX = 768 };
+
+static int bind_key(sqlite3_stmt *statement, const struct gs_keep_state *state, uint64_t version) {
+    int result =
+        sqlite3_bind_text(statement, 1, (const char *)state->type.bytes, (int)state->type.length, SQLITE_STATIC);
+    if (result == SQLITE_OK) {
+        result = sqlite3_bind_text(statement, 2, (const char *)state->id.bytes, (int)state->id.length, SQLITE_STATIC);
+    }
+    return result == SQLITE_OK ? sqlite3_bind_int64(statement, 3, (int64_t)version) : result;
+}
+
+static int release(sqlite3_stmt *statement, int result) {
+    (void)sqlite3_reset(statement);          /* repeats the error of the step */
+    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
+    return result == SQLITE_DONE || result == SQLITE_ROW ? SQLITE_OK : result;
+}
+
+static int run(sqlite3_stmt *statement, int bound) {
+    return release(statement, bound == SQLITE_OK ? sqlite3_step(statement) : bound);
+}
+
+static int find_versions(struct gs_sqlite *sqlite, const struct gs_keep_state *state,
+                         uint64_t stored[GS_STATE_ROW_VERSIONS]) {
+    sqlite3_stmt *find = sqlite->statements[GS_SQLITE_STATE_VERSIONS];
+    int result = bind_key(find, state, state->version);
+    for (int i = 0; i < GS_STATE_ROW_VERSIONS && (result == SQLITE_OK || result == SQLITE_ROW); i++) {
+        result = sqlite3_step(find);
+        stored[i] = result == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(find, 0) : 0;
+    }
+    return release(find, result);
+}
+
+static int drop_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t version) {
+    sqlite3_stmt *drop = sqlite->statements[GS_SQLITE_STATE_DROP];
+    return run(drop, bind_key(drop, state, version));
+}
+
+static int make_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t replaced,
+                    struct gs_state_row *row) {
+    sqlite3_stmt *find = sqlite->statements[GS_SQLITE_BODY_FIND];
+    struct gs_slice body = {0};
+    int result = SQLITE_OK;
+    if (replaced > 0 && gs_state_row_has_body(state, INLINE_MAX)) {
+        result = bind_key(find, state, replaced);
+        result = result == SQLITE_OK ? sqlite3_step(find) : result;
+    }
+    if (result == SQLITE_ROW) {
+        body.bytes = sqlite3_column_blob(find, 0);
+        body.length = body.bytes != NULL ? (size_t)sqlite3_column_bytes(find, 0) : 0;
+    }
+    return release(find, gs_state_row_make(state, INLINE_MAX, body, row) == 0 ? result : SQLITE_NOMEM);
+}
+
+/* `number` is the body of a row that is added (0: none), or the old version of a row that is updated. */
+static int put_row(sqlite3_stmt *put, const struct gs_keep_state *state, const struct gs_state_row *row,
+                   int64_t number) {
+    const void *stored = row->stored.length > 0 ? (const void *)row->stored.bytes : "";
+    const int results[] = {
+        bind_key(put, state, state->version),
+        sqlite3_bind_int64(put, 4, (int64_t)state->position),
+        sqlite3_bind_int64(put, 5, (int64_t)state->updated),
+        sqlite3_bind_blob(put, 6, row->hash, sizeof row->hash, SQLITE_STATIC),
+        sqlite3_bind_blob64(put, 7, stored, row->stored.length, SQLITE_STATIC),
+        state->marks.known ? sqlite3_bind_blob(put, 8, row->marks, sizeof row->marks, SQLITE_STATIC) : SQLITE_OK,
+        number > 0 ? sqlite3_bind_int64(put, 9, number) : SQLITE_OK,
+    };
+    int bound = SQLITE_OK;
+    for (size_t i = 0; i < sizeof results / sizeof results[0] && bound == SQLITE_OK; i++) {
+        bound = results[i];
+    }
+    return run(put, bound);
+}
+
+static int write_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t replaced,
+                     const struct gs_state_row *row) {
+    if (row->keeps_body) {
+        return put_row(sqlite->statements[GS_SQLITE_STATE_UPDATE], state, row, (int64_t)replaced);
+    }
+    /* The old row is removed first, so that the new row and body reuse its space. */
+    int result = replaced > 0 ? drop_row(sqlite, state, replaced) : SQLITE_OK;
+    int64_t body = 0;
+    if (result == SQLITE_OK && row->new_body.length > 0) {
+        sqlite3_stmt *add = sqlite->statements[GS_SQLITE_BODY_ADD];
+        result = run(add, sqlite3_bind_blob64(add, 1, row->new_body.bytes, row->new_body.length, SQLITE_STATIC));
+        body = sqlite3_last_insert_rowid(sqlite->db);
+    }
+    return result == SQLITE_OK ? put_row(sqlite->statements[GS_SQLITE_STATE_ADD], state, row, body) : result;
+}
+
+int gs_sqlite_state_write(struct gs_sqlite *sqlite, const struct gs_keep_state *state, bool is_first) {
+    uint64_t stored[GS_STATE_ROW_VERSIONS] = {0};
+    struct gs_state_row row = {0};
+    int result = is_first ? SQLITE_OK : find_versions(sqlite, state, stored);
+    if (result == SQLITE_OK &&
+        stored[0] == state->version) { /* REPLACE would not run the trigger that drops its body */
+        result = drop_row(sqlite, state, state->version);
+    }
+    const uint64_t replaced = gs_state_row_replaces(&sqlite->base.log_base, state, stored);
+    result = result == SQLITE_OK ? make_row(sqlite, state, replaced, &row) : result;
+    result = result == SQLITE_OK ? write_row(sqlite, state, replaced, &row) : result;
+    gs_buffer_close(&row.patch);
+    return result;
+}
