@@ -103,6 +103,7 @@ process_tests = [
   ['audit', files('access/test_audit.py'), [], 120],
   ['tracing', files('monitoring/test_tracing.py'), [], 180],
   ['audit_reason', files('access/test_audit_reason.py'), [], 180],
+  ['checkpoint_rows', files('storage/test_checkpoint_rows.py'), [], 300],
   ['keep', files('storage/test_keep.py'), [], 120],
   ['late_retries', files('api/test_late_retries.py'), [], 120],
   ['truncation', files('history/test_truncation.py'), [], 120],

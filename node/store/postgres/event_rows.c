@@ -78,25 +78,30 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
         return gs_version_vector_read(&vector, ret_vector);
     }
     *ret_number = slice->projector->next_aggregate++;
-    struct gs_buffer vector = {0};
-    gs_version_vector_write(ret_vector, &vector); /* empty, as yet */
-    gs_pg_put_aggregate(slice, *ret_number, type, id, 0, gs_slice_make(vector.bytes, vector.length));
-    int error = vector.failed != 0 ? vector.failed : slice->new_aggregates.failed;
-    gs_buffer_close(&vector);
-    return error;
+    const struct gs_slice name[2] = {gs_slice_make(gs_arena_copy(&slice->names, type.bytes, type.length), type.length),
+                                     gs_slice_make(gs_arena_copy(&slice->names, id.bytes, id.length), id.length)};
+    gs_buffer_append(&slice->added, name, sizeof name);
+    return name[0].bytes == NULL || name[1].bytes == NULL ? GS_ENOMEM : slice->added.failed;
 }
 
 static int store(void *context, uint64_t number, uint64_t version, const struct gs_version_vector *vector) {
     struct gs_pg_slice *slice = context;
     struct gs_buffer bytes = {0};
     gs_version_vector_write(vector, &bytes);
-    gs_pg_put_int8(&slice->numbers, number);
-    gs_pg_put_int8(&slice->new_versions, version);
-    gs_pg_put_bytes(&slice->vectors, gs_slice_make(bytes.bytes, bytes.length));
-    slice->changed++;
-    int error = bytes.failed != 0 ? bytes.failed : slice->vectors.failed;
+    struct gs_slice name[2];
+    const uint64_t first_added = slice->projector->next_aggregate - slice->added.length / sizeof name;
+    if (number >= first_added && number < slice->projector->next_aggregate) {
+        memcpy(name, slice->added.bytes + (number - first_added) * sizeof name, sizeof name);
+        gs_pg_put_aggregate(slice, number, name[0], name[1], version, gs_slice_make(bytes.bytes, bytes.length));
+    } else {
+        gs_pg_put_int8(&slice->numbers, number);
+        gs_pg_put_int8(&slice->new_versions, version);
+        gs_pg_put_bytes(&slice->vectors, gs_slice_make(bytes.bytes, bytes.length));
+        slice->changed++;
+    }
+    int error = bytes.failed != 0 ? bytes.failed : slice->new_aggregates.failed; /* gs_pg_add_array checks the others */
     gs_buffer_close(&bytes);
-    return error != 0 ? error : slice->numbers.failed != 0 ? slice->numbers.failed : slice->new_versions.failed;
+    return error;
 }
 
 static int origin(void *context, const gs_origin *wanted, uint32_t *ret_number) {
@@ -267,9 +272,10 @@ void gs_pg_slice_close(struct gs_pg_slice *slice) {
         entry = next;
     }
     gs_table_close(&slice->aggregates);
+    gs_arena_close(&slice->names);
     struct gs_buffer *buffers[] = {&slice->new_origins, &slice->new_aggregates, &slice->events,  &slice->versions,
                                    &slice->numbers,     &slice->new_versions,   &slice->vectors, &slice->changes,
-                                   &slice->json,        &slice->months};
+                                   &slice->json,        &slice->months,         &slice->added};
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
         gs_buffer_close(buffers[i]);
     }

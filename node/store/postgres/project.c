@@ -19,6 +19,10 @@ static int connect(struct gs_pg_projector *projector, const char *url) {
     if (error == 0) {
         error = gs_pg_session_check(link);
     }
+    if (error == 0) { /* the planner would otherwise scan all aggregates to join them with those of one slice */
+        error = gs_pg_link_command(link, "SET enable_hashjoin = off; SET enable_mergejoin = off; "
+                                         "SET enable_seqscan = off; SET jit = off");
+    }
     return error == 0 ? gs_pg_prepare(link, GS_PG_PROJECTOR) : error;
 }
 
@@ -132,21 +136,13 @@ static struct gs_slice value_of(const PGresult *result, int row, int column) {
 static int know_aggregates(struct gs_pg_slice *slice, const PGresult *rows) {
     struct gs_buffer types = {0};
     struct gs_buffer ids = {0};
-    struct gs_buffer arrays[2] = {{0}, {0}};
+    struct gs_pg_parameters parameters = {.count = 0};
     PGresult *found = NULL;
     uint32_t count = 0;
     int error = collect_names(rows, &types, &ids, &count);
-    gs_pg_put_array(&arrays[0], count, GS_PG_OID_TEXT);
-    gs_pg_put_array(&arrays[1], count, GS_PG_OID_TEXT);
-    gs_buffer_append(&arrays[0], types.bytes, types.length);
-    gs_buffer_append(&arrays[1], ids.bytes, ids.length);
-    if (error == 0) {
-        error = arrays[0].failed != 0 ? arrays[0].failed : arrays[1].failed;
-    }
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
     if (error == 0 && count > 0) {
-        struct gs_pg_parameters parameters = {.count = 0};
-        gs_pg_add_bytes(&parameters, arrays[0].bytes, arrays[0].length);
-        gs_pg_add_bytes(&parameters, arrays[1].bytes, arrays[1].length);
         error = gs_pg_link_run(&slice->projector->link, "know", &parameters, &found);
     }
     for (int i = 0; error == 0 && found != NULL && i < PQntuples(found); i++) {
@@ -156,8 +152,6 @@ static int know_aggregates(struct gs_pg_slice *slice, const PGresult *rows) {
     PQclear(found);
     gs_buffer_close(&types);
     gs_buffer_close(&ids);
-    gs_buffer_close(&arrays[0]);
-    gs_buffer_close(&arrays[1]);
     return error;
 }
 
@@ -249,25 +243,15 @@ static int make_partitions(struct gs_pg_slice *slice) {
 }
 
 static int update_aggregates(struct gs_pg_slice *slice) {
-    static const uint32_t types[] = {GS_PG_OID_INT8, GS_PG_OID_INT8, GS_PG_OID_BYTEA};
-    const struct gs_buffer *elements[] = {&slice->numbers, &slice->new_versions, &slice->vectors};
-    struct gs_buffer arrays[3] = {{0}, {0}, {0}};
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
-    int error = 0;
-    for (int i = 0; i < 3; i++) {
-        gs_pg_put_array(&arrays[i], slice->changed, types[i]);
-        gs_buffer_append(&arrays[i], elements[i]->bytes, elements[i]->length);
-        gs_pg_add_bytes(&parameters, arrays[i].bytes, arrays[i].length);
-        error = error != 0 ? error : arrays[i].failed;
-    }
+    int error = gs_pg_add_array(&parameters, &slice->numbers, slice->changed, GS_PG_OID_INT8);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &slice->new_versions, slice->changed, GS_PG_OID_INT8);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &slice->vectors, slice->changed, GS_PG_OID_BYTEA);
     if (error == 0 && slice->changed > 0) {
         error = gs_pg_link_run(&slice->projector->link, "update_aggregates", &parameters, &result);
     }
     PQclear(result);
-    for (int i = 0; i < 3; i++) {
-        gs_buffer_close(&arrays[i]);
-    }
     return error;
 }
 

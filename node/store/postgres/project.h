@@ -49,6 +49,9 @@ struct gs_pg_slice {
     struct gs_buffer numbers, new_versions, vectors;                /* arrays' elements: aggregates as they are now */
     uint32_t changed;                                               /* aggregates */
     struct gs_buffer months;                                        /* as above: partitions that it needs */
+    /* The aggregates that the slice adds, in the order of their numbers: type and id, as slices of `names`. */
+    struct gs_buffer added;
+    struct gs_arena names;
     /* The record under way. */
     const struct gs_batch_head *head;
     const struct gs_event *batch;

@@ -1,0 +1,132 @@
+"""A missing, outdated or altered row of a checkpoint is reported by `verify`, and a start rebuilds it from the log.
+
+usage: test_checkpoint_rows.py GLOBALSTATE
+"""
+import contextlib
+import os
+import sqlite3
+import sys
+import unittest
+
+from support.cluster import Cluster, wait_for
+from support.postgres import Postgres
+
+PROGRAM = sys.argv.pop(1)
+REGION = "eu-west"
+BAG = {f"item-{i}": {"count": i, "level": 1} for i in range(200)}
+GAIN = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+LOST = "the checkpoint of player/ada is missing or outdated"
+DAMAGES = (
+    ("DELETE FROM aggregate_states WHERE id = 'ada'", LOST),
+    ("DELETE FROM aggregate_states WHERE id = 'bob'; INSERT INTO aggregate_states SELECT * FROM earlier",
+     "the checkpoint of player/bob is missing or outdated"),
+    ("UPDATE aggregate_states SET id = 'adb' WHERE id = 'ada'", LOST),
+    ("UPDATE aggregate_states SET version = 1 WHERE id = 'ada'", LOST),
+    ("UPDATE aggregate_states SET updated = 1 WHERE id = 'ada'", "player/ada is damaged"),
+    ("DELETE FROM kept_entries WHERE last = (SELECT min(last) FROM kept_entries)", "checkpoint entries are missing"),
+)
+
+
+class CheckpointRows(unittest.TestCase):
+    def begin(self, on_postgres=False, **settings):
+        self.server, self.gold = None, 0
+        if on_postgres:
+            self.server = Postgres()
+            self.addCleanup(self.server.close)
+            settings["DATABASE_URL"] = self.server.create(REGION)
+        self.cluster = Cluster(PROGRAM, regions=(REGION,), **settings)
+        self.addCleanup(self.cluster.close)
+        self.node = self.cluster[REGION]
+        self.path = os.path.join(self.node.directory, "data", "globalstate.db")
+        self.url = settings.get("DATABASE_URL", "sqlite:" + self.path)
+        self.assertEqual(self.node.call("PUT", "/state/player/ada", {"bag": BAG}).status, 201)
+
+    def sql(self, text):
+        if self.server:
+            return self.server.query("SET search_path = global_state; " + text, REGION)
+        with contextlib.closing(sqlite3.connect(self.path)) as database, database:
+            return [database.execute(statement).fetchall() for statement in text.split(";")][-1]
+
+    def gain(self, number):
+        for name in ("ada", "bob"):
+            response = self.node.call("PATCH", "/state/player/" + name, GAIN, {"Idempotency-Key": f"{name}-{number}"})
+            self.assertIn(response.status, (200, 201))
+
+    def write_and_checkpoint(self):
+        """A start checkpoints what it has replayed."""
+        self.gold += 1
+        self.gain(self.gold)
+        self.assertEqual(self.node.stop(), 0)
+        last = self.sql("SELECT max(position) FROM delta_log")[0][0]
+        self.node.start()
+        wait_for("the checkpoint", lambda: self.sql(f"SELECT 1 FROM checkpoints WHERE low >= {last}"), 90)
+        self.assertEqual(self.node.stop(), 0)
+
+    def verify(self, status, message):
+        done = self.cluster.run("verify", "--store", self.url)
+        self.assertEqual(done.returncode, status, done)
+        self.assertIn(message, done.stdout)
+
+    def check(self, damages):
+        self.write_and_checkpoint()
+        self.sql("CREATE TABLE earlier AS SELECT * FROM aggregate_states WHERE id = 'bob'")
+        for damage, message in damages:
+            self.sql(damage)
+            self.verify(1, message)
+            self.node.start()
+            self.gain(1)  # a repeated request
+            self.assertEqual(self.node.state("player/ada"), {"bag": BAG, "gold": self.gold}, damage)
+            self.assertEqual(self.node.state("player/bob"), {"gold": self.gold}, damage)
+            self.write_and_checkpoint()
+            self.verify(0, "all is well")
+        self.assertEqual(self.node.log().count("the checkpoint was discarded"), len(damages))
+
+    def test_sqlite(self):
+        self.begin()
+        self.check(DAMAGES)
+
+    def test_postgres(self):
+        self.begin(on_postgres=True)
+        self.check(DAMAGES)
+
+    def test_with_retention(self):
+        self.begin(GS_RETENTION="*=365d")
+        self.check(DAMAGES[:2])
+
+    def test_a_small_change_stores_a_small_patch(self):
+        self.begin()
+        self.write_and_checkpoint()
+        query = "SELECT body, length(state) FROM aggregate_states WHERE id = 'ada'"
+        (body, _), = self.sql(query)
+        self.node.start()
+        self.write_and_checkpoint()
+        (same_body, patch_bytes), = self.sql(query)
+        self.assertEqual(same_body, body)
+        self.assertLess(patch_bytes, 200)
+
+    def test_idempotency_keys_do_not_pile_up_for_one_checkpoint(self):
+        self.begin(GS_RATE_ADDRESS="0", GS_RATE_SUBJECT="0")
+        with contextlib.closing(self.node.client()) as client:
+            for number in range(2500):
+                response = client.call("PATCH", f"/state/player/p{number}", GAIN, {"Idempotency-Key": str(number)})
+                self.assertIn(response.status, (200, 201))
+        query = "SELECT min(last) FROM kept_entries"
+        wait_for("the checkpoint", lambda: self.sql(query)[0][0], 90)
+        self.assertLessEqual(self.sql(query)[0][0], 2048)
+
+    def test_postgres_scans_no_table_of_aggregates(self):
+        self.begin(on_postgres=True)
+        events = [{"aggregateType": "player", "aggregateId": f"p{i}", "eventType": "gain", **GAIN} for i in range(900)]
+        self.assertEqual(self.node.call("POST", "/events", {"events": events}).status, 201)
+        self.write_and_checkpoint()
+        self.node.start()
+        self.sql("ANALYZE")
+        self.assertEqual(self.node.call("POST", "/events", {"events": events[:300]}).status, 201)
+        self.write_and_checkpoint()
+        query = "SELECT seq_tup_read FROM pg_stat_user_tables WHERE relname = 'aggregates' AND n_tup_upd >= 300"
+        wait_for("the statistics", lambda: self.sql(query))
+        self.assertLess(int(self.sql(query)[0][0]), len(events))
+
+
+if __name__ == "__main__":
+    unittest.main()
