@@ -26,7 +26,8 @@ STATUS_AFTER = {signal.SIGTERM: 0, signal.SIGINT: 0, signal.SIGKILL: -signal.SIG
 # ThreadSanitizer and friends make one line of text per finding; a clean node writes none of these.
 SANITIZER_MARKS = ("ERROR: AddressSanitizer", "ERROR: LeakSanitizer", "runtime error:", "WARNING: ThreadSanitizer")
 
-_running = {}  # the Node of each process
+_running = set()  # processes, including those of wan.py
+_nodes = {}  # by process, until its exit status is collected
 _directories = set()
 
 
@@ -46,7 +47,7 @@ def _kill(nodes):
 
 
 atexit.register(_end_all)
-atexit.register(lambda: _kill(_running.values()))
+atexit.register(lambda: _kill(_nodes.values()))
 signal.signal(signal.SIGTERM, lambda *_: os._exit(_end_all() or 143))
 
 
@@ -95,7 +96,8 @@ class Node:
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(), env=self.environment(), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
-        _running[self.process], self.requested = self, ()
+        _running.add(self.process)
+        _nodes[self.process], self.requested = self, ()
         self.starts += 1
         if wait:
             self.wait_ready()
@@ -129,7 +131,8 @@ class Node:
         A status that is neither `expected` nor requested by a signal fails the test, and so does a sanitizer report.
         """
         status = self.process.wait(seconds)
-        del _running[self.process]
+        _running.discard(self.process)
+        del _nodes[self.process]
         self.process = None
         log = self.log()
         has_report = any(mark in log for mark in SANITIZER_MARKS)
