@@ -1,5 +1,5 @@
 /* A SQLite VFS that joins consecutive writes to the WAL. SQLite writes the header and the page of each frame with two
- * system calls. With this VFS, a commit of up to 23 pages needs two in all.
+ * system calls. With this VFS, a commit of up to 23 pages needs two in all, once the WAL is being reused.
  *
  * Only frames that are not committed wait in the buffer. The header of a commit frame flushes the buffer, and the write
  * after it is not buffered. A transaction is therefore in the file before SQLite syncs it or shows it to readers, and a
@@ -14,6 +14,7 @@
 
 enum {
     BUFFER_BYTES = 96 * 1024, /* the default VFS accepts less than 128 KiB in one write */
+    GROWTH_BYTES = 4096,
     FRAME_HEADER_BYTES = 24,
     COMMIT_MARK_AT =
         4 /* the database's size in a commit frame, and zeros in other frames (sqlite.org/fileformat.html) */
@@ -25,6 +26,7 @@ struct wal_file {
     sqlite3_io_methods methods;
     uint8_t *bytes; /* owned; BUFFER_BYTES */
     sqlite3_int64 offset;
+    sqlite3_int64 flushed_end; /* the greatest offset that a flush has reached since the last truncation */
     int length;
     bool committing; /* the last write was the header of a commit frame */
 };
@@ -46,12 +48,22 @@ static struct wal_file *wal_of(sqlite3_file *file) {
     return gs_sqlite_file_data(file);
 }
 
-/* If this fails, the frames are lost and their transaction is rolled back. */
+/* If this fails, the frames are lost and their transaction is rolled back.
+ *
+ * The file grows in small writes. Linux sizes a folio of its page cache by the write that creates it, and every small
+ * commit that later reuses a large folio marks all of it dirty. */
 static int flush(sqlite3_file *file) {
     struct wal_file *wal = wal_of(file);
     const int length = wal->length;
     wal->length = 0;
-    return length > 0 ? wal->real->xWrite(file, wal->bytes, length, wal->offset) : SQLITE_OK;
+    const bool grows = length > 0 && wal->offset + length > wal->flushed_end;
+    const int step = grows ? GROWTH_BYTES : length;
+    int result = SQLITE_OK;
+    wal->flushed_end = grows ? wal->offset + length : wal->flushed_end;
+    for (int at = 0; at < length && result == SQLITE_OK; at += step) {
+        result = wal->real->xWrite(file, wal->bytes + at, length - at < step ? length - at : step, wal->offset + at);
+    }
+    return result;
 }
 
 static int write_wal(sqlite3_file *file, const void *bytes, int length, sqlite3_int64 offset) {
@@ -82,6 +94,7 @@ static int sync_wal(sqlite3_file *file, int flags) {
 
 static int truncate_wal(sqlite3_file *file, sqlite3_int64 size) {
     int result = flush(file);
+    wal_of(file)->flushed_end = size;
     return result == SQLITE_OK ? wal_of(file)->real->xTruncate(file, size) : result;
 }
 
