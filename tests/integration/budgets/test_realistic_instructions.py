@@ -19,10 +19,10 @@ PROGRAM = sys.argv.pop(1)
 PLAYERS, ROUNDS = 8, 3
 RESPONSES = {"default": ({}, 200), "minimal": ({"Prefer": "return=minimal"}, 204)}
 BUDGETS = {  # by inventory entries and response
-    (20, "default"): {"front": 87_000, "core": 550_000},
-    (20, "minimal"): {"front": 87_000, "core": 350_000},
-    (200, "default"): {"front": 87_000, "core": 3_900_000},
-    (200, "minimal"): {"front": 87_000, "core": 1_600_000},
+    (20, "default"): {"front": 87_000, "core": 290_000},
+    (20, "minimal"): {"front": 87_000, "core": 235_000},
+    (200, "default"): {"front": 87_000, "core": 290_000},
+    (200, "minimal"): {"front": 87_000, "core": 235_000},
 }
 
 
