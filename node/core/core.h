@@ -113,7 +113,7 @@ struct gs_core_config {
     /* Where peers may dial us, as our member record says; GS_EINVAL at START if one is not valid. */
     uint32_t address_count;
     char addresses[GS_MEMBER_ADDRESSES_MAX][GS_MEMBER_ADDRESS_MAX + 1];
-    /* Processor time of the calling thread in microseconds, by which a batch yields. NULL: no batch yields. */
+    /* Processor time of the calling thread in microseconds, for node/base/time_slice.h. May be NULL. */
     uint64_t (*busy_us)(void);
     gs_core_fetch_fn fetch; /* NULL: all states stay in memory. Else the shell answers update.loads, too */
     void *fetch_context;    /* borrowed */
