@@ -1,4 +1,5 @@
 """Ports for servers that tests start, on loopback."""
+import errno
 import random
 import socket
 from typing import List
@@ -14,8 +15,11 @@ def free_port(count: int = 1) -> int:
     With `count`, the port is the first of that many consecutive ones."""
     while True:
         first = random.randrange(FIRST, END - count + 1)
+        held = len(_claims)
         if all(_claim(port) for port in range(first, first + count)):
             return first
+        while len(_claims) > held:  # Partial ranges would use up the process's file descriptors.
+            _claims.pop().close()
 
 
 def _claim(port: int) -> bool:
@@ -24,8 +28,10 @@ def _claim(port: int) -> bool:
         claim.bind(f"\0globalstate-test-port-{port}")
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", port))
-    except OSError:
+    except OSError as error:
         claim.close()
+        if error.errno != errno.EADDRINUSE:
+            raise
         return False
     _claims.append(claim)
     return True
