@@ -1,6 +1,7 @@
 #include "node/runtime/recovery/recovery.h"
 
 #include "node/base/clock.h"
+#include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/snapshot/giving.h"
 #include "node/runtime/health/notify.h"
@@ -101,11 +102,13 @@ static int restore_base(struct recovery *recovery, const struct gs_vector *heads
 /* What was kept: 0, GS_ENOTFOUND, or why it is of no use. */
 static int restore(struct recovery *recovery, struct gs_store *store, struct gs_problem *damage) {
     const struct gs_base *base = &store->log_base;
+    /* A damaged state must be found while the log can still rebuild it. */
+    const bool will_be_truncated = base->position == 0 && gs_base_matters(recovery->core);
     const struct gs_kept_taker taker = {.context = recovery,
                                         .checkpoint = on_checkpoint,
                                         .entries = on_entries,
                                         .states = on_states,
-                                        .marks_suffice = recovery->config->fetch != NULL};
+                                        .marks_suffice = recovery->config->fetch != NULL && !will_be_truncated};
     int error = 0;
     if (base->position > 0) {
         error = restore_base(recovery, &base->heads, base->position);

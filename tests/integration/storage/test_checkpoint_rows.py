@@ -91,7 +91,7 @@ class CheckpointRows(unittest.TestCase):
 
     def test_with_retention(self):
         self.begin(GS_RETENTION="*=365d")
-        self.check(DAMAGES[:2])
+        self.check([*DAMAGES[:2], ("UPDATE state_bodies SET bytes = zeroblob(length(bytes))", "hash does not match")])
 
     def test_a_small_change_stores_a_small_patch(self):
         self.begin()
