@@ -269,6 +269,10 @@ void gs_cached_reader_seek(struct gs_history_reader *history, uint64_t position)
     reader_of(history)->next = position;
 }
 
+void gs_cached_reader_refresh(struct gs_history_reader *history) {
+    reader_of(history)->is_joined = false;
+}
+
 void gs_cached_reader_suspend(struct gs_history_reader *history) {
     gs_commit_feed_stop(reader_of(history)->feed);
     gs_commit_cache_clear(&reader_of(history)->cache);

@@ -18,6 +18,8 @@ struct gs_history_reader *gs_cached_reader_new(struct gs_history_pool *pool, str
 
 /* The next transaction reads on from `position`. It starts from the store if the cache has evicted that record. */
 void gs_cached_reader_seek(struct gs_history_reader *history, uint64_t position);
+/* The next transaction takes the end of the log from the store, which can be ahead of the feed. */
+void gs_cached_reader_refresh(struct gs_history_reader *history);
 /* Frees the cache, and stops the feed until the next `begin`. No transaction may be open. */
 void gs_cached_reader_suspend(struct gs_history_reader *history);
 

@@ -1,5 +1,6 @@
 #include "node/service/live/resume.h"
 
+#include "node/service/live/cached_reader.h"
 #include "node/service/live/catch_up.h"
 #include "node/service/live/players.h"
 #include "node/service/live/scan.h"
@@ -283,6 +284,11 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscripti
     }
     int error =
         gs_cursor_find_above(since, &tail->log, tail->past.reader, gs_scan_floor(hub, subscription), &position, &event);
+    if (error == GS_EINVAL && (subscription->doubted_turn == 0 || subscription->doubted_turn == hub->turns)) {
+        subscription->doubted_turn = hub->turns; /* the cursor may be newer than the hub's view of the log */
+        gs_cached_reader_refresh(tail->reader);
+        return GS_EBUSY;
+    }
     if (error == GS_EGONE || error == GS_EINVAL) {
         gs_subscription_reset(subscription, "history_gone");
         return 0;

@@ -90,6 +90,7 @@ struct gs_subscription {
     bool has_erased;
     uint32_t rule_changes;
     struct gs_cursor *since;              /* WAIT: owned */
+    uint64_t doubted_turn;                /* WAIT: the hub's turn in which `since` was beyond the log; 0: none */
     bool from_now;                        /* its first snapshot has a cursor, and no items */
     const char *reason;                   /* RESET: why */
     bool behind;                          /* there may be something that it has not heard */

@@ -99,6 +99,21 @@ class Regions(unittest.TestCase):
         self.assertLess(answer.status, 300, answer)
         return answer
 
+    def test_a_cursor_that_is_newer_than_the_last_notification_is_valid(self):
+        kind, client = fresh(), self.eu.client()
+        self.addCleanup(client.close)
+        connection = self.listener(f"{kind}/idle").begin(self.eu).socket
+        connection.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        for number in range(100):
+            for _ in range(8):  # Frequent commits are delivered in batches.
+                self.assertEqual(client.call("POST", "/events", touch(f"{kind}/busy")).status, 201)
+            cursor = client.call("GET", "/events?since=now").json["next"]
+            connection.subscribe(f"q{number}", f"{kind}/{number}", since=cursor)
+            self.assertEqual(client.call("POST", "/events", touch(f"{kind}/{number}")).status, 201)
+            while "change" not in (message := connection.receive()):
+                self.assertNotIn("reset", message)
+            connection.send(unsubscribe=f"q{number}")
+
     def post(self, events, node=None):
         for at in range(0, len(events), 500):
             self.call("POST", "/events", {"atomic": True, "events": events[at:at + 500]}, node)
