@@ -18,7 +18,7 @@ struct slot {
     bool is_taken;
     /* These belong to the thread that has taken the slot. */
     struct gs_past_state state;
-    uint64_t base;           /* the position of the log's base at the rebuild */
+    uint64_t floor;          /* the type's gs_base_floor at the rebuild */
     uint64_t final_until_ms; /* monotonic; 0: the season is not final */
 };
 
@@ -163,10 +163,10 @@ static int refresh(struct slot *slot, const struct gs_past *past, const struct g
     const struct gs_past_point point = {.kind = GS_POINT_TIME, .ms = UINT64_MAX, .season = read->season};
     struct gs_base base = {0};
     int error = past->reader->methods->base(past->reader, &base);
-    if (error != 0 || base.position != slot->base) {
+    if (error != 0 || gs_base_floor(&base, read->type) != slot->floor) {
         gs_past_state_close(&slot->state);
     }
-    slot->base = base.position;
+    slot->floor = gs_base_floor(&base, read->type);
     gs_base_close(&base);
     if (error != 0) {
         return error;
