@@ -18,6 +18,14 @@ enum {
 
 static const struct gs_slice type = {(const uint8_t *)"spot", 4};
 
+/* It is in the arena of its command. */
+struct sim_volatile_write {
+    struct sim_volatile_write *next;
+    struct gs_command *command;
+    const struct sim_node *node;
+    uint64_t epoch;
+};
+
 /* The type's schema, by the first node, until it is there. */
 static void declare(struct sim_world *world, struct sim_node *node) {
     static const char schema[] = "[{\"fields\":{},\"lifetime\":{\"kind\":\"volatile\",\"ttlSeconds\":60}}]";
@@ -70,6 +78,10 @@ static void write_one(struct sim_world *world, struct sim_node *node) {
     command->request.write.writes = write;
     command->request.write.count = 1;
     command->owner = world;
+    struct sim_volatile_write *open = gs_arena_alloc(&command->arena, sizeof *open);
+    *open = (struct sim_volatile_write){
+        .next = world->volatile_writes, .command = command, .node = node, .epoch = node->epoch};
+    world->volatile_writes = open;
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
 }
 
@@ -77,6 +89,11 @@ bool sim_volatile_answered(struct sim_world *world, const struct gs_command *com
     if (command->owner != world) {
         return false;
     }
+    struct sim_volatile_write **at = &world->volatile_writes;
+    while ((*at)->command != command) {
+        at = &(*at)->next;
+    }
+    *at = (*at)->next;
     world->volatiles += command->error == 0 && command->result.write.items[0].error == 0 ? 1 : 0;
     return true;
 }
@@ -152,5 +169,19 @@ void sim_volatile_check(struct sim_world *world) {
         if (world->nodes[i].core->volatiles.cells.count > 0) {
             sim_fail(world, "volatile: node %u has some left", i);
         }
+    }
+    for (const struct sim_volatile_write *open = world->volatile_writes; open != NULL && !world->failed;
+         open = open->next) {
+        if (open->epoch == open->node->epoch) {
+            sim_fail(world, "volatile: node %u has not answered a write", open->node->index);
+        }
+    }
+}
+
+void sim_volatile_close(struct sim_world *world) {
+    while (world->volatile_writes != NULL) {
+        struct gs_command *command = world->volatile_writes->command;
+        world->volatile_writes = world->volatile_writes->next;
+        gs_command_free(command);
     }
 }

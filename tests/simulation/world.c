@@ -503,6 +503,7 @@ void sim_world_close(struct sim_world *world) {
         sim_event_close(&event);
     }
     sim_once_close(world);
+    sim_volatile_close(world);
     sim_homes_close(world);
     sim_grants_close(world);
     sim_verdicts_close(world);

@@ -316,16 +316,17 @@ struct sim_world {
     uint64_t ahead;                     /* batches that were signed far ahead of their time, … */
     gs_origin strange[SIM_STRANGE_MAX]; /* … and whose they were, or of whom the clock was wrong then */
     uint32_t strange_count;
-    uint64_t cuts;                             /* logs that were cut after a decision */
-    uint64_t found;                            /* disks that were lost and came back */
-    uint64_t volatiles;                        /* writes of volatile aggregates */
-    struct sim_homes *homes;                   /* owned; NULL: nobody has written any */
-    struct sim_grants *grants;                 /* owned; NULL: not such a world */
-    struct sim_verdicts *verdicts;             /* owned; NULL: not such a world */
-    uint64_t home_writes, home_moves;          /* at the end */
-    uint64_t home_looks;                       /* … reads and failed guards that were judged */
-    uint64_t imported;                         /* batches that were to be written again after one */
-    struct gs_aggregate *kept[SIM_AGGREGATES]; /* once.c: how some node showed them; owned */
+    uint64_t cuts;                              /* logs that were cut after a decision */
+    uint64_t found;                             /* disks that were lost and came back */
+    uint64_t volatiles;                         /* writes of volatile aggregates */
+    struct sim_volatile_write *volatile_writes; /* owned: those without a response; a list */
+    struct sim_homes *homes;                    /* owned; NULL: nobody has written any */
+    struct sim_grants *grants;                  /* owned; NULL: not such a world */
+    struct sim_verdicts *verdicts;              /* owned; NULL: not such a world */
+    uint64_t home_writes, home_moves;           /* at the end */
+    uint64_t home_looks;                        /* … reads and failed guards that were judged */
+    uint64_t imported;                          /* batches that were to be written again after one */
+    struct gs_aggregate *kept[SIM_AGGREGATES];  /* once.c: how some node showed them; owned */
     struct sim_tally tally;
     bool failed;
     char failure[4096];
@@ -539,6 +540,8 @@ bool sim_volatile_answered(struct sim_world *world, const struct gs_command *com
 void sim_volatile_look(struct sim_world *world);
 /* At the end: the same everywhere, then nothing. */
 void sim_volatile_check(struct sim_world *world);
+/* Frees the writes that were waiting when their node crashed. */
+void sim_volatile_close(struct sim_world *world);
 
 /* homes.c */
 void sim_homes_act(struct sim_world *world);
