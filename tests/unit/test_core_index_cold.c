@@ -290,9 +290,10 @@ static void test_the_index_from_before_a_rename_does_not_answer(void **state) {
     (void)state;
     struct run *run = open_run(1);
     struct gs_buffer found = {0};
+    set_fields(run, "{'/m':{'type':'register','index':true}}");
+    tick(run, 1000); /* completes the index, which would otherwise wait for evicted states */
     write_ops(run, "a", "[{'op':'set','path':'/m','value':2}]", false);
     write_ops(run, "b", "[{'op':'set','path':'/n','value':3}]", false);
-    set_fields(run, "{'/m':{'type':'register','index':true}}");
     for (int i = 0; i < 5; i++) {
         tick(run, 1000);
     }
