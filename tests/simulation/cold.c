@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-enum { ROOM_BYTES_MAX = 30000, FAILS_PERCENT = 3 };
+enum { ROOM_BYTES_MAX = 12000, FAILS_PERCENT = 3 };
 
 /* A state as it was kept; one that is no longer there was needed. */
 static const struct gs_keep_state *find(const struct sim_disk *disk, const struct gs_core_load *load) {
