@@ -127,7 +127,8 @@ class Disk(unittest.TestCase):
         with tempfile.TemporaryDirectory(prefix="gs-disk-") as directory:
             trigger = os.path.join(directory, "fail")
             preload = shutil.copy(FAIL_FSYNC, directory)  # LD_PRELOAD takes no path with a blank in it
-            cluster = Cluster(PROGRAM, regions=("eu-west",), start=False, LD_PRELOAD=preload, FAIL_FSYNC_IF=trigger)
+            cluster = Cluster(PROGRAM, regions=("eu-west",), start=False, LD_PRELOAD=preload, FAIL_FSYNC_IF=trigger,
+                              FAIL_FSYNC_OF="/globalstate.db")
             try:
                 node = cluster["eu-west"]
                 node.start()
