@@ -160,7 +160,7 @@ static bool has_fresh_before(const struct rebuild *rebuild, const struct gs_page
 }
 
 static void merge_fresh_before(struct rebuild *rebuild, const struct gs_page *page, uint32_t index) {
-    while (has_fresh_before(rebuild, page, index)) {
+    while (rebuild->fresh.list && has_fresh_before(rebuild, page, index)) {
         push_record(rebuild, &rebuild->pending, rebuild->fresh.list[rebuild->merged++]);
     }
 }

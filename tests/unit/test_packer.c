@@ -223,6 +223,18 @@ static void test_writes_and_responses_leave_the_rest_packed(void **state) {
     close_pair(&pair);
 }
 
+static void test_an_unset_alone_is_compacted(void **state) {
+    (void)state;
+    struct pair pair = open_pair(NULL);
+    fill(&pair, 20);
+    pack(&pair);
+    apply(&pair, prepare(&pair, 9, "{'op':'unset','path':'/bag/i#'}", 7));
+    size_t before = gs_aggregate_bytes(pair.packed);
+    assert_int_equal(gs_aggregate_compact_parts(pair.packed, true, SIZE_MAX, &(size_t){0}), 0);
+    assert_true(gs_aggregate_bytes(pair.packed) < before);
+    close_pair(&pair);
+}
+
 static uint32_t count_violations(struct pair *pair, const char *json) {
     struct gs_schema schema;
     struct gs_problem problem;
@@ -298,6 +310,7 @@ int main(void) {
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),
         cmocka_unit_test(test_writes_and_responses_leave_the_rest_packed),
+        cmocka_unit_test(test_an_unset_alone_is_compacted),
         cmocka_unit_test(test_a_schema_unpacks_only_what_it_names),
         cmocka_unit_test(test_packing_without_memory_loses_nothing),
         cmocka_unit_test(test_unpacking_without_memory_is_reported),
