@@ -4,7 +4,7 @@
 #include "node/backup/moment.h"
 #include "node/backup/timeline.h"
 #include "node/core/closing/confirm.h"
-#include "node/history/verify.h"
+#include "node/history/verify_checkpoint.h"
 #include "node/store/engine.h"
 #include "node/store/shared.h"
 #include "node/store/store.h"
@@ -91,8 +91,9 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
     if (error != 0) {
         return error;
     }
-    const struct gs_verify verify = {.reader = reader, .trust = trust, .progress = on_progress};
-    error = reader->methods->begin(reader);
+    struct gs_verify verify = {.reader = reader, .trust = trust, .progress = on_progress};
+    error = gs_verify_checkpoint(reader, &report, &verify.checkpoint_low);
+    error = error != 0 ? error : reader->methods->begin(reader);
     error = error != 0 ? error : gs_verify_run(&verify, &report);
     reader->methods->end(reader);
     reader->methods->close(reader);
@@ -100,13 +101,16 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
     backup->findings += report.findings;
     gs_buffer_append(&backup->named, report.named.bytes, report.named.length);
     gs_verify_report_close(&report);
-    if (error == 0 && backup->findings > 0) {
-        return gs_problem_set(
-            problem, GS_ECORRUPT, NULL,
-            "the store is damaged, so no backup was created; repair it with globalstate sync --mode full");
-    }
     return error == 0 ? 0
                       : gs_problem_set(problem, error, NULL, "the copy cannot be read: %s", gs_error_message(error));
+}
+
+/* Verifies the copy of an embedded store. */
+static int verify_copy(const struct gs_store_engine *engine, const char *file, const struct gs_trust *trust,
+                       struct gs_backup *backup, struct gs_problem *problem) {
+    char url[2 * PATH_MAX];
+    (void)snprintf(url, sizeof url, "%s%s", engine->prefixes[0], file);
+    return look_through(url, trust, backup, problem);
 }
 
 static int copy_audit(const struct gs_store_engine *engine, const char *data_dir, const char *folder,
@@ -121,11 +125,19 @@ static int copy_audit(const struct gs_store_engine *engine, const char *data_dir
 static int copy_store(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
                       struct gs_backup *backup, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(from->store, NULL);
-    char to[PATH_MAX], copy[2 * PATH_MAX];
+    char to[PATH_MAX];
     int error = join(folder, engine->dump_file, to, problem);
     error = error != 0 ? error : engine->dump(gs_store_location(engine, from->store), to, problem);
-    (void)snprintf(copy, sizeof copy, "%s%s", engine->prefixes[0], to);
-    error = error != 0 ? error : look_through(engine->is_server ? from->store : copy, trust, backup, problem);
+    if (error == 0) {
+        error = engine->is_server ? look_through(from->store, trust, backup, problem)
+                                  : verify_copy(engine, to, trust, backup, problem);
+    }
+    if (error == 0 && backup->findings > 0) {
+        return gs_problem_set(
+            problem, GS_ECORRUPT, NULL,
+            "the store is damaged, so no backup was created; repair it with globalstate sync --mode full, "
+            "or see \"A checkpoint is damaged\" in the runbook");
+    }
     return error == 0 && engine->audit_file != NULL ? copy_audit(engine, from->data_dir, folder, problem) : error;
 }
 
@@ -183,7 +195,18 @@ int gs_backup_make(const struct gs_backup_place *from, const char *path, const c
 }
 
 int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem) {
-    return gs_manifest_check(path, ret_backup, problem);
+    char file[PATH_MAX];
+    int error = gs_manifest_check(path, ret_backup, problem);
+    if (error != 0 || ret_backup->findings > 0) {
+        return error;
+    }
+    const struct gs_store_engine *engine = gs_store_engine_named(ret_backup->engine);
+    if (engine == NULL || engine->dump == NULL) {
+        return gs_problem_set(problem, GS_EVERSION, NULL, "this program cannot restore a %s backup",
+                              ret_backup->engine);
+    }
+    error = join(path, engine->dump_file, file, problem);
+    return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, ret_backup, problem);
 }
 
 /* A new file, on the disk. */
@@ -332,7 +355,8 @@ int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct
     if (engine == NULL) {
         return GS_EINVAL;
     }
-    int error = gs_backup_check(path, &backup, problem);
+    /* A store that was damaged before it was copied may be the last copy, and a start can often repair it. */
+    int error = gs_manifest_check(path, &backup, problem);
     if (error == 0 && backup.findings > 0) {
         const uint8_t *end = memchr(backup.named.bytes, '\n', backup.named.length);
         int length = (int)(end != NULL ? (size_t)(end - backup.named.bytes) : backup.named.length);

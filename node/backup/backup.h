@@ -67,7 +67,8 @@ void gs_backup_close(struct gs_backup *backup);
 int gs_backup_make(const struct gs_backup_place *from, const char *path, const char *region,
                    const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem);
 
-/* Reads all of it. 0 when that was possible; what is wrong is counted and named. */
+/* Compares all files with the manifest, and verifies the log and the checkpoint of an embedded store. Returns 0 if the
+ * check could run; the findings are in `ret_backup`. */
 int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem);
 
 struct gs_backup_return {

@@ -6,7 +6,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
-#include "node/model/manifest.h"
+#include "node/history/verify_checkpoint.h"
 #include "node/store/store.h"
 
 #include <globalstate/json_document.h>
@@ -75,26 +75,18 @@ static void print_text(const struct gs_verify_report *report, bool signatures) {
     }
 }
 
-/* What a start would find in the checkpoint. */
-struct checkpoint {
-    uint64_t low;
-    struct gs_manifest_check manifest;
-    struct gs_problem damage;
-};
-
-static int verify_reader(struct gs_history_reader *reader, const struct gs_trust *trust, bool json,
-                         const struct checkpoint *checkpoint) {
-    const char *damage = checkpoint->damage.detail;
+static int verify_reader(struct gs_history_reader *reader, const struct gs_trust *trust, bool json) {
     struct gs_progress progress;
     struct gs_verify_report report = {0};
     struct gs_verify verify = {.reader = reader,
                                .trust = trust,
-                               .checkpoint_low = checkpoint->low,
+
                                .progress = on_progress,
                                .context = &progress};
     uint64_t last = 0;
     uint64_t indexed = 0;
-    int error = reader->methods->begin(reader);
+    int error = gs_verify_checkpoint(reader, &report, &verify.checkpoint_low);
+    error = error != 0 ? error : reader->methods->begin(reader);
     if (error == 0) {
         error = reader->methods->extent(reader, &last, &indexed);
     }
@@ -102,10 +94,6 @@ static int verify_reader(struct gs_history_reader *reader, const struct gs_trust
         gs_progress_start(&progress, "verifying", "records", last, json);
         error = gs_verify_run(&verify, &report);
         gs_progress_finish(&progress, report.records);
-    }
-    if (damage[0] != '\0') {
-        report.findings++;
-        gs_buffer_printf(&report.named, "%s\n", damage);
     }
     reader->methods->end(reader);
     if (error != 0) {
@@ -122,52 +110,6 @@ static int verify_reader(struct gs_history_reader *reader, const struct gs_trust
     return status;
 }
 
-static int on_checkpoint(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
-    struct checkpoint *checkpoint = context;
-    (void)position;
-    checkpoint->low = low;
-    (void)gs_manifest_check_begin(&checkpoint->manifest, core);
-    return 0;
-}
-
-static int on_entries(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last,
-                      struct gs_slice entries) {
-    (void)entries;
-    gs_manifest_check_entries(&((struct checkpoint *)context)->manifest, journal, first, last);
-    return 0;
-}
-
-static int on_state(void *context, const struct gs_keep_state *state) {
-    gs_manifest_check_state(&((struct checkpoint *)context)->manifest, state);
-    return 0;
-}
-
-/* gs_verify_run reads the states of the aggregates in the log. If the log is truncated, the store checks all states. */
-static bool wants_no_bytes(void *context, struct gs_slice type, struct gs_slice id) {
-    (void)context;
-    (void)type;
-    (void)id;
-    return false;
-}
-
-static void check_kept(struct gs_store *store, struct checkpoint *checkpoint) {
-    const struct gs_kept_visitor visitor = {.context = checkpoint,
-                                            .checkpoint = on_checkpoint,
-                                            .entries = on_entries,
-                                            .state = on_state,
-                                            .wants_bytes = wants_no_bytes};
-    struct gs_problem *problem = &checkpoint->damage;
-    const bool is_truncated = store->log_base.position > 0;
-    int error = store->methods->visit_kept(store, &visitor, problem);
-    const char *mismatch = error == 0 ? gs_manifest_check_end(&checkpoint->manifest) : NULL;
-    if (mismatch != NULL) {
-        gs_problem_set(problem, GS_ECORRUPT, NULL, "%s", mismatch);
-    } else if (error != 0 && (error != GS_ENOTFOUND || is_truncated) && problem->detail[0] == '\0') {
-        gs_problem_set(problem, error, NULL, "cannot read %s: %s",
-                       is_truncated ? "the state at the base of the log" : "the checkpoint", gs_error_message(error));
-    }
-}
-
 static int verify_store(const char *url, const struct gs_trust *trust, bool json) {
     struct gs_store *store = NULL;
     struct gs_history_reader *reader = NULL;
@@ -175,11 +117,9 @@ static int verify_store(const char *url, const struct gs_trust *trust, bool json
     if (gs_store_open(url, &store, &problem) != 0) {
         return gs_cli_fail("verify", "%s", problem.detail);
     }
-    struct checkpoint checkpoint = {0};
-    check_kept(store, &checkpoint);
     int error = store->methods->open_history(store, &reader);
     int status = error != 0 ? gs_cli_fail("verify", "the store cannot be read: %s", gs_error_message(error))
-                            : verify_reader(reader, trust, json, &checkpoint);
+                            : verify_reader(reader, trust, json);
     if (reader != NULL) {
         reader->methods->close(reader);
     }

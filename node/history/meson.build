@@ -23,7 +23,7 @@ history_lib = static_library(
     'salvage.c',
     'seasons.c',
     'trial.c', 'trial_start.c',
-    'verify.c',
+    'verify.c', 'verify_checkpoint.c',
   ),
   include_directories: [public_include, root_include],
   dependencies: [core, gossip, crdt, dependency('threads')],

@@ -67,6 +67,9 @@ struct gs_store_engine {
 /* The engine that `url` names. NULL if there is none; `problem`, which may be NULL, then lists the valid forms. */
 const struct gs_store_engine *gs_store_engine_of(const char *url, struct gs_problem *problem);
 
+/* The engine with this `name`, or NULL. */
+const struct gs_store_engine *gs_store_engine_named(const char *name);
+
 /* The location of the store, as a pointer into `url`, which must name `engine`. */
 const char *gs_store_location(const struct gs_store_engine *engine, const char *url);
 

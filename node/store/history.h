@@ -14,6 +14,12 @@
 #include "node/store/log/base.h"
 
 struct gs_history_reader;
+struct gs_kept_visitor;
+
+/* The log is complete after the position `base`, up to and including `last`. */
+struct gs_log_span {
+    uint64_t base, last;
+};
 
 /* Where the event is that made an aggregate's version. */
 struct gs_history_entry {
@@ -72,6 +78,10 @@ struct gs_history_methods {
      * writes nothing to a disk. */
     int (*removed_version)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
                            uint64_t *ret_version);
+    /* Like gs_store_methods.visit_kept, but also for a store of an earlier release. `span` is that of this transaction,
+     * which the caller must end after an error. NULL if the engine writes nothing to a disk. */
+    int (*visit_kept)(struct gs_history_reader *reader, const struct gs_log_span *span,
+                      const struct gs_kept_visitor *visitor, struct gs_problem *problem);
 
     void (*close)(struct gs_history_reader *reader); /* frees it */
 };

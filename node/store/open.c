@@ -65,6 +65,15 @@ const struct gs_store_engine *gs_store_engine_of(const char *url, struct gs_prob
     return NULL;
 }
 
+const struct gs_store_engine *gs_store_engine_named(const char *name) {
+    for (size_t i = 0; i < sizeof engines / sizeof engines[0]; i++) {
+        if (strcmp(engines[i].name, name) == 0) {
+            return &engines[i];
+        }
+    }
+    return NULL;
+}
+
 const char *gs_store_location(const struct gs_store_engine *engine, const char *url) {
     const char *rest = after_prefix(engine, url);
     GS_ASSERT(rest != NULL);

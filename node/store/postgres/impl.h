@@ -159,6 +159,9 @@ int gs_pg_check_checkpoint(struct gs_postgres *postgres);
 int gs_postgres_add_pieces(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);
 int gs_postgres_sweep_pieces(struct gs_store *store, bool *ret_more);
 int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
+/* gs_history_methods.visit_kept, on a reader's connection. */
+int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
+                    struct gs_problem *problem);
 int gs_postgres_forget_kept(struct gs_store *store);
 /* The first row: version, position, updated, hash, state, a column named body, and, last, its pieces if it has any.
  * GS_ECORRUPT, GS_ENOMEM.

@@ -156,7 +156,7 @@ int gs_pg_check_checkpoint(struct gs_postgres *postgres) {
 }
 
 struct visit {
-    const struct gs_postgres *postgres;
+    uint64_t last; /* the last position of the log */
     const struct gs_kept_visitor *visitor;
     struct gs_problem *problem;
     struct gs_buffer wanted; /* type and id of the states whose bytes are still to be read, as msgpack binaries */
@@ -176,7 +176,7 @@ static int visit_checkpoint(void *context, const PGresult *row) {
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1)};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-core-v1", numbers, 2, value_of(row, 3), hash);
-    if (!hash_matches(row, 2, hash) || numbers[0] > numbers[1] || numbers[1] >= visit->postgres->next_position) {
+    if (!hash_matches(row, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visit->last) {
         return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
     }
     return visit->visitor->checkpoint(visit->visitor->context, numbers[0], numbers[1], value_of(row, 3));
@@ -323,7 +323,7 @@ static int walk(struct gs_postgres *postgres, const char *name, struct visit *vi
 
 int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    struct visit visit = {.postgres = postgres, .visitor = visitor, .problem = problem};
+    struct visit visit = {.last = postgres->next_position - 1, .visitor = visitor, .problem = problem};
     uint64_t count = 0;
     int error = walk(postgres, "kept_checkpoint", &visit, visit_checkpoint, &count);
     if (error == 0 && count == 0) {
@@ -339,6 +339,35 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
     error = error == 0 ? walk(postgres, "kept_marks", &visit, visit_marks, &count) : error;
     error = error == 0 && visit.wanted.length > 0 ? visit_wanted(&postgres->link, &visit) : error;
     gs_buffer_close(&visit.wanted);
+    return error;
+}
+
+/* Stores of earlier releases lack `marks` or `body`. Those names then refer to the outer NULL. */
+#define NEWEST_STATES                                                                               \
+    "SELECT found.* FROM (SELECT NULL::bytea AS marks, NULL::bytea AS body) AS absent, LATERAL ("   \
+    "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks, body " \
+    "FROM aggregate_states ORDER BY type, id, version DESC) AS found"
+
+int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
+                    struct gs_problem *problem) {
+    struct visit visit = {.last = span->last, .visitor = visitor, .problem = problem};
+    PGresult *pieces = NULL;
+    uint64_t count = 0;
+    int error = gs_pg_each_row(link, "kept_checkpoint", visit_checkpoint, &visit, &count);
+    if (error == 0 && count == 0) {
+        return GS_ENOTFOUND;
+    }
+    error = error != 0 ? error : gs_pg_each_row(link, "kept_entries", visit_entries, &visit, &count);
+    error = error != 0 ? error : gs_pg_link_query(link, "SELECT to_regproc('joined_pieces')", &pieces);
+    if (error == 0) {
+        error =
+            gs_pg_link_prepare(link, "", PQgetisnull(pieces, 0, 0) ? NEWEST_STATES : GS_PG_WITH_PIECES(NEWEST_STATES));
+    }
+    PQclear(pieces);
+    const int wait_ms = link->wait_ms;
+    link->wait_ms = -1; /* the server may sort the whole table first */
+    error = error != 0 ? error : gs_pg_each_row(link, "", visit_state, &visit, &count);
+    link->wait_ms = wait_ms;
     return error;
 }
 

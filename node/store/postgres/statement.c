@@ -159,9 +159,9 @@ static const struct {
      "WITH lists AS (DELETE FROM event_versions WHERE position = ANY($1::bigint[])) "
      "DELETE FROM delta_log WHERE position = ANY($1::bigint[])",
      GS_PG_WRITER},
-    {"kept_checkpoint", "SELECT low, position, hash, core FROM checkpoints", GS_PG_WRITER},
+    {"kept_checkpoint", "SELECT low, position, hash, core FROM checkpoints", GS_PG_WRITER | GS_PG_READER},
     {"kept_entries", "SELECT journal, last, first, hash, entries FROM kept_entries ORDER BY journal, last",
-     GS_PG_WRITER},
+     GS_PG_WRITER | GS_PG_READER},
     {"kept_states",
      GS_PG_WITH_PIECES("SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, marks, body "
                        "FROM aggregate_states ORDER BY type, id, version DESC"),

@@ -394,6 +394,11 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
     return error;
 }
 
+static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *span,
+                      const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
+    return gs_sqlite_read_kept(reader_of(base)->db, span, visitor, problem);
+}
+
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     for (int i = 0; i < STATEMENT_COUNT; i++) {
@@ -419,6 +424,7 @@ static const struct gs_history_methods methods = {
     .origin_record = origin_record,
     .state = state,
     .removed_version = removed_version,
+    .visit_kept = visit_kept,
     .close = close_reader,
 };
 

@@ -205,6 +205,9 @@ int gs_sqlite_install(struct gs_store *store, const struct gs_base *base, gs_sto
 int gs_sqlite_write_keep(struct gs_sqlite *sqlite, const struct gs_keep *keep, bool first);
 int gs_sqlite_keep(struct gs_store *store, const struct gs_keep *keep);
 int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
+/* gs_history_methods.visit_kept, on any connection. */
+int gs_sqlite_read_kept(sqlite3 *db, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
+                        struct gs_problem *problem);
 int gs_sqlite_forget_kept(struct gs_store *store);
 /* One transaction that is not synced; `write` returns SQLITE_OK or an SQLite error. Errors as gs_sqlite_keep. */
 int gs_sqlite_write_behind(struct gs_sqlite *sqlite, int (*write)(struct gs_sqlite *sqlite, const void *context),

@@ -136,7 +136,8 @@ static struct gs_slice column_slice(sqlite3_stmt *statement, int column) {
 }
 
 struct visiting {
-    struct gs_sqlite *sqlite;
+    sqlite3 *db;
+    struct gs_log_span span;
     const struct gs_kept_visitor *visitor;
     struct gs_problem *problem;
 };
@@ -147,7 +148,7 @@ static int visit_checkpoint(const struct visiting *visiting, sqlite3_stmt *state
     struct gs_slice bytes = column_slice(statement, 3);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-core-v1", numbers, 2, bytes, hash);
-    if (!hash_matches(statement, 2, hash) || numbers[0] > numbers[1] || numbers[1] >= visiting->sqlite->next_position) {
+    if (!hash_matches(statement, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visiting->span.last) {
         return gs_problem_set(visiting->problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
     }
     return visiting->visitor->checkpoint(visiting->visitor->context, numbers[0], numbers[1], bytes);
@@ -203,7 +204,7 @@ static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, 
     bool skips = state->marks.known && visitor->wants_bytes != NULL &&
                  !visitor->wants_bytes(visitor->context, state->type, state->id);
     /* Where the log has no copy of it, a start must hear of damage, whether it wants the bytes or not. */
-    if (skips && visiting->sqlite->base.log_base.position == 0) {
+    if (skips && visiting->span.base == 0) {
         return 0;
     }
     int error = gs_sqlite_state_load(statement, state->type, state->id, &held->kept);
@@ -251,7 +252,7 @@ static int entries_row(const struct visiting *visiting, sqlite3_stmt *statement,
 static int walk(const struct visiting *visiting, const char *sql, row_fn row, uint64_t *ret_count) {
     sqlite3_stmt *statement = NULL;
     struct held held = {.full = false};
-    int result = sqlite3_prepare_v2(visiting->sqlite->db, sql, -1, &statement, NULL);
+    int result = sqlite3_prepare_v2(visiting->db, sql, -1, &statement, NULL);
     int error = result == SQLITE_OK ? 0 : gs_sqlite_error(result);
     uint64_t count = 0;
     while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
@@ -269,8 +270,13 @@ static int walk(const struct visiting *visiting, const char *sql, row_fn row, ui
     return error;
 }
 
-int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
-    const struct visiting visiting = {.sqlite = gs_sqlite_of(store), .visitor = visitor, .problem = problem};
+#define ALL_STATES(marks)                                              \
+    "SELECT version, position, updated, hash, state, type, id, " marks \
+    " FROM aggregate_states ORDER BY type, id, version"
+
+int gs_sqlite_read_kept(sqlite3 *db, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
+                        struct gs_problem *problem) {
+    const struct visiting visiting = {.db = db, .span = *span, .visitor = visitor, .problem = problem};
     uint64_t count = 0;
     int error =
         walk(&visiting, "SELECT low, position, hash, core FROM checkpoints WHERE number = 1", checkpoint_row, &count);
@@ -283,12 +289,18 @@ int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *v
     }
     /* The order of the table. To let SQLite choose the newest of each aggregate takes three times as long. */
     if (error == 0) {
-        error = walk(&visiting,
-                     "SELECT version, position, updated, hash, state, type, id, marks FROM aggregate_states ORDER BY "
-                     "type, id, version",
-                     visit_state, &count);
+        /* A store of release 0.1 that is read without a migration has no marks. */
+        const bool has_marks =
+            sqlite3_exec(db, "SELECT marks FROM aggregate_states LIMIT 0", NULL, NULL, NULL) != SQLITE_ERROR;
+        error = walk(&visiting, has_marks ? ALL_STATES("marks") : ALL_STATES("NULL"), visit_state, &count);
     }
     return error;
+}
+
+int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem) {
+    const struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    const struct gs_log_span span = {.base = store->log_base.position, .last = sqlite->next_position - 1};
+    return gs_sqlite_read_kept(sqlite->db, &span, visitor, problem);
 }
 
 int gs_sqlite_forget_kept(struct gs_store *store) {

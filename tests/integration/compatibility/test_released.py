@@ -93,6 +93,14 @@ class ReleasedData(unittest.TestCase):
                 self.check_store(cluster, cluster["eu-west"],
                                  f"sqlite:{cluster['eu-west'].directory}/data/globalstate.db")
 
+    def test_a_backup_needs_no_migration(self):
+        for release in RELEASES:
+            with Postgres() as server, Released(PROGRAM, server, release.commit, start=False) as cluster:
+                for node in cluster:
+                    for options in ((), ("--check",)):
+                        done = cluster.run("backup", *options, node.directory + "/backup", **node.environment())
+                        self.assertEqual(done.returncode, 0, (release, done))
+
     def test_schema_warns_of_regions_that_are_not_upgraded(self):
         with Postgres() as server, Released(PROGRAM, server, "4ab509e", start=False, GS_START_WAIT="100") as cluster:
             def warnings():

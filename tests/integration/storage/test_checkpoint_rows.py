@@ -1,13 +1,17 @@
-"""A missing, outdated or altered row of a checkpoint is reported by `verify`, and a start rebuilds it from the log.
+"""`verify` and `backup` report a missing, outdated or altered row of a checkpoint, and a start rebuilds it.
 
 usage: test_checkpoint_rows.py GLOBALSTATE
 """
 import contextlib
+import hashlib
+import json
 import os
+import pathlib
 import sqlite3
 import sys
 import unittest
 
+from format import msgpack
 from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
 
@@ -66,6 +70,10 @@ class CheckpointRows(unittest.TestCase):
         done = self.cluster.run("verify", "--store", self.url)
         self.assertEqual(done.returncode, status, done)
         self.assertIn(message, done.stdout)
+        backup = os.path.join(self.cluster.directory, f"backup-{self.gold}-{status}")
+        done = self.cluster.run("backup", backup, "--store", self.url, "--data-dir", os.path.dirname(self.path))
+        self.assertEqual((done.returncode, os.path.exists(backup)), (status, status == 0), done)
+        self.assertIn(message, done.stdout + done.stderr)
 
     def check(self, damages):
         self.write_and_checkpoint()
@@ -92,6 +100,24 @@ class CheckpointRows(unittest.TestCase):
     def test_with_retention(self):
         self.begin(GS_RETENTION="*=365d")
         self.check([*DAMAGES[:2], ("UPDATE state_bodies SET bytes = zeroblob(length(bytes))", "hash does not match")])
+
+    def test_a_backup_that_was_made_without_the_check(self):
+        self.begin()
+        self.write_and_checkpoint()
+        backup = pathlib.Path(self.cluster.directory, "backup")
+        self.assertEqual(self.cluster.run("backup", str(backup), **self.node.environment()).returncode, 0)
+        self.path = backup / "store.db"
+        self.sql(DAMAGES[0][0])
+        manifest = json.loads((backup / "manifest.json").read_text())["manifest"]
+        for file in manifest["files"]:
+            content = (backup / file["name"]).read_bytes()
+            file.update(bytes=len(content), blocks=[hashlib.blake2b(content, digest_size=16).hexdigest()])
+        checksum = hashlib.blake2b(msgpack(manifest), digest_size=16, key=b"globalstate/backup/v1").hexdigest()
+        (backup / "manifest.json").write_text(json.dumps({"manifest": manifest, "checksum": checksum}))
+        done = self.cluster.run("backup", "--check", str(backup))
+        self.assertEqual(done.returncode, 1, done)
+        self.assertIn(LOST, done.stdout)
+        self.assertEqual(self.cluster.run("restore", str(backup), "--data-dir", f"{backup}-restored").returncode, 0)
 
     def test_a_small_change_stores_a_small_patch(self):
         self.begin()
