@@ -118,6 +118,10 @@ struct gs_seed_view {
 };
 /* The address number `index`; false: there are no more. */
 bool gs_transport_seed(const struct gs_transport *transport, uint32_t index, struct gs_seed_view *ret_view);
+/* The number of addresses whose last attempt reached no peer. It is 0 while the outcome for any address is open. */
+uint32_t gs_transport_count_unreachable(const struct gs_transport *transport);
+/* Dials those addresses again at once, so their outcome is open again. */
+void gs_transport_redial(struct gs_transport *transport);
 
 /* 0 if `text` is HOST:PORT that can be dialed, GS_EINVAL with the reason. */
 int gs_transport_check_address(const char *text, struct gs_problem *problem);

@@ -77,6 +77,7 @@ struct gs_seed {
     uint32_t attempts;
     enum gs_seed_trouble trouble;
     uint32_t refusals; /* in a row */
+    bool has_failed;   /* the last attempt reached no peer; see gs_transport_count_unreachable */
     bool key_known;
     gs_public_key key; /* that was found there last; of a learned address, the one that must be */
     bool learned;      /* from the member record of that key; else an operator named it */

@@ -82,6 +82,7 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
             dial(seed, address->ai_addr);
         } else {
             seed->trouble = GS_SEED_UNRESOLVED;
+            seed->has_failed = true;
             retry_later(seed);
         }
     }
@@ -216,6 +217,7 @@ bool gs_transport_seed(const struct gs_transport *transport, uint32_t index, str
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection) {
     seed->connection = NULL;
     seed->trouble = judge(seed, connection);
+    seed->has_failed = !connection->quiet && (connection->link == NULL || !gs_link_established(connection->link));
     if (seed->wrong) {
         gs_seed_remove(seed);
         return;
@@ -244,6 +246,31 @@ void gs_seed_wake(struct gs_transport *transport, const gs_public_key *key) {
 void gs_seed_restart(struct gs_seed *seed) {
     seed->backoff_ms = GS_SEED_BACKOFF_MIN_MS;
     (void)uv_timer_start(&seed->timer, on_timer, 0, 0);
+}
+
+uint32_t gs_transport_count_unreachable(const struct gs_transport *transport) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < transport->seed_count; i++) {
+        const struct gs_seed *seed = transport->seeds[i];
+        if (seed->trouble == GS_SEED_ITSELF || is_spare(seed) ||
+            (seed->key_known && gs_connection_find_key(transport, &seed->key) != NULL)) {
+            continue;
+        }
+        if (!seed->has_failed) {
+            return 0;
+        }
+        count++;
+    }
+    return count;
+}
+
+void gs_transport_redial(struct gs_transport *transport) {
+    for (uint32_t i = 0; i < transport->seed_count; i++) {
+        if (transport->seeds[i]->has_failed) {
+            transport->seeds[i]->has_failed = false;
+            gs_seed_restart(transport->seeds[i]);
+        }
+    }
 }
 
 static void on_seed_closed(uv_handle_t *handle) {

@@ -397,6 +397,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .bootstrap_rate = config->bootstrap_rate,
                 .ack_interval_ms = config->ack_interval_ms,
                 .start_wait_ms = config->start_wait_ms,
+                .catch_up_timeout_ms = config->catch_up_timeout_ms,
                 .close_after_ms = config->close_after_ms,
                 .idempotency_ms = IDEMPOTENCY_MS,
                 .idempotency_max = (uint32_t)config->requests_in_memory,

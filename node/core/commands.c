@@ -9,6 +9,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/forks.h"
 #include "node/core/home/home.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/index/indexes.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/away.h"
@@ -28,6 +29,10 @@
 enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store gets its commit */ };
 
 static int begin_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (gs_catch_up_admit(core, command) != 0) {
+        command->error = GS_EBUSY;
+        return gs_update_answer(update, command);
+    }
     gs_write_begin(core, command);
     gs_new_id_choose(core, command);
     if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */

@@ -9,6 +9,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
 #include "node/core/jobs/damage_wait.h"
 #include "node/core/jobs/jobs.h"
@@ -110,6 +111,7 @@ static int step_start(struct gs_core *core) {
     int error = gs_core_start(core);
     if (error == 0) {
         gs_removal_time_start(core);
+        gs_catch_up_begin(core);
     }
     return error;
 }
@@ -234,6 +236,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     }
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload && !core->mode.halted) {
         error = gs_tombstones_step(core);
+        error = error != 0 ? error : gs_catch_up_step(core);
         error = error != 0 ? error : gs_members_step(core, update);
         error = error != 0 ? error : gs_jobs_step(core, update);
         error = error != 0 ? error : gs_waits_step(core, update);

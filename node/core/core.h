@@ -90,6 +90,8 @@ struct gs_core_config {
                                it goes on as a new incarnation; 0: nobody is asked, the caller vouches for the disk */
     uint64_t
         close_after_ms; /* an earlier life of our key is closed once nothing has come of it for so long; 0: never */
+    /* A start stops waiting for the events of its peers after this long without progress; 0: it does not wait. */
+    uint64_t catch_up_timeout_ms;
     uint64_t verify_interval_ms; /* how often to compare digests with all peers unasked; 0: never */
     uint64_t idempotency_ms;     /* how long keys are remembered; 24 h by default */
     uint32_t idempotency_max;    /* the newest, that are remembered in memory */
@@ -400,6 +402,14 @@ void gs_core_set_room(struct gs_core *core, size_t room, size_t spare);
 void gs_core_set_trust(struct gs_core *core, const struct gs_trust *trust);
 
 /* Counters for /health, /metrics and tests; monotonic since gs_core_new unless said otherwise. */
+/* The progress of the catch-up after a start (identity/catch_up.h). */
+struct gs_catch_up_stats {
+    bool is_active;
+    uint32_t awaited_peers;    /* members that have not reported their events yet, and still have time to */
+    uint64_t missing_events;   /* that the node must store before it is ready */
+    uint64_t abandoned_events; /* that were missing when the transfer stalled and the node stopped waiting */
+};
+
 struct gs_core_stats {
     bool started;               /* START was given and the wait for peers is over: writes are taken */
     uint64_t events_local;      /* accepted from clients */
@@ -464,6 +474,7 @@ struct gs_core_stats {
     uint64_t suspicions;  /* members that began to be suspected */
     uint64_t refutations; /* records of ours made because somebody asked, or held an older life's for the newest */
     uint32_t open_events; /* now, ours, applied and not yet in a batch: memory is ahead of `applied` by them */
+    struct gs_catch_up_stats catch_up;
 };
 void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 
@@ -473,6 +484,11 @@ const struct gs_vector *gs_core_stored(const struct gs_core *core);
 gs_origin gs_core_origin(const struct gs_core *core);
 /* True while this region is drained. */
 bool gs_core_is_draining(const struct gs_core *core);
+/* True from the start until this node has what its reachable peers had when they connected. */
+bool gs_core_is_catching_up(const struct gs_core *core);
+/* The number of peer addresses that could not be dialed since the start. Once it accounts for all unlinked members,
+ * the catch-up does not wait for them. */
+void gs_core_set_unreachable(struct gs_core *core, uint32_t addresses);
 /* What every live member has applied, by the applied log alone; the caller closes `ret_vector`. 0 or GS_ENOMEM. */
 int gs_core_stable(const struct gs_core *core, struct gs_vector *ret_vector);
 /* True if the log has closed the origin: `ret_final` is the last seq of it that is ever taken. */

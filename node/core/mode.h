@@ -9,6 +9,7 @@ struct gs_invariant;
 struct gs_mode {
     bool recovering;                   /* the log is being replayed; ends with GS_CORE_START */
     bool waiting_for_peers;            /* writes wait for the check of the start (identity/start.h) */
+    bool catching_up;                  /* the state may be outdated after a start (identity/catch_up.h) */
     bool store_away;                   /* the store is unavailable (log/away.h) */
     bool must_reload;                  /* memory holds events that must not be stored: see gs_core_reincarnate */
     bool retired;                      /* this node's key is retired: no write is ever accepted again */

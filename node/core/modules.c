@@ -10,6 +10,7 @@
 #include "node/core/forks/fork_point.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/identity/start.h"
 #include "node/core/index/indexes.h"
 #include "node/core/jobs/damage_wait.h"
@@ -72,6 +73,7 @@ static const struct module modules[] = {
     {.tick = gs_sync_tick, .deadline = gs_sync_deadline, .close = gs_sync_close},
     {.deadline = gs_late_deadline},
     {.tick = gs_start_consider, .deadline = gs_start_deadline},
+    {.deadline = gs_catch_up_deadline, .close = gs_catch_up_close},
     {.tick = gs_held_tick, .close = gs_held_close},
     {.tick = gs_forks_tick, .close = gs_fork_search_close},
     {.tick = gs_decisions_tick, .close = gs_decisions_close},

@@ -117,6 +117,7 @@ service_lib = static_library(
     'access/player.c',
     'access/player_quota.c',
     'access/rate_limit.c',
+    'access/readiness.c',
     'access/role.c',
     'access/shard_guard.c',
     'access/tickets.c',

@@ -7,6 +7,7 @@
 #include "node/service/access/cors.h"
 #include "node/service/access/patterns.h"
 #include "node/service/access/player.h"
+#include "node/service/access/readiness.h"
 #include "node/service/access/role.h"
 #include "node/service/access/shard_guard.h"
 #include "node/service/history/erasure.h"
@@ -195,6 +196,12 @@ static int admit(struct gs_request *request, struct gs_response *response, struc
     return waits ? gs_await_causal_header(request, call_handler) : gs_step_then(request, call_handler);
 }
 
+static int admit_when_ready(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    (void)fault;
+    return gs_readiness_admit(request, admit);
+}
+
 /* `allowed`: the methods of the path, none of which is the request's. */
 static int reject(struct gs_request *request, uint32_t allowed, struct gs_response *response, struct gs_fault *fault) {
     char methods[METHODS_SIZE];
@@ -218,7 +225,8 @@ int gs_router_dispatch(struct gs_request *request, struct gs_response *response,
         return error;
     }
     request->route = find_route(request, &allowed);
-    return request->route != NULL ? gs_role_admit(request, admit) : reject(request, allowed, response, fault);
+    return request->route != NULL ? gs_role_admit(request, admit_when_ready)
+                                  : reject(request, allowed, response, fault);
 }
 
 void gs_router_write_allow(struct gs_request *request) {

@@ -135,6 +135,7 @@ process_tests = [
   ['large', files('types/test_large.py'), [], 240],
   ['large_requests', files('api/test_large_requests.py'), [], 180],
   ['bootstrap', files('replication/test_bootstrap.py'), [], 180],
+  ['catch_up', files('replication/test_catch_up.py'), [], 400],
   ['old_backup', files('storage/test_old_backup.py'), [], 300],
   ['drain', files('ownership/test_drain.py'), [], 300],
   ['confirm_disk', files('membership/test_confirm_disk.py'), [], 300],

@@ -716,6 +716,20 @@ class Everything(unittest.TestCase):
         self.assertEqual(served, {"/", "/dashboard/style.css", "/health", "/health/live", "/health/ready", "/metrics",
                                   "/openapi.json"})
 
+    def test_8_a_node_that_catches_up_serves_no_state(self):
+        served = set()
+        with Server(PROGRAM, "secret=" + SECRET) as server:
+            server.call("GET", "/state/fault/catching-up")
+            for operation in self.contract.operations:
+                method, path = operation.method.upper(), self.path(operation)
+                answer = server.call(method, path, None if operation.body is None else {})
+                self.contract.check(method, path, answer)
+                if method != "HEAD" and (answer.status != 503 or answer.json["code"] != "starting"):
+                    served.add(path.split("?")[0].split("/")[1])
+        self.assertEqual(served, {"", "audit", "bans", "cluster", "dashboard", "erasures", "forks", "health", "metrics",
+                                  "openapi.json", "peers", "quarantine", "rules", "schema", "subjects", "sync",
+                                  "violations"})
+
     def test_8_a_shard_rejects_requests_of_other_shards(self):
         with Server(PROGRAM, "secret=" + SECRET, "shard=1/3") as server:
             def code(method, path, body):

@@ -506,7 +506,8 @@ static void repeat_elsewhere(struct sim_world *world, struct sim_call *call) {
     struct sim_node *node = &world->nodes[(call->node + 1) % others];
     struct gs_core_stats stats;
     gs_core_get_stats(node->core, &stats);
-    if (!sim_judges(world, SIM_CHECK_RETRY, why_not_repeated(world, call, stats.started))) {
+    if (!sim_judges(world, SIM_CHECK_RETRY,
+                    why_not_repeated(world, call, stats.started && !stats.catch_up.is_active))) {
         gs_command_free(command);
         return;
     }

@@ -35,6 +35,7 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_FENCED] = {"fenced", .has_own_worlds = true},
     [SIM_CHECK_YIELDS] = {"yields", .has_own_worlds = true},
     [SIM_CHECK_ONE_ACTOR] = {"one-actor", .has_own_worlds = true}, /* the same for --drains */
+    [SIM_CHECK_CURRENT] = {"current", .has_own_worlds = true},     /* and for --catch-up */
     [SIM_CHECK_IMPORTED] = {"imported", .percent = {0, 80, 0, 0, 0, 0, 0}},
     [SIM_CHECK_FORMS] = {"forms", .percent = {8, 0, 8, 8, 7, 0, 7}},
     [SIM_CHECK_NAMES] = {"names", .percent = {5, 0, 0, 0, 0, 0, 0}},

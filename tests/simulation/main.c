@@ -1,5 +1,6 @@
 /* usage: simulate [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | --homes |
- * --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--nodes N] [--no-floors] [--jobs N] [--verbose]
+ * --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--catch-up] [--nodes N] [--no-floors] [--jobs N]
+ * [--verbose]
  *
  * --forks: in every world a member signs two histories (forker.h).
  * --found: in every world disks are lost, and some of them found again.
@@ -10,6 +11,7 @@
  * --verdicts: in every world regions break rules together, and each node runs the judge (verdicts.h).
  * --grants: in every world players spend grants in changing regions, and disks are lost, restored or copied (grants.h).
  * --cold, with any of these: nodes have no memory for all of their state (cold.c).
+ * --catch-up, with any of these: after a start, a node accepts calls only when it has caught up (catch_up.h).
  * --queues, with any of these: calls wait in a queue at their node, so that one step takes several.
  * --standbys, with any of these but --forks and --found: standbys take over from most regions' processes (standbys.h).
  * --drains, with any of these but --forks: an operator drains and recalls regions (drains.h).
@@ -53,6 +55,7 @@ struct options {
     enum sim_kind kind;
     bool cold, standbys, drains;
     bool queues;
+    bool catches_up;
     bool no_floors;
     const char *program;
 };
@@ -259,9 +262,9 @@ static void add_drains(struct sim_plan *plan) {
 }
 
 static void print_again(const struct options *options, uint64_t seed) {
-    printf("again: %s%s%s%s%s%s --first %llu --seeds 1", options->program, kind_options[options->kind],
+    printf("again: %s%s%s%s%s%s%s --first %llu --seeds 1", options->program, kind_options[options->kind],
            options->cold ? " --cold" : "", options->standbys ? " --standbys" : "", options->drains ? " --drains" : "",
-           options->queues ? " --queues" : "", (unsigned long long)seed);
+           options->queues ? " --queues" : "", options->catches_up ? " --catch-up" : "", (unsigned long long)seed);
     if (options->nodes > 0) {
         printf(" --nodes %u", options->nodes);
     }
@@ -289,6 +292,7 @@ static bool run_seed(struct sim_world *world, uint64_t seed, const struct option
     }
     plan.cold = plan.cold || options->cold;
     plan.queues = options->queues;
+    plan.catches_up = options->catches_up;
     plan.tells = options->verbose && options->seeds == 1;
     bool ok = sim_world_run(world, &plan);
     if (!ok) {
@@ -465,6 +469,9 @@ static bool report(const struct totals *all, const struct options *options) {
         enough = enough && (options->no_floors ||
                             all->tally.checks[SIM_CHECK_ONE_ACTOR].covered >= sim_tally_required(seeds, 35));
     }
+    if (options->catches_up && !options->no_floors) {
+        enough = enough && all->tally.checks[SIM_CHECK_CURRENT].covered >= sim_tally_required(seeds, 35);
+    }
     if (options->cold) {
         printf("%llu states were loaded again\n", (unsigned long long)all->loads);
         enough = enough && (seeds < 50 || all->loads > seeds * 20);
@@ -517,6 +524,8 @@ static bool read_options(int argc, char **argv, struct options *options) {
             options->cold = true;
         } else if (strcmp(argv[i], "--queues") == 0) {
             options->queues = true;
+        } else if (strcmp(argv[i], "--catch-up") == 0) {
+            options->catches_up = true;
         } else if (strcmp(argv[i], "--standbys") == 0) {
             options->standbys = true;
         } else if (strcmp(argv[i], "--drains") == 0) {
@@ -537,11 +546,12 @@ static bool read_options(int argc, char **argv, struct options *options) {
 int main(int argc, char **argv) {
     struct options options;
     if (!read_options(argc, argv, &options)) {
-        fprintf(stderr,
-                "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
-                "--homes | --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--nodes 2..%d] "
-                "[--no-floors] [--jobs 1..%d] [--verbose]\n",
-                argv[0], SIM_NODES_MAX, JOBS_MAX);
+        fprintf(
+            stderr,
+            "usage: %s [--first SEED] [--seeds N] [--forks | --found | --snapshots | --clocks | --volatile | "
+            "--homes | --verdicts | --grants] [--cold] [--standbys] [--drains] [--queues] [--catch-up] [--nodes 2..%d] "
+            "[--no-floors] [--jobs 1..%d] [--verbose]\n",
+            argv[0], SIM_NODES_MAX, JOBS_MAX);
         return 2;
     }
     struct run *run = mmap(NULL, sizeof *run, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -1,7 +1,7 @@
 # Whole clusters in virtual time. `simulate --seeds N --first S` runs more; a failing seed is printed.
 tally = files('floors.c', 'tally.c')
 simulation = static_library('simulation', files(
-  'apart.c', 'byzantine.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
+  'apart.c', 'byzantine.c', 'catch_up.c', 'checks.c', 'clients.c', 'clocks.c', 'clones.c', 'closings.c', 'cold.c', 'decisions.c', 'disk.c', 'drains.c', 'events.c', 'faults.c', 'forker.c', 'forms.c', 'grants.c', 'homes.c', 'homes_model.c', 'keeps.c', 'kill_points.c',
   'items.c', 'losses.c', 'members.c', 'network.c', 'operator.c', 'refusals.c', 'stored_in.c',
   'nodes.c', 'once.c', 'requests.c', 'rights.c', 'rules.c', 'snapshot.c', 'standbys.c', 'story.c', 'truncation.c', 'verify.c', 'versions.c', 'volatiles.c', 'witness.c', 'world.c', '../../node/store/log/base.c',
   '../../node/store/log/truncate.c',
@@ -33,6 +33,9 @@ test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--se
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
+foreach kind : [[], ['--snapshots'], ['--forks'], ['--standbys'], ['--homes', '--drains'], ['--verdicts']]
+  test('simulation-catch-up' + ''.join(kind).replace('--', '-'), simulate, args: kind + ['--catch-up', '--first', '1', '--seeds', '50'], suite: 'simulation', timeout: 1200)
+endforeach
 test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
 test('simulation-standbys-homes', simulate, args: ['--standbys', '--homes', '--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 test('simulation-drains', simulate, args: ['--homes', '--drains', '--first', '1', '--seeds', '80'], suite: 'simulation', timeout: 1200)

@@ -1,3 +1,4 @@
+#include "tests/simulation/catch_up.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/items.h"
@@ -31,6 +32,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
         .sync_interval_ms = 500,
         .ack_interval_ms = 1500,
         .start_wait_ms = 1500,
+        .catch_up_timeout_ms = world->plan.catches_up ? 4000 : 0,
         .close_after_ms = 1000,
         .verify_interval_ms = world->plan.seed % 4 == 0 ? 4000 : 0, /* in some runs: it costs steps */
         .now_ms = sim_node_wall_ms(world, node),
@@ -284,6 +286,7 @@ void sim_node_close(struct sim_node *node) {
     sim_disk_clear(&node->backup);
     sim_disk_clear(&node->lost);
     gs_vector_close(&node->held);
+    gs_vector_close(&node->catch_up.reported);
 }
 
 void sim_node_leave(struct sim_world *world, struct sim_node *node) {
@@ -429,6 +432,7 @@ uint32_t sim_node_step(struct sim_world *world, struct sim_node *node, struct gs
         sim_fail(world, "node %u: step %d failed: %s", node->index, (int)event->type, gs_error_name(error));
     }
     sim_check_memory(world, node, update.broken);
+    sim_catch_up_check(world, node, event);
     sim_witness_note(world, node, update.has_commit);
     if (update.halt && sim_has_standbys(world, node)) {
         sim_fail(world, "yields: the active process of node %u is stopped by one that it replaced", node->index);

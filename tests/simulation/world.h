@@ -49,7 +49,8 @@ struct sim_plan {
     uint32_t disk_ms_max;
     uint32_t fault_every_ms; /* mean time between faults, 0: none */
     bool crashes, partitions, one_way, failed_commits, wiped_disks, restored_disks, lying_disks, clock_steps;
-    bool queues; /* calls wait in a queue at their node, which offers them to one step */
+    bool catches_up; /* see catch_up.h */
+    bool queues;     /* calls wait in a queue at their node, which offers them to one step */
     bool pauses, bridges, slow_links, clock_drift, byzantine;
     uint32_t seeds;        /* who knows whose address at first; see enum sim_seeds */
     bool patient;          /* the safety phase lasts long enough for somebody to be taken for dead */
@@ -108,6 +109,12 @@ struct sim_node {
     struct gs_core *core; /* NULL while it is down */
     uint64_t epoch;       /* rises with every crash: what was under way for an earlier one is void */
     struct sim_disk disk;
+    struct sim_catch_up {
+        bool is_due; /* the node has not been ready since its start */
+        uint64_t start_ms;
+        bool has_reported[2 * GS_CORE_PEERS_MAX]; /* by position in the trust file */
+        struct gs_vector reported;                /* owned */
+    } catch_up;
     struct sim_disk backup;       /* a copy of the disk at some time before */
     struct sim_disk lost;         /* a disk that may be found; empty: none */
     struct gs_vector held;        /* losses.h: the most that the disk has held since its last loss; owned */

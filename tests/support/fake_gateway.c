@@ -34,6 +34,7 @@ struct gs_gateway {
     struct gs_news *news;
     bool store_down;
     bool stuck;
+    _Atomic bool is_catching_up;
     bool holds, requires_recall;
     const struct gs_command *recalled;
     struct gs_buffer held; /* pointers to commands */
@@ -197,6 +198,9 @@ static int fault_of(struct gs_gateway *gateway, struct gs_slice type, struct gs_
                   {"memory", GS_ENOMEM},          {"away", GS_EHOME},       {"indexing", GS_EINDEXING}};
     if (!slice_is(type, "fault") && !slice_is(type, GS_HOME_PREFIX "fault")) {
         return 0;
+    }
+    if (slice_is(id, "catching-up")) {
+        gateway->is_catching_up = true;
     }
     if (slice_is(id, "store-down") || slice_is(id, "stuck") || slice_is(id, "well")) {
         gateway->store_down = slice_is(id, "store-down");
@@ -376,6 +380,10 @@ bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
 void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
     (void)gateway;
     (void)since_ms;
+}
+
+uint64_t gs_gateway_catching_up_since(const struct gs_gateway *gateway) {
+    return gateway->is_catching_up ? 1 : 0;
 }
 
 void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_status) {

@@ -4,7 +4,7 @@
  * Aggregates (and lists) of the type "fault" are answered with what only a shell can produce: the id (for lists: the
  * cursor) "overloaded", "starting", "store", "shutdown", "memory" or "indexing" says what. The id "store-down" makes
  * gs_gateway_status tell of a store that is away, "stuck" of a loop that has not turned for a minute; "well" ends both.
- */
+ * "catching-up" begins a catch-up that never ends. */
 #ifndef GS_TESTS_SUPPORT_FAKE_GATEWAY_H
 #define GS_TESTS_SUPPORT_FAKE_GATEWAY_H
 

@@ -19,10 +19,12 @@ class Link:
         self.changed = threading.Condition()
         self.modes, self.is_cut, self.sockets, self.closed = {}, False, set(), False
         self.bytes = {}  # that went through, by direction
+        self.limits = {}  # by direction: the value of `bytes` at which it is paused
         self.delay = 0.0  # seconds; bytes take between this time and twice as long
 
     def mode(self, direction):
-        return self.modes.get(direction, PASS)
+        is_spent = direction in self.limits and self.bytes.get(direction, 0) >= self.limits[direction]
+        return PAUSE if is_spent else self.modes.get(direction, PASS)
 
     def set(self, mode, *directions):
         with self.changed:
@@ -39,6 +41,7 @@ class Link:
         with self.changed:
             self.is_cut = False
             self.modes.clear()
+            self.limits.clear()
             self.changed.notify_all()
 
     def close(self):
@@ -161,6 +164,11 @@ class Network:
 
     def pause_one_way(self, sender, receiver):
         self.link(sender, receiver).set(PAUSE, (sender, receiver))
+
+    def pause_after(self, sender, receiver, count):
+        """Pauses one direction once about `count` more bytes have gone through."""
+        link = self.link(sender, receiver)
+        link.limits[sender, receiver] = link.bytes.get((sender, receiver), 0) + count
 
     def heal(self):
         for link in self.links.values():

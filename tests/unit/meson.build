@@ -85,6 +85,7 @@ unit_tests = [
   ['core_runs', files('test_core_runs.c'), [core_fixture]],
   ['core_write', files('test_core_write.c'), [core_fixture]],
   ['core_requests', files('test_core_requests.c'), [core_fixture]],
+  ['core_catch_up', files('test_core_catch_up.c'), [core_fixture]],
   ['core_start', files('test_core_start.c'), [core_fixture]],
   ['core_instances', files('test_core_instances.c'), [core_fixture]],
   ['core_members', files('test_core_members.c'), [core_fixture]],

@@ -216,7 +216,7 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
         core->ack.due = true;
         core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
     }
-    if (core->config.close_after_ms == 0) {
+    if (core->config.close_after_ms == 0 || core->mode.catching_up) {
         return 0;
     }
     abandon_orphans(core);

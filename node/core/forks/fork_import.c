@@ -550,7 +550,8 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = &core->import;
     bool quiet = !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
                  !core->decisions.must_cut && core->backlog.count == 0 && core->stats.started &&
-                 !core->left_behind.is_stale && !gs_decisions_pending(core) && !gs_drain_is_on(core);
+                 !core->mode.catching_up && !core->left_behind.is_stale && !gs_decisions_pending(core) &&
+                 !gs_drain_is_on(core);
     if (!quiet || import->count > 0 || import->note_count == 0) {
         return 0;
     }

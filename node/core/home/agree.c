@@ -207,7 +207,8 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
 
 bool gs_homes_may_decide(const struct gs_core *core) {
     return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->closings.self_ended &&
-           !core->mode.retired && !core->mode.must_reload && !core->mode.halted && !core->bootstrap.active;
+           !core->mode.retired && !core->mode.must_reload && !core->mode.halted && !core->bootstrap.active &&
+           !core->mode.catching_up;
 }
 
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem) {

@@ -10,6 +10,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
 #include "node/core/identity/start.h"
 #include "node/core/log/group.h"
@@ -265,6 +266,7 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
     if (error == 0) {
         error = gs_bootstrap_consider(core, peer, update);
     }
+    error = error != 0 ? error : gs_catch_up_note_vector(core, peer);
     if (error == 0 && message->want != GS_VECTOR_TELL) {
         gs_credit_begin(peer);
         error = answer_pull(core, peer, message->want == GS_VECTOR_URGENT, update);

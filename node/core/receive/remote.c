@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
@@ -206,7 +207,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
     if (error == GS_EUNTRUSTED) {
         core->stats
             .batches_refused++; /* our trust file and the peer's may differ for a while: no reason to drop the link */
-        return 0;
+        return gs_catch_up_note_untrusted(core, &arrival->head.origin);
     }
     if (error == GS_ENOMEM) {
         return error;

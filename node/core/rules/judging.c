@@ -64,7 +64,7 @@ static void limit_by(const struct gs_core *core, const struct gs_origin_state *w
 }
 
 static void describe(const struct gs_core *core, const struct gs_command *command, struct gs_verdict_origin *origins) {
-    bool known = gs_origins_are_known(core) && !core->mode.waiting_for_peers;
+    bool known = gs_origins_are_known(core) && !core->mode.waiting_for_peers && !core->mode.catching_up;
     /* An earlier incarnation may have written a verdict that has not arrived yet. Only its closing excludes that
      * (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
     bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);

@@ -20,6 +20,7 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     ret_stats->volatiles = core->volatiles.cells.count;
     ret_stats->volatile_bytes = core->volatiles.bytes;
     ret_stats->volatiles_refused = core->volatiles.refused;
+    ret_stats->catch_up.is_active = core->mode.catching_up;
     ret_stats->is_draining = gs_drain_is_on(core);
     ret_stats->drained_regions = gs_drains_count_regions(core);
     ret_stats->homes_came = core->homes.came;

@@ -187,7 +187,7 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
         .region = gs_report_text(&report, core->origins.self->region),
         .location = gs_report_text(&report, located ? core->config.location : NULL),
         .origin = core->origins.self->origin,
-        .is_started = core->stats.started,
+        .is_started = core->stats.started && !core->mode.catching_up,
         .is_retired = core->mode.retired,
         .members_agreed = gs_keepers_are_agreed(core),
         .is_draining = gs_drain_is_on(core),

@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PEER_MS = 10000, VERSIONS_MS = 3000, BEHIND_MS = 15000, UNCONFIRMED_MS = 3000 };
+enum { PEER_MS = 10000, VERSIONS_MS = 3000, BEHIND_MS = 15000, UNCONFIRMED_MS = 3000, CATCH_UP_MS = 3000 };
 
 struct list {
     const struct gs_core *core;
@@ -102,6 +102,22 @@ static void add_left_behind(struct list *list) {
                "this region loads a snapshot once %s has all of this region's events; if that does not happen, see "
                "docs/runbook.md, \"A region needs a snapshot\"",
                awaited->region);
+    }
+}
+
+static void add_catching_up(struct list *list) {
+    const struct gs_catch_up_stats *stats = &list->core->stats.catch_up;
+    bool applies = list->core->mode.catching_up && !list->core->left_behind.is_stale; /* which says more */
+    struct gs_trouble *trouble = applies ? add(list, "catching_up", "") : NULL;
+    if (trouble != NULL) {
+        trouble->unready = true;
+        trouble->patience_ms = CATCH_UP_MS;
+        DETAIL(trouble,
+               "this region serves no state until it has caught up with its peers (missing events: %llu, peers yet to "
+               "respond: %u)",
+               (unsigned long long)stats->missing_events, (unsigned)stats->awaited_peers);
+        REMEDY(trouble, "wait: the region becomes ready when it has the events, or when the transfer has made no "
+                        "progress for GS_CATCH_UP_TIMEOUT");
     }
 }
 
@@ -240,6 +256,7 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max) {
     struct list list = {.core = core, .troubles = ret_troubles, .max = max};
     add_left_behind(&list);
+    add_catching_up(&list);
     if (core->origins.self == NULL || !core->stats.started) {
         return list.count;
     }

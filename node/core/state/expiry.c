@@ -181,7 +181,7 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
         core->mono_ms < expiries->not_before_mono_ms) {
         return 0;
     }
-    if (!gs_expiry_may_delete(core)) {
+    if (!gs_expiry_may_delete(core) || core->mode.catching_up) {
         expiries->not_before_mono_ms = core->mono_ms + (core->mode.waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }

@@ -120,7 +120,7 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     bool writes =
         !core->mode.store_away && !core->mode.waiting_for_peers && !core->mode.retired && !core->bootstrap.active;
     bool known = asker != NULL && asker->is_latest && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
-    if (!writes || !known || cell == NULL || !may_give(core, peer)) {
+    if (!writes || core->mode.catching_up || !known || cell == NULL || !may_give(core, peer)) {
         return 0;
     }
     if (cell->aggregate == NULL) { /* it asks again */

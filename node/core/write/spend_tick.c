@@ -67,7 +67,7 @@ static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
 
 int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.store_away ||
+    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.catching_up || core->mode.store_away ||
         core->closings.self_ended || core->mode.retired || core->mode.must_reload || core->mode.halted) {
         return 0;
     }

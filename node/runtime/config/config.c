@@ -78,6 +78,7 @@ enum setting {
     BOOTSTRAP_RATE,
     ACK_INTERVAL,
     START_WAIT,
+    CATCH_UP_TIMEOUT,
     CLOSE_AFTER,
     SETTING_COUNT
 };
@@ -226,9 +227,12 @@ static const struct {
     [ACK_INTERVAL] = {"GS_ACK_INTERVAL", "ack-interval", "5000",
                       "milliseconds between acknowledgments from a node that only receives writes from peers",
                       .least = 10, .most = 3600000},
-    [START_WAIT] = {"GS_START_WAIT", "start-wait", "1500",
-                    "milliseconds to wait for peers before the first write after a restart", .least = 0,
-                    .most = 600000},
+    [START_WAIT] = {"GS_START_WAIT", "start-wait", "1500", "milliseconds to wait for peers to respond after a start",
+                    .least = 0, .most = 600000},
+    [CATCH_UP_TIMEOUT] = {"GS_CATCH_UP_TIMEOUT", "catch-up-timeout", "10000",
+                          "milliseconds without progress after which a starting node stops waiting for its peers' "
+                          "events; 0: it does not wait",
+                          .least = 0, .most = 3600000},
     [CLOSE_AFTER] =
         {"GS_CLOSE_AFTER", "close-after", "30000",
          "milliseconds without new events after which an earlier incarnation of this region is closed; 0: never",
@@ -410,6 +414,9 @@ static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_confi
     }
     if (error == 0) {
         error = read_number(values, START_WAIT, &config->start_wait_ms, problem);
+    }
+    if (error == 0) {
+        error = read_number(values, CATCH_UP_TIMEOUT, &config->catch_up_timeout_ms, problem);
     }
     if (error == 0) {
         error = read_number(values, CLOSE_AFTER, &config->close_after_ms, problem);

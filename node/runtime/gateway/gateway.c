@@ -32,6 +32,7 @@ struct gs_gateway {
     struct gs_pacing pacing;
     struct gs_pulse pulse;
     struct gs_node_status status;
+    _Atomic uint64_t catching_up_since_ms;
     struct gs_view_cache *cache;
     _Atomic uint64_t reads_from[4]; /* aggregates that commands have read, by level */
     struct gs_causal_gate *causal_gate;
@@ -382,6 +383,17 @@ struct gs_erased *gs_gateway_erased(struct gs_gateway *gateway) {
 
 struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway) {
     return gateway->history;
+}
+
+uint64_t gs_gateway_catching_up_since(const struct gs_gateway *gateway) {
+    return atomic_load(&gateway->catching_up_since_ms);
+}
+
+void gs_gateway_set_catching_up(struct gs_gateway *gateway, bool is_catching_up) {
+    atomic_store(&gateway->catching_up_since_ms, is_catching_up ? gs_mono_ms() : 0);
+    if (!is_catching_up) {
+        gs_news_tell(gateway->news);
+    }
 }
 
 void gs_gateway_set_status(struct gs_gateway *gateway, const struct gs_node_status *status) {

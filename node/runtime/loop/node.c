@@ -227,6 +227,26 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     return error;
 }
 
+/* The routes and the readiness follow the catch-up at once. */
+static void follow_catch_up(struct gs_node *node) {
+    bool is_catching_up = gs_core_is_catching_up(node->core);
+    if (is_catching_up == (gs_gateway_catching_up_since(node->gateway) != 0) || node->stopping) {
+        return;
+    }
+    gs_gateway_set_catching_up(node->gateway, is_catching_up);
+    struct gs_core_stats stats;
+    gs_core_get_stats(node->core, &stats);
+    if (stats.catch_up.abandoned_events > 0) {
+        gs_log(GS_LOG_WARNING, "catch_up_abandoned",
+               "the transfer from the other regions has stalled; the node now serves requests, although it lacks %llu "
+               "events that they had",
+               (unsigned long long)stats.catch_up.abandoned_events);
+    }
+    if (uv_is_active((uv_handle_t *)&node->status) != 0) {
+        uv_timer_start(&node->status, gs_node_on_status, 0, uv_timer_get_repeat(&node->status));
+    }
+}
+
 uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (node->core == NULL) {
         return 0;
@@ -235,6 +255,9 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     event->now_ms = gs_wall_ms();
     event->mono_ms = gs_mono_ms();
     gs_core_record_priors(node->core, gs_news_commits(gs_gateway_news(node->gateway))->has_consumer);
+    if (gs_core_is_catching_up(node->core) && !node->stopping) {
+        gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
+    }
     (void)gs_core_step(node->core, event, &update);
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);
@@ -244,6 +267,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
         uv_timer_start(&node->status, gs_node_on_status, 0, uv_timer_get_repeat(&node->status));
     }
     int append_error = carry_out(node, event->type, &update);
+    follow_catch_up(node); /* after the views, which the routes then read */
     uint64_t commit = update.commit.number;
     uint64_t next = update.next_mono_ms;
     uint32_t queued_taken = update.queued_taken;

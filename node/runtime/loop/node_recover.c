@@ -158,7 +158,10 @@ static void hurry(void *context) {
 
 int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     struct gs_store *store = NULL;
+    /* Requests that queue up during the recovery would otherwise reach the new core before it has caught up. */
+    gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0);
     int error = recover(node, &store, problem);
+    gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0 && node->core != NULL);
     if (error != 0) {
         return error;
     }
@@ -194,6 +197,7 @@ void gs_node_begin(struct gs_node *node) {
     node->reloading = false;
     node->retry_ms = 0;
     gs_node_drop_links(node);
+    gs_transport_redial(node->transport);
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_START});
     node->config.core.lost.seq = 0;
 }

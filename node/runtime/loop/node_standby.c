@@ -148,7 +148,8 @@ void gs_node_follow_status(struct gs_node *node, const struct gs_node_status *st
     if (role == GS_ROLE_ACTIVE || node->standby.opened_ms == 0 || node->stopping) {
         return;
     }
-    if (role != GS_ROLE_SUCCESSOR || status->core.started || gs_mono_ms() - node->standby.opened_ms >= START_WAIT_MS) {
+    bool is_current = status->core.started && !status->core.catch_up.is_active;
+    if (role != GS_ROLE_SUCCESSOR || is_current || gs_mono_ms() - node->standby.opened_ms >= START_WAIT_MS) {
         gs_lease_activate(lease);
         gs_notify("STATUS=active");
         gs_log(GS_LOG_INFO, "active", "this process is now the active process of its region");

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/service/access/address.h"
 #include "node/service/access/audit_reason.h"
+#include "node/service/access/readiness.h"
 #include "node/service/access/role.h"
 #include "node/service/access/trace_context.h"
 #include "node/service/request/text.h"
@@ -58,7 +59,8 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
     const struct gs_route *route = request->route;
     struct gs_audit *audit = request->service->audit;
     bool exempt = request->leaves_no_trace && status < 400 && request->reason.length == 0;
-    if (audit == NULL || (route != NULL && route->scopes == 0) || exempt || gs_role_is_rejection(fault)) {
+    if (audit == NULL || (route != NULL && route->scopes == 0) || exempt || gs_role_is_rejection(fault) ||
+        gs_readiness_is_rejection(request, fault)) {
         return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
     }
     const char *path = request->head.path;

@@ -2,6 +2,7 @@
 
 #include "node/service/access/audit.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/readiness.h"
 #include "node/service/access/role.h"
 #include "node/service/access/shard_guard.h"
 #include "node/service/context.h"
@@ -76,6 +77,7 @@ static int authenticate(struct gs_request *request, struct gs_slice ticket, stru
 
 int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struct gs_fault *fault) {
     int error = gs_role_check(request, fault);
+    error = error != 0 ? error : gs_readiness_check(request, fault);
     error = error != 0 ? error : gs_request_limit_address(request, fault);
     error = error != 0 ? error : check_origin(request, fault);
     error = error != 0 ? error : gs_shard_guard_handshake(request, fault); /* a ticket is valid in one shard only */

@@ -18,8 +18,12 @@ static uint64_t loop_age_ms(const struct gs_node_status *node) {
     return node->loop_mono_ms != 0 && now_ms > node->loop_mono_ms ? now_ms - node->loop_mono_ms : 0;
 }
 
+static bool is_starting(const struct gs_core_stats *core) {
+    return !core->started || core->catch_up.is_active;
+}
+
 static bool is_node_ready(const struct gs_node_status *node) {
-    bool ready = node->core.started && node->store_ok;
+    bool ready = !is_starting(&node->core) && node->store_ok;
     for (uint32_t i = 0; i < node->trouble_count; i++) {
         ready = ready && !node->troubles[i].unready;
     }
@@ -118,11 +122,12 @@ static void write_core(const struct gs_health *health, struct gs_buffer *out) {
     const struct gs_node_status *node = &health->node;
     gs_json_object(out, "core");
     gs_json_text(out, "status",
-                 !health->live         ? "down"
-                 : !is_active(health)  ? "off"
-                 : !node->core.started ? "starting"
-                                       : "ok");
+                 !health->live              ? "down"
+                 : !is_active(health)       ? "off"
+                 : is_starting(&node->core) ? "starting"
+                                            : "ok");
     gs_json_uint(out, "lastTurnMs", health->loop_age_ms);
+    gs_json_uint(out, "missingEvents", node->core.catch_up.missing_events);
     gs_json_uint(out, "aggregates", node->core.aggregates);
     gs_json_uint(out, "residentBytes", node->resident_bytes);
     gs_json_end_object(out);
@@ -255,7 +260,7 @@ static const char *readiness(const struct gs_health *health) {
     if (!is_active(health) || health->lease.is_draining) {
         return is_active(health) ? "shutting_down" : "standby";
     }
-    return !core->started ? "starting" : core->clock_wrong ? "clock_wrong" : core->is_draining ? "draining" : "down";
+    return is_starting(core) ? "starting" : core->clock_wrong ? "clock_wrong" : core->is_draining ? "draining" : "down";
 }
 
 int gs_handle_get_health_ready(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -35,6 +35,9 @@
     x-aggregates: public
     summary: Probe readiness
     description: |
+      After a start, the node returns 503 with the status `starting` until it has the events that its reachable peers
+      had when they connected. `checks.core.missingEvents` of `GET /health` shows the progress.
+
       With `GS_STANDBY=on`, a standby returns 503 with the status `standby`. During a hand-over, the successor returns
       200 and holds requests until it is active, and the old process returns 503 with the status `shutting_down`. An
       active process that cannot renew its lease returns 503 with the health condition `store_away`.

@@ -2,6 +2,7 @@
   parameters: [{$ref: "#/components/parameters/AggregateType"}, {$ref: "#/components/parameters/AggregateId"}]
   get:
     operationId: exportState
+    x-current-state: true
     tags: [operations]
     x-scope: admin
     x-aggregates: aggregate
@@ -26,6 +27,7 @@
   parameters: [{$ref: "#/components/parameters/AggregateType"}, {$ref: "#/components/parameters/AggregateId"}]
   post:
     operationId: eraseState
+    x-current-state: true
     tags: [operations]
     x-scope: admin
     x-aggregates: aggregate
@@ -59,6 +61,7 @@
     x-problems: [region_too_old, region_retired, draining, not_yet_stored, starting, store_outcome_unknown]
   get:
     operationId: getErasure
+    x-current-state: true
     tags: [operations]
     x-scope: admin
     x-aggregates: aggregate

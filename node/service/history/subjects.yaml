@@ -2,6 +2,7 @@
   parameters: [{$ref: "#/components/parameters/Subject"}]
   get:
     operationId: exportSubject
+    x-current-state: true
     tags: [operations]
     x-scope: admin
     x-aggregates: filtered
@@ -25,6 +26,7 @@
   parameters: [{$ref: "#/components/parameters/Subject"}]
   post:
     operationId: eraseSubject
+    x-current-state: true
     tags: [operations]
     x-scope: admin
     x-aggregates: unrestricted

@@ -92,6 +92,7 @@ class Assembler:
         found += WITH_BODY if "requestBody" in operation else []
         found += [("length_required", 411)] if operation.get("requestBody", {}).get("required") else []
         found += WITH_TOKEN if "x-scope" in operation else []
+        found += [("starting", 503)] if routes.needs_current_state(operation) else []
         is_erasure = operation["operationId"] in ("eraseState", "getErasure")
         found += [("erased", 410)] if operation["x-aggregates"] == "aggregate" and not is_erasure else []
         for code in operation.pop("x-problems", []):

@@ -116,6 +116,11 @@ def check_patterns(document: dict[str, Any], route: Route) -> None:
             raise SystemExit(f"{where}: x-filter needs the policy named or filtered, and {path} in the response")
 
 
+def needs_current_state(operation: dict[str, Any]) -> bool:
+    """Whether a node that is catching up after a start rejects the operation."""
+    return bool(operation.get("x-current-state", operation.get("x-scope", "").startswith(("state:", "events:"))))
+
+
 def write_row(route: Route, parameters: str) -> str:
     filters = "".join(text(path) + ", " for path in route.operation.get("x-filter", []))
     methods = "GS_METHOD_GET | GS_METHOD_HEAD" if route.method == "get" else "GS_METHOD_" + route.method.upper()
@@ -127,6 +132,7 @@ def write_row(route: Route, parameters: str) -> str:
             f"     .scopes = {'GS_SCOPE_' + scope.upper().replace(':', '_') if scope else '0'},"
             f" .takes_body = {str(body).lower()}, .may_lack_it = {str(optional).lower()},\n"
             f"     .for_players = {str('x-players' in route.operation).lower()},\n"
+            f"     .needs_current_state = {str(needs_current_state(route.operation)).lower()},\n"
             f"     .patterns = GS_PATTERNS_{route.operation['x-aggregates'].upper()},"
             f" .filters = {'(const char *const[]){' + filters + 'NULL}' if filters else 'NULL'},\n"
             f"     .parameters = {parameters}, .parameter_count = {len(route.parameters)},\n"

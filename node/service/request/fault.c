@@ -65,7 +65,7 @@ struct gs_fault_info gs_fault_info(int code) {
         GS_FAULT_TABLE(FAULT_CASE)
 #undef FAULT_CASE
     case GS_EBUSY: /* the core says so while it waits to hear from its peers */
-        return (struct gs_fault_info){503, "starting", "the node is starting and does not accept writes yet"};
+        return (struct gs_fault_info){503, "starting", "the node is starting and is not ready yet"};
     case GS_EACCESS: /* the core and the service reject a player in the same way */
         return (struct gs_fault_info){403, "forbidden", "the token does not permit this request"};
     case GS_EIO: /* which disk call it was is for the log */

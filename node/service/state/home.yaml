@@ -14,6 +14,7 @@
     x-problems: [not_found]
   post:
     operationId: moveStateHome
+    x-current-state: true
     tags: [state]
     x-scope: admin
     x-aggregates: aggregate

@@ -2,6 +2,7 @@
   parameters: [{$ref: "#/components/parameters/AggregateType"}, {$ref: "#/components/parameters/AggregateId"}]
   get:
     operationId: getPublic
+    x-current-state: true
     tags: [state]
     x-aggregates: public
     x-shared: true
@@ -35,6 +36,7 @@
   parameters: [{$ref: "#/components/parameters/AggregateType"}, {$ref: "#/components/parameters/AggregateId"}]
   get:
     operationId: getPublicEntries
+    x-current-state: true
     tags: [state]
     x-aggregates: public
     x-shared: true

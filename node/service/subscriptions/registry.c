@@ -228,7 +228,7 @@ static void *run_keeper(void *context) {
         }
         queues->is_due = false;
         pthread_mutex_unlock(&queues->lock);
-        if (!atomic_load(&queues->ended)) {
+        if (!atomic_load(&queues->ended) && gs_gateway_catching_up_since(queues->gateway) == 0) {
             keep(queues);
         }
         pthread_mutex_lock(&queues->lock);

@@ -1,0 +1,247 @@
+#include "node/core/identity/catch_up.h"
+
+#include "node/core/origins/registry.h"
+#include "node/core/origins/stable.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/peers/members.h"
+#include "node/core/peers/sync.h"
+#include "node/core/receive/causal.h"
+#include "node/core/receive/held.h"
+#include "node/core/replica.h"
+
+#include <string.h>
+
+enum {
+    CONNECT_POLL_MS = 20,
+    POLL_MS = 100,
+    STEP_GAP_MS = 250,           /* after a longer gap between two steps, this process was late, and not its peers */
+    WITNESSED_CONNECT_MS = 1500, /* a long start_wait_ms is meant for starts that need the response of every member */
+    RECONNECT_MS = 3000,         /* for a peer whose link broke during the transfer */
+    LONG_ROUND_MS = 2000
+};
+
+struct missing {
+    uint64_t events;
+    /* Omits origins that have already delivered events newer than the target. Their part of the target was false, and
+     * their new writes must not count as progress. */
+    uint64_t plausible;
+    bool is_offered; /* a linked peer has some of the events in its log */
+};
+
+static uint64_t lesser(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+void gs_catch_up_close(struct gs_core *core) {
+    gs_vector_close(&core->catch_up.target);
+    gs_vector_close(&core->catch_up.untrusted);
+}
+
+void gs_catch_up_begin(struct gs_core *core) {
+    gs_catch_up_close(core);
+    core->catch_up = (struct gs_catch_up){.step_mono_ms = core->mono_ms};
+    core->stats.catch_up = (struct gs_catch_up_stats){0};
+    core->mode.catching_up = core->config.catch_up_timeout_ms > 0;
+}
+
+static bool was_heard(const struct gs_catch_up *catch_up, const gs_public_key *key) {
+    for (uint32_t i = 0; i < catch_up->heard_count; i++) {
+        if (memcmp(&catch_up->heard[i], key, sizeof *key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int raise_target(struct gs_core *core, const struct gs_vector *vector) {
+    struct gs_vector *target = &core->catch_up.target;
+    core->catch_up.target_wall_ms = gs_clocks_now(core);
+    for (uint32_t i = 0; i < vector->count; i++) {
+        const struct gs_head *head = &vector->heads[i];
+        if (head->seq > gs_vector_seq(target, &head->origin) && gs_vector_set(target, head) == GS_ENOMEM) {
+            return GS_ENOMEM;
+        }
+    }
+    return 0;
+}
+
+int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
+    struct gs_catch_up *catch_up = &core->catch_up;
+    bool is_empty = core->origins.applied.count == 0 && core->log.writer.count == 0;
+    if (!core->mode.catching_up && is_empty && peer->told.count > 0 &&
+        (catch_up->heard_count == 0 || core->bootstrap.active)) {
+        gs_catch_up_begin(core);
+    }
+    if (was_heard(catch_up, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
+        return 0;
+    }
+    catch_up->heard[catch_up->heard_count++] = peer->key;
+    return core->mode.catching_up ? raise_target(core, &peer->told) : 0;
+}
+
+int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin) {
+    const struct gs_head *head = core->mode.catching_up ? gs_vector_find(&core->catch_up.target, origin) : NULL;
+    return head != NULL ? gs_vector_set(&core->catch_up.untrusted, head) : 0;
+}
+
+/* True if the origin's next batch is quarantined, forked or untrusted, or depends on such a batch. */
+static bool is_blocked(const struct gs_core *core, gs_origin id) {
+    for (uint32_t depth = 0; depth <= core->origins.count; depth++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &id);
+        struct gs_batch_head next;
+        struct gs_head blocker;
+        if (gs_vector_find(&core->catch_up.untrusted, &id) != NULL || gs_held_find(core, &id) != NULL ||
+            (origin != NULL && origin->forked)) {
+            return true;
+        }
+        if (origin == NULL || !gs_causal_peek(core, origin, &next) || gs_causal_unblocked(core, &next, &blocker)) {
+            return false;
+        }
+        id = blocker.origin;
+    }
+    return false;
+}
+
+static bool is_offered(const struct gs_core *core, const gs_origin *origin, uint64_t after) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (!core->peers.list[i].has_lost && gs_vector_seq(&core->peers.list[i].told, origin) > after) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct missing find_missing(const struct gs_core *core) {
+    const struct gs_catch_up *catch_up = &core->catch_up;
+    struct missing missing = {0};
+    for (uint32_t i = 0; i < catch_up->target.count; i++) {
+        const gs_origin *id = &catch_up->target.heads[i].origin;
+        const struct gs_origin_state *origin = gs_registry_find(core, id);
+        uint64_t stored = gs_vector_seq(&core->log.stored, id);
+        uint64_t wanted = catch_up->target.heads[i].seq;
+        if (wanted > stored && (gs_sync_is_spared(core, origin) || is_blocked(core, *id))) {
+            wanted = lesser(wanted, gs_vector_seq(&core->origins.applied, id));
+        }
+        if (wanted <= stored) {
+            continue;
+        }
+        bool has_passed =
+            origin != NULL && gs_hlc_ms(origin->clock_last) > catch_up->target_wall_ms + core->config.max_skew_ms;
+        missing.events += lesser(wanted - stored, INT64_MAX - missing.events);
+        missing.plausible += has_passed ? 0 : wanted - stored;
+        missing.is_offered = missing.is_offered || is_offered(core, id, stored);
+    }
+    return missing;
+}
+
+/* The members whose first vector may still arrive in time. */
+static uint32_t count_awaited(struct gs_core *core) {
+    struct gs_catch_up *catch_up = &core->catch_up;
+    uint64_t limit_ms =
+        lesser(core->config.start_wait_ms, core->start.is_witnessed ? WITNESSED_CONNECT_MS : UINT64_MAX);
+    bool may_connect = catch_up->elapsed_ms < limit_ms;
+    uint32_t linked = 0;
+    uint32_t unlinked = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        const struct gs_trust_entry *member = &core->config.trust->entries[i];
+        if (!gs_stable_counts(core, member) || was_heard(catch_up, &member->key)) {
+            continue;
+        }
+        const struct gs_peer_state *link = gs_members_link(core, &member->key);
+        if (link != NULL && may_connect && link->up_mono_ms == core->mono_ms) {
+            catch_up->linked_ms = catch_up->elapsed_ms;
+        }
+        linked += link != NULL ? 1 : 0;
+        unlinked += link == NULL ? 1 : 0;
+    }
+    return (catch_up->elapsed_ms < catch_up->linked_ms + limit_ms ? linked : 0) +
+           (may_connect && unlinked > catch_up->unreachable ? unlinked : 0);
+}
+
+/* True while the transfer waits for this node: for its store, for the check of its start, or for a snapshot. */
+static bool is_delayed_here(const struct gs_core *core, const struct missing *missing) {
+    bool awaits_snapshot = core->left_behind.since_mono_ms != 0 && core->stats.forks == 0 && core->stats.held == 0;
+    bool is_storing = core->log.in_flight && missing->plausible > 0 &&
+                      gs_vector_lacking(&core->origins.applied, &core->catch_up.target) == 0;
+    return core->mode.waiting_for_peers || core->mode.store_away || awaits_snapshot || is_storing ||
+           gs_sync_is_paced(core);
+}
+
+static bool has_stalled(struct gs_core *core, const struct missing *missing) {
+    struct gs_catch_up *catch_up = &core->catch_up;
+    if (missing->plausible != catch_up->progress_mark || is_delayed_here(core, missing)) {
+        catch_up->progress_mark = missing->plausible;
+        catch_up->progress_ms = catch_up->offered_ms = catch_up->elapsed_ms;
+    } else if (missing->is_offered) {
+        catch_up->offered_ms = catch_up->elapsed_ms;
+    }
+    return catch_up->elapsed_ms - catch_up->progress_ms >= core->config.catch_up_timeout_ms ||
+           catch_up->elapsed_ms - catch_up->offered_ms >= RECONNECT_MS;
+}
+
+/* The target is reached. Advances it to what the peers wrote meanwhile, and sets `ret_events` to how many of those
+ * events the node waits for. */
+static int begin_round(struct gs_core *core, uint64_t *ret_events) {
+    struct gs_catch_up *catch_up = &core->catch_up;
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        if (raise_target(core, &core->peers.list[i].told) != 0) {
+            return GS_ENOMEM;
+        }
+    }
+    uint64_t events = find_missing(core).events;
+    catch_up->round_events = events <= catch_up->round_events / 2 ? events : 0;
+    catch_up->round_ms = catch_up->elapsed_ms;
+    *ret_events = catch_up->round_events;
+    return 0;
+}
+
+int gs_catch_up_step(struct gs_core *core) {
+    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up_stats *stats = &core->stats.catch_up;
+    if (!core->mode.catching_up) {
+        return 0;
+    }
+    catch_up->elapsed_ms += lesser(core->mono_ms - catch_up->step_mono_ms, STEP_GAP_MS);
+    catch_up->step_mono_ms = core->mono_ms;
+    const struct missing missing = find_missing(core);
+    bool is_stalled = has_stalled(core, &missing);
+    stats->missing_events = missing.events;
+    stats->awaited_peers = count_awaited(core);
+    catch_up->round_events = missing.events > catch_up->round_events ? missing.events : catch_up->round_events;
+    if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled)) {
+        return 0;
+    }
+    if (missing.events == 0 && catch_up->elapsed_ms - catch_up->round_ms >= LONG_ROUND_MS) {
+        int error = begin_round(core, &stats->missing_events);
+        if (error != 0 || stats->missing_events > 0) {
+            return error;
+        }
+    }
+    *stats = (struct gs_catch_up_stats){.abandoned_events = missing.events};
+    core->mode.catching_up = false;
+    gs_catch_up_close(core);
+    return 0;
+}
+
+int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command) {
+    if (!core->mode.catching_up || command->request.write.count == 0 || command->request.write.writes[0].internal) {
+        return 0;
+    }
+    return gs_problem_set(&command->problem, GS_EBUSY, NULL,
+                          "this region is catching up with its peers: use another region, or retry later");
+}
+
+uint64_t gs_catch_up_deadline(const struct gs_core *core) {
+    if (!core->mode.catching_up) {
+        return UINT64_MAX;
+    }
+    return core->mono_ms + (core->stats.catch_up.awaited_peers > 0 ? CONNECT_POLL_MS : POLL_MS);
+}
+
+bool gs_core_is_catching_up(const struct gs_core *core) {
+    return core->mode.catching_up;
+}
+
+void gs_core_set_unreachable(struct gs_core *core, uint32_t addresses) {
+    core->catch_up.unreachable = addresses;
+}

@@ -1,0 +1,53 @@
+/* After a start, the node is not ready until it has stored what its reachable peers had when they connected.
+ *
+ * The first version vector of each peer is merged into a target. While core->mode.catching_up is set, the core rejects
+ * the writes of clients, and the background tasks that decide on the basis of state write nothing. Replication runs in
+ * both directions, so regions that start together never wait for each other. No new message is involved.
+ *
+ * Every wait is bounded:
+ *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
+ *   - Events of a quarantined, forked or untrusted origin do not count, nor do the events that depend on them.
+ *   - The catch-up is abandoned after config.catch_up_timeout_ms without progress.
+ *   - After a long transfer, the target advances to what the peers have by then, but only if that at least halves the
+ *     number of missing events. Peers that keep writing therefore at most double the work. */
+#ifndef GS_NODE_CORE_IDENTITY_CATCH_UP_H
+#define GS_NODE_CORE_IDENTITY_CATCH_UP_H
+
+#include "gossip/vector.h"
+#include "node/core/core.h"
+
+struct gs_peer_state;
+
+/* The times are readings of `elapsed_ms`. */
+struct gs_catch_up {
+    struct gs_vector target;
+    struct gs_vector untrusted;             /* origins of the target whose keys this node does not trust */
+    gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose vectors are in the target */
+    uint32_t heard_count;
+    uint32_t unreachable;    /* see gs_core_set_unreachable */
+    uint64_t target_wall_ms; /* the wall clock when the target last grew */
+    uint64_t elapsed_ms;     /* since the start, without the time in which this process did not run */
+    uint64_t step_mono_ms;   /* the monotonic clock of the previous step */
+    uint64_t linked_ms;      /* when the last link came up within the time to connect */
+    uint64_t offered_ms;     /* when a linked peer last had a missing event in its log */
+    uint64_t progress_ms;    /* when `progress_mark` last changed */
+    uint64_t progress_mark;
+    uint64_t round_ms;     /* when the target last advanced */
+    uint64_t round_events; /* the most events that were missing since then */
+};
+
+/* Begins the catch-up, unless config.catch_up_timeout_ms is 0. */
+void gs_catch_up_begin(struct gs_core *core);
+/* The peer's version vector has arrived. A node that is still empty begins again for its first peer, or for a snapshot.
+ * 0 or GS_ENOMEM. */
+int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer);
+/* A batch of the origin was rejected because its key is not trusted. 0 or GS_ENOMEM. */
+int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin);
+/* In each step: updates core->stats.catch_up, and ends the catch-up when it is complete. 0 or GS_ENOMEM. */
+int gs_catch_up_step(struct gs_core *core);
+/* 0 if the write command may run. Otherwise GS_EBUSY, with the reason in the command. */
+int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command);
+uint64_t gs_catch_up_deadline(const struct gs_core *core);
+void gs_catch_up_close(struct gs_core *core);
+
+#endif

@@ -1,0 +1,164 @@
+"""A region that starts serves no state until it has what its reachable peers had.
+
+usage: test_catch_up.py GLOBALSTATE
+"""
+import os
+import shutil
+import sys
+import unittest
+
+from support import standbys
+from support.builders import assign, event, increment, op, patch
+from support.cluster import REGIONS, Cluster, assert_replicated, wait_for
+from support.forwarder import Network
+from support.postgres import Postgres
+from support.websocket import Refused, WebSocket
+
+PROGRAM = sys.argv.pop(1)
+EU, US, AP = REGIONS
+FOREVER = "600000"
+STREAM = {"Accept": "text/event-stream"}
+
+
+def play(node):
+    """Writes about 600 KB, and then what a stale region would get wrong."""
+    for _ in range(6):
+        events = [event(f"crowd/{n}", assign("/seen", os.urandom(5000).hex())) for n in range(10)]
+        assert node.call("POST", "/events", {"events": events}).status == 201
+    node.write("player/ada", op("create", "/gold", type="bounded_counter", initial=100), assign("/level", 40))
+
+
+class CatchUp(unittest.TestCase):
+    def begin(self, regions=(EU, US), **settings):
+        self.network = Network()
+        self.cluster = self.enterContext(
+            Cluster(PROGRAM, regions, self.network, start=False, GS_CATCH_UP_TIMEOUT=FOREVER))
+        self.eu, self.us = self.cluster[EU], self.cluster[US]
+        self.data = os.path.join(self.us.directory, "data")
+        self.us.extra.update(settings)
+        self.cluster.start()
+        self.cluster.wait_linked()
+        self.us.write("player/ada", assign("/level", 3))
+        self.cluster.wait_converged()
+
+    def wait_stuck(self, node):
+        wait_for("the transfer has begun", lambda: standbys.health(node)["checks"].get("core", {}).get("missingEvents"))
+
+    def start_stuck(self):
+        self.network.pause_after(EU, US, 50000)
+        self.us.start(wait=False)
+        self.wait_stuck(self.us)
+
+    def check_serves_no_state(self, node):
+        for request in [("GET", "/state/player/ada"), ("GET", "/state/player"), ("GET", "/events"),
+                        ("PATCH", "/state/player/ada", patch(increment("/gold", -30))),
+                        ("POST", "/events", event("player/ada", assign("/level", 4))),
+                        ("GET", "/state/player/ada", None, STREAM), ("GET", "/events", None, STREAM),
+                        ("POST", "/subscriptions/work/take", {}), ("GET", "/public/player/ada"),
+                        ("GET", "/subjects/ada/export"), ("POST", "/stream/ticket", {})]:
+            answer = node.call(*request)
+            self.assertEqual((answer.status, answer.json["code"]), (503, "starting"), request)
+        with self.assertRaises(Refused) as refused:
+            WebSocket(node.stream_port)
+        self.assertEqual((refused.exception.status, refused.exception.json["code"]), (503, "starting"))
+        self.assertEqual(standbys.readiness(node), (503, "starting"))
+        self.assertIn("catching_up", [problem["code"] for problem in standbys.health(node)["problems"]])
+        self.assertEqual(node.metric("gs_catching_up"), 1)
+        self.assertGreater(node.metric("gs_catch_up_missing_events"), 0)
+        self.assertFalse(node.status()["started"])
+        for path in ("/health/live", "/peers", "/sync", "/quarantine", "/bans"):
+            self.assertEqual(node.call("GET", path).status, 200, path)
+
+    def check_catches_up(self, node):
+        self.check_serves_no_state(node)
+        self.network.heal()
+        first = wait_for("a read", lambda: (answer := node.call("GET", "/state/player/ada")).status != 503 and answer)
+        self.assertEqual(first.json.get("state"), {"gold": 100, "level": 40})
+        node.wait_ready()
+        self.assertEqual((node.metric("gs_catching_up"), node.metric("gs_catch_up_abandoned_events")), (0, 0))
+
+    def test_a_restored_region(self):
+        self.begin()
+        backup = os.path.join(self.cluster.directory, "backup")
+        self.assertEqual(self.cluster.run("backup", backup, "--data-dir", self.data).returncode, 0)
+        self.us.stop()
+        play(self.eu)
+        shutil.rmtree(self.data)
+        self.assertEqual(self.cluster.run("restore", backup, "--data-dir", self.data, GS_REGION=US).returncode, 0)
+        self.start_stuck()
+        self.check_catches_up(self.us)
+        wait_for("a purchase", lambda: self.us.patch("player/ada", increment("/gold", -30)).status == 200)
+        assert_replicated("player/ada", {"gold": 70, "level": 40}, self.eu, self.us)
+
+    def test_an_empty_region_that_loads_a_snapshot(self):
+        self.begin()
+        self.us.stop()
+        play(self.eu)
+        for _ in range(10):  # makes the log larger than the snapshot
+            self.eu.call("POST", "/events", {"events": [event("crowd/count", increment("/n"))] * 1000})
+        shutil.rmtree(self.data)
+        self.us.extra["GS_BOOTSTRAP_EVENTS"] = "10"
+        self.start_stuck()
+        self.check_catches_up(self.us)
+        self.assertIn("a snapshot was installed", self.us.log())
+
+    def test_a_restart_gets_the_events_of_a_stopped_region_from_another(self):
+        self.begin(REGIONS)
+        self.us.stop()
+        play(self.cluster[AP])
+        self.cluster.wait_converged()
+        self.cluster[AP].stop()
+        self.start_stuck()
+        self.assertEqual(self.us.call("POST", "/subjects/mallory/ban", {"reason": "cheating"}).status, 200)
+        self.check_catches_up(self.us)
+
+    def test_a_successor(self):
+        server = self.enterContext(Postgres())
+        self.begin(DATABASE_URL=server.create(US), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE)
+        successor = standbys.add_process(self.us, "b")
+        successor.seeds = [f"127.0.0.1:{self.network.forward('successor', EU, self.eu.gossip_port)}"]
+        standbys.start_standby(successor)
+        self.network.cut(EU, US)
+        play(self.eu)
+        self.network.pause_after(EU, "successor", 50000)
+        self.us.stop()
+        self.wait_stuck(successor)
+        self.check_catches_up(successor)
+
+    def test_a_stalled_transfer_is_abandoned(self):
+        self.begin()
+        self.us.stop()
+        play(self.eu)
+        self.us.extra["GS_CATCH_UP_TIMEOUT"] = "500"
+        self.network.pause_after(EU, US, 50000)
+        self.us.start()
+        self.assertEqual(self.us.state("player/ada"), {"level": 3})
+        self.assertGreater(self.us.metric("gs_catch_up_abandoned_events"), 0)
+        self.assertIn("catch_up_abandoned", self.us.log())
+
+    def test_a_silent_peer_does_not_block_the_start(self):
+        self.begin()
+        self.us.stop()
+        self.network.pause(EU, US)
+        self.us.start()
+        self.us.write("player/ada", assign("/level", 4))
+
+    def test_a_peer_that_is_down_is_not_waited_for(self):
+        with Cluster(PROGRAM, (EU, US), start=False, GS_START_WAIT=FOREVER) as cluster:
+            cluster[EU].start()
+            cluster[EU].write("player/ada", assign("/level", 1))
+
+    def test_regions_that_start_together_get_each_others_events(self):
+        self.begin()
+        self.network.cut(EU, US)
+        for node in self.cluster:
+            node.write("player/ada", increment("/wins"))
+            node.stop()
+            node.extra.update(GS_WITNESS_DIR="off", GS_START_WAIT=FOREVER)
+        self.network.heal()
+        self.cluster.start()
+        self.assertEqual([node.state("player/ada")["wins"] for node in self.cluster], [2, 2])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=1)
