@@ -236,6 +236,14 @@ static bool is_witnessed(const struct gs_core *core) {
     return core->config.has_numbered && gs_numbered_vouches(core, &core->config.numbered);
 }
 
+/* True if the incarnation ends only because the database server was restarted while no process was active. */
+static bool may_be_confirmed(const struct gs_core *core) {
+    const struct gs_store_witness *witness = &core->config.witness;
+    return witness->state == GS_STORE_WITNESS_RESTARTED && core->origins.self != NULL &&
+           gs_origin_equal(&core->origins.self->origin, &witness->origin) &&
+           gs_decision_find(core, &witness->origin) == NULL && !gs_closing_begun(core, &witness->origin);
+}
+
 int gs_core_start(struct gs_core *core) {
     core->mode.recovering = false;
     int error = core->log.position < core->keep.checkpoint_position ? GS_ECORRUPT : verify_tails(core);
@@ -267,6 +275,9 @@ int gs_core_start(struct gs_core *core) {
     }
     bool lost = core->config.lost.seq > 0;
     if (lost || !may_go_on(core)) {
+        if (!lost && may_be_confirmed(core) && gs_confirm_remember(core) != 0) {
+            return GS_ENOMEM;
+        }
         core->origins.self = NULL;
         core->mode.waiting_for_peers = lost;
         core->start.deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;

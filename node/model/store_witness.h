@@ -24,7 +24,11 @@
 enum gs_store_witness_state {
     GS_STORE_WITNESS_NONE,  /* none was ever written, so the rules for a single process apply */
     GS_STORE_WITNESS_VALID, /* the log has every batch of `origin` */
-    GS_STORE_WITNESS_VOID   /* the log may be incomplete */
+    GS_STORE_WITNESS_VOID,  /* the log may be incomplete */
+    /* Void only because the server has another start time. A restart cannot be told from a promotion or from a copy of
+     * the files, so `origin` ends, but an operator may confirm that the log is complete (node/core/closing/confirm.h).
+     */
+    GS_STORE_WITNESS_RESTARTED
 };
 
 struct gs_store_witness {

@@ -118,7 +118,8 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
     if (core->mode.retired) {
         return gs_problem_set(problem, GS_ERETIRED, NULL, "%s", gs_error_message(GS_ERETIRED));
     }
-    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->left_behind.is_stale) {
+    if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.catching_up ||
+        core->left_behind.is_stale) {
         return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not accept writes yet");
     }
     bool open = false;

@@ -12,8 +12,9 @@
  * Why the confirmation is safe if it is true: a batch is stored before it is sent, so nobody has more of the origin
  * than this disk, and all that the votes would establish is known (gossip/CLOSING.md). The node accepts it only where
  * it has no evidence to the contrary:
- *   - the incarnation ended for no other reason than a missing answer, which excludes a disk that `restore` made, one
- *     that is known to be from another machine, and one that any answer showed to be behind;
+ *   - the incarnation ended for no other reason than a missing answer or, with standbys, a restart of the database
+ *     server. This excludes a disk that `restore` made, one that is known to be from another machine, and one that any
+ *     answer showed to be behind;
  *   - no event of it has arrived since, no linked region reports one, and no other process with the key is reported. */
 #ifndef GS_NODE_CORE_CLOSING_CONFIRM_H
 #define GS_NODE_CORE_CLOSING_CONFIRM_H
@@ -42,7 +43,7 @@ struct gs_unconfirmed {
     uint32_t count;
 };
 
-/* Records that the present incarnation is about to end for a missing answer. 0 or GS_ENOMEM. */
+/* Records that the present incarnation is about to end for one of those two reasons. 0 or GS_ENOMEM. */
 int gs_confirm_remember(struct gs_core *core);
 /* Reads the note at a start. One that is malformed is ignored. */
 void gs_confirm_recover(struct gs_core *core, struct gs_slice note);

@@ -37,7 +37,8 @@ static int leave(const struct gs_node *node, struct gs_shared_files *files, cons
     if (gs_shared_open(node->config.database_url, GS_SHARED_WRITER, &files->shared) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
-    int error = gs_shared_files_leave(files, witness->state != GS_STORE_WITNESS_VOID, problem);
+    bool may_continue = witness->state == GS_STORE_WITNESS_NONE || witness->state == GS_STORE_WITNESS_VALID;
+    int error = gs_shared_files_leave(files, may_continue, problem);
     gs_shared_close(files->shared);
     return error;
 }

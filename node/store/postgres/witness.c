@@ -13,10 +13,13 @@
     "to_char(pg_postmaster_start_time() AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US'), " \
     "(SELECT oid FROM pg_database WHERE datname = current_database()), 'global_state.delta_log'::regclass::oid)"
 
+#define WITHOUT_START_TIME(server) "regexp_replace(" server ", ' [^ ]+', '')"
+#define HAS_SAME_FILES WITHOUT_START_TIME("server") " = " WITHOUT_START_TIME(SERVER)
+
 /* A dump of the data alone can be loaded into the same tables. Its row then has another xmin, which has 32 bits. */
 static const char read_sql[] =
-    "SELECT encode(origin, 'hex'), server = " SERVER
-    " AND written_in = witness.xmin::text::bigint FROM witness RIGHT JOIN (SELECT) AS one ON true";
+    "SELECT encode(origin, 'hex'), " HAS_SAME_FILES " AND written_in = witness.xmin::text::bigint, server = " SERVER
+    " FROM witness RIGHT JOIN (SELECT) AS one ON true";
 
 static const char write_sql[] =
     "INSERT INTO witness (origin, server, written_in) VALUES (decode('%s', 'hex'), " SERVER
@@ -31,7 +34,10 @@ static struct gs_store_witness parse(const PGresult *row) {
                      sodium_hex2bin(witness.origin.bytes, GS_ORIGIN_SIZE, PQgetvalue(row, 0, 0),
                                     (size_t)PQgetlength(row, 0, 0), NULL, &length, NULL) == 0 &&
                      length == GS_ORIGIN_SIZE;
-        witness.state = valid ? GS_STORE_WITNESS_VALID : GS_STORE_WITNESS_VOID;
+        bool is_same_run = strcmp(PQgetvalue(row, 0, 2), "t") == 0;
+        witness.state = !valid        ? GS_STORE_WITNESS_VOID
+                        : is_same_run ? GS_STORE_WITNESS_VALID
+                                      : GS_STORE_WITNESS_RESTARTED;
     }
     return witness;
 }

@@ -29,13 +29,13 @@ def problems(node):
 
 
 class ConfirmDisk(unittest.TestCase):
-    def begin(self, database_url=None):
+    def begin(self, database_url=None, **settings):
         """eu-west holds 100 gold and the home of item/a."""
         self.cluster = Cluster(PROGRAM, start=False, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000")
         self.addCleanup(self.cluster.close)
         self.eu, self.us, self.ap = self.cluster
         self.data = os.path.join(self.eu.directory, "data")
-        self.eu.extra["DATABASE_URL"] = database_url
+        self.eu.extra.update(settings, DATABASE_URL=database_url)
         self.cluster.start()
         self.cluster.wait_linked()
         gold = {"op": "create", "path": "/gold", "type": "bounded_counter", "initial": 100}
@@ -110,6 +110,39 @@ class ConfirmDisk(unittest.TestCase):
         self.addCleanup(server.close)
         self.begin(server.create(EU))
         self.check_confirmation()
+
+    def stop_a_region_with_standbys(self):
+        server = self.enterContext(Postgres())
+        self.begin(server.create(EU), GS_STANDBY="on", GS_LEASE="60000")
+        self.ap.stop()
+        self.eu.stop()
+        return server
+
+    def test_standbys_after_restarts_of_the_database(self):
+        server = self.stop_a_region_with_standbys()
+        for standby in ("on", "on", "off"):
+            if self.eu.alive():
+                self.eu.stop()
+            server.restart()
+            shutil.rmtree(self.data)
+            self.eu.extra["GS_STANDBY"] = standby
+            self.eu.start()
+            self.assertEqual(buy(self.eu).json["code"], "insufficient_rights")
+            wait_for("the problem is named", lambda: "disk_unconfirmed" in problems(self.eu))
+        confirmed = self.confirm()
+        self.assertEqual(confirmed.returncode, 0, confirmed)
+        for answer in (buy(self.eu), use(self.eu, "a")):
+            self.assertEqual(answer.status, 200, answer)
+        self.ap.start()
+        wait_for("ap-south gets the remaining rights", lambda: buy(self.ap, 99).status == 200)
+
+    def test_a_copied_database_with_standbys_cannot_be_confirmed(self):
+        server = self.stop_a_region_with_standbys()
+        server.restart()
+        server.query(f'CREATE DATABASE other TEMPLATE "{EU}"')
+        self.eu.extra["DATABASE_URL"] = server.url("other")
+        self.eu.start()
+        self.check_refused()
 
     def test_a_restored_backup_cannot_be_confirmed(self):
         self.begin()
