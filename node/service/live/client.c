@@ -2,6 +2,7 @@
 #include "node/service/live/catch_up.h"
 
 #include "node/runtime/gateway/gateway.h"
+#include "node/runtime/gateway/news.h"
 #include "node/service/access/shard_guard.h"
 #include "node/service/live/players.h"
 #include "node/service/live/resume.h"
@@ -73,6 +74,7 @@ static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_sli
         gs_subscription_free(subscription);
         return error;
     }
+    subscription->now_news = gs_news_count(gs_gateway_news(hub->tail.gateway));
     subscription->client = client;
     subscription->next = client->subscriptions;
     client->subscriptions = subscription;

@@ -328,11 +328,13 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
     if (hub->client_count == 0) {
         return 0;
     }
+    uint64_t news = gs_news_count(gs_gateway_news(hub->tail.gateway));
     int error = look(hub);
     uint64_t position = hub->tail.position;
     uint64_t now_ms = gs_mono_ms();
     hub->turns += error == 0 ? 1 : 0;
     if (error == 0) {
+        hub->turn_news = news;
         gs_players_take_reports(hub);
     }
     error = error == 0 ? read_on(hub, &more) : error;

@@ -59,7 +59,8 @@ struct gs_hub {
     uint32_t client_count;
     struct gs_hub_views *views; /* views.c */
     uint64_t turns;
-    bool idle; /* there were no clients: what was written meanwhile need not be read */
+    uint64_t turn_news; /* gs_news_count before the last successful turn read the end of the log */
+    bool idle;          /* there were no clients: what was written meanwhile need not be read */
     TAILQ_HEAD(, gs_client) waiters[GS_WAITS_FOR_REGIONS + 1]; /* by what they wait for; the hub must not be moved */
     uint32_t waiting;                                          /* clients */
     uint64_t woken_ms;                                         /* when those were woken last */

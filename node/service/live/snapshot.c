@@ -183,7 +183,21 @@ int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscr
     return error;
 }
 
+/* The hub lags behind the log. True once it has read every write that was acknowledged before the live query. */
+static bool has_reached_now(const struct gs_hub *hub, struct gs_subscription *subscription) {
+    if (hub->turn_news < subscription->now_news) {
+        return false;
+    }
+    if (subscription->now_position == 0 || subscription->now_position > hub->tail.last) { /* or the log was replaced */
+        subscription->now_position = hub->tail.last;
+    }
+    return hub->tail.position >= subscription->now_position;
+}
+
 static int begin_snapshot(struct gs_hub *hub, struct gs_subscription *subscription) {
+    if (subscription->from_now && !has_reached_now(hub, subscription)) {
+        return GS_EBUSY;
+    }
     int error = gs_snapshot_find_volatile(hub, subscription);
     if (error != 0) {
         return error;
@@ -196,6 +210,9 @@ static int begin_snapshot(struct gs_hub *hub, struct gs_subscription *subscripti
 }
 
 int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    if (gs_gateway_catching_up_since(hub->tail.gateway) != 0) { /* the connection has outlived a recovery */
+        return GS_ENOTCAUGHTUP;
+    }
     int error = subscription->behind ? 0 : begin_snapshot(hub, subscription);
     if (error != 0) {
         return error;

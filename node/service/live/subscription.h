@@ -92,6 +92,8 @@ struct gs_subscription {
     struct gs_cursor *since;              /* WAIT: owned */
     uint64_t doubted_turn;                /* WAIT: the hub's turn in which `since` was beyond the log; 0: none */
     bool from_now;                        /* its first snapshot has a cursor, and no items */
+    uint64_t now_news;                    /* from_now: gs_news_count when it was requested */
+    uint64_t now_position;                /* from_now: the end of the log in the first turn since then; 0: unknown */
     const char *reason;                   /* RESET: why */
     bool behind;                          /* there may be something that it has not heard */
     bool resumed;                         /* it began at a cursor, and has not caught up since */

@@ -134,10 +134,21 @@ class Changes(Live):
              "ops": [increment("/gold")]}] * 300})
         for one in (socket, self.connect("board/new", content="versions", since=shown["cursor"])):
             change = self.change(one)
-            if change["aggregateId"] == "old":  # what came last may come, too
-                change = self.change(one)
             self.assertEqual((change["aggregateId"], change["version"], change["merged"]), ("new", 300, 300))
             self.assertNotIn("state", change)
+
+    def test_from_now_skips_every_acknowledged_write(self):
+        """After a burst of commits, the hub reads the log only every few milliseconds."""
+        socket = self.connect("burst/none")
+        self.snapshot(socket)
+        for number in range(20):
+            write = ("PATCH", f"/state/burst/{number}", {"ops": [increment("/gold")]})
+            for _ in range(5):
+                self.assertEqual(socket.call(*write)["status"], 200)
+            socket.subscribe(f"q{number}", f"burst/{number}", content="changes", since="now")
+            socket.receive_snapshots(f"q{number}")
+            self.node.call(*write)
+            self.assertEqual(self.change(socket)["version"], 6)
 
     def test_volatile_without_states(self):
         self.node.call("PUT", "/schema/cursor", {"fields": {}, "lifetime": {"kind": "volatile", "ttlSeconds": 600}})

@@ -125,6 +125,25 @@ class CatchUp(unittest.TestCase):
         self.wait_stuck(successor)
         self.check_catches_up(successor)
 
+    def test_a_websocket_that_was_open_before_the_catch_up(self):
+        self.begin()
+        self.us.stop()
+        play(self.eu)
+        shutil.rmtree(self.data)
+        self.network.cut(EU, US)
+        self.us.start()
+        socket = self.enterContext(WebSocket(self.us.stream_port))
+        self.network.pause_after(EU, US, 50000)
+        self.network.link(EU, US).is_cut = False
+        self.wait_stuck(self.us)
+        socket.subscribe("ada", "player/ada")
+        for response in socket.pipeline(("GET", "/state/player/ada"),
+                                        ("PATCH", "/state/player/ada", patch(assign("/level", 4)))):
+            self.assertEqual((response["status"], response["body"]["code"]), (503, "starting"))
+        self.check_catches_up(self.us)
+        items = socket.receive_snapshots("ada")[-1]["snapshot"]["items"]
+        self.assertEqual([item["state"] for item in items], [{"gold": 100, "level": 40}])
+
     def test_a_stalled_transfer_is_abandoned(self):
         self.begin()
         self.us.stop()
