@@ -7,6 +7,7 @@ import os, signal, sys, unittest
 from support.cluster import REGIONS, Cluster, wait_for, wait_replicated
 
 from support.postgres import Postgres
+from support.standbys import probe
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -86,7 +87,14 @@ class LeftBehind(unittest.TestCase):
         wait_for("events that the other lacks are gone", forgotten, 60, every=0.5)
         cluster.write(cluster.trust_file, eu.trust_line + "\n" + ap.trust_line + "\n")
         eu.send_signal(signal.SIGHUP)
-        ap.start()
+        ap.start(wait=False)
+
+        def is_left_behind():
+            answer = probe(ap, "/health/ready")
+            self.assertNotEqual(answer and answer.status, 200)
+            return answer and "left_behind" in [problem["code"] for problem in answer.json["problems"]]
+        wait_for("ap-south says why it is not ready", is_left_behind)
+        self.assertEqual(ap.call("GET", "/state/player/p").json["code"], "starting")
         return eu, ap
 
 
