@@ -565,8 +565,17 @@ static void limit_connections(struct service *service) {
     }
 }
 
+/* With GS_STANDBY, a successor terminates the session that has the lock instead. */
+static void expire_idle_locks(const struct gs_serve_config *config) {
+    const struct gs_store_engine *engine = gs_store_engine_of(config->database_url, NULL);
+    if (!config->standby && engine != NULL && engine->expire_idle_locks != NULL) {
+        engine->expire_idle_locks();
+    }
+}
+
 static int run(struct service *service, struct gs_problem *problem) {
     limit_connections(service);
+    expire_idle_locks(&service->config);
     int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
     if (error == 0 && service->config.standby) {
         error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, service->config.shard,

@@ -1,6 +1,7 @@
 #include "node/history/pool.h"
 
 #include "node/base/clock.h"
+#include "node/store/outage.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -172,6 +173,7 @@ void gs_history_hurry(struct gs_history_pool *pool) {
 /* Begins cuts until one is indexed as far as the log reached at the first. */
 static int settle(struct gs_history_pool *pool, struct gs_history_reader *reader, const struct timespec *deadline) {
     static const struct timespec pause = {.tv_nsec = INDEX_LOOK_MS * 1000000L};
+    const uint64_t begun_ms = gs_mono_ms();
     uint64_t wanted = 0;
     for (;;) {
         uint64_t last = 0;
@@ -185,7 +187,7 @@ static int settle(struct gs_history_pool *pool, struct gs_history_reader *reader
             return 0;
         }
         reader->methods->end(reader);
-        if (error != 0 || is_past(deadline)) {
+        if (error != 0 || is_past(deadline) || gs_outage_ends_wait(begun_ms)) {
             return error != 0 ? error : GS_EOVERLOADED;
         }
         gs_history_hurry(pool);

@@ -36,6 +36,9 @@ struct gs_store_engine {
 
     /* See gs_store_open. */
     int (*open)(const char *location, struct gs_store **ret_store, struct gs_problem *problem);
+    /* Declares that this process probes the stores that it opens from now on, so the server may release the lock of a
+     * silent session. NULL if a lock cannot outlive its machine. */
+    void (*expire_idle_locks)(void);
     /* See gs_audit_open. */
     int (*open_audit)(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                       struct gs_problem *problem);

@@ -39,6 +39,7 @@ int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *remo
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
 
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
+void gs_postgres_expire_idle_locks(void);
 int gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
 int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared);
 

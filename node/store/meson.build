@@ -81,6 +81,7 @@ store_lib = static_library(
     'memory/keep.c',
     'memory/memory.c',
     'memory/truncate.c',
+    'outage.c',
     'postgres/active_lease.c',
     'postgres/append.c',
     'postgres/aside.c',

@@ -29,6 +29,7 @@ static const struct gs_store_engine engines[] = {
         .open_audit = gs_audit_postgres_open,
         .look = gs_postgres_look,
         .open_books = gs_postgres_open_books,
+        .expire_idle_locks = gs_postgres_expire_idle_locks,
         .open_lease = gs_postgres_open_lease,
         .open_shared = gs_postgres_open_shared,
         .strip_asides = gs_postgres_strip_asides,

@@ -53,6 +53,7 @@ process_tests = [
   ['privacy', files('history/test_privacy.py'), [], 120],
   ['books', files('storage/test_books.py'), [], 180],
   ['disk', files('storage/test_disk.py'), [fail_fsync], 120],
+  ['database_locks', files('storage/test_database_locks.py'), [], 240],
   ['hanging_store', files('storage/test_hanging_store.py'), [fail_fsync], 180],
   ['shard_commands', files('shards/test_shard_commands.py'), [], 600],
   ['status_versions', files('compatibility/test_status_versions.py'), [], 120],

@@ -9,7 +9,7 @@ usage: postgres.py COMMAND [ARGUMENT]…           runs COMMAND with TEST_POSTGR
 Debian's server refuses to run as root: there it runs as the user `postgres` that the package makes. It is stopped by
 its process id, and ended by the kernel when this process dies.
 """
-import atexit, glob, os, pwd, shutil, signal, subprocess, sys, tempfile, time
+import atexit, contextlib, glob, os, pwd, shutil, signal, subprocess, sys, tempfile, time
 
 from support.ports import free_port
 from support.waits import wait_for_progress
@@ -171,6 +171,19 @@ class Postgres:
         if done.returncode != 0:
             raise RuntimeError(done.stderr)
         return [line.split("\t") for line in done.stdout.splitlines()]
+
+    @contextlib.contextmanager
+    def transaction(self, sql, database="postgres"):
+        """Keeps a transaction open that has run `sql`, which must return no rows. Yields the session's process id."""
+        command = [os.path.join(self.bin, "psql"), "-XqAt", "-v", "ON_ERROR_STOP=1", self.url(database, socket=True)]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={}) as psql:
+            print(f"BEGIN; SET search_path = global_state; {sql}; SELECT pg_backend_pid();", file=psql.stdin, flush=True)
+            yield int(psql.stdout.readline())
+
+    def dump_locks(self, database="postgres"):
+        """A `transaction` with the locks that pg_dump takes."""
+        tables = self.query("SELECT tablename FROM pg_tables WHERE schemaname = 'global_state'", database)
+        return self.transaction(f"LOCK {', '.join(name for name, in tables)} IN ACCESS SHARE MODE", database)
 
     def load(self, path, database):
         """Runs the SQL of a file, as pg_dump writes it."""

@@ -46,7 +46,8 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
         struct gs_trouble *trouble = add(looking, "store_away", "");
         trouble->unready = true;
         DETAIL(trouble, "the store is not writable: reads continue, and writes are rejected");
-        REMEDY(trouble, "restore access to the database or free disk space; the node then recovers automatically");
+        REMEDY(trouble, "find the cause in the log: restore access to the database, free disk space, or end the "
+                        "session that blocks a migration; the node then recovers automatically");
     }
     static const char anew[] =
         "stop this node and run globalstate verify to list the damage. To rebuild the region, move its database aside "

@@ -7,6 +7,7 @@
 
 #include "node/base/clock.h"
 #include "node/store/engines.h"
+#include "node/store/outage.h"
 #include "node/store/removal_clock.h"
 
 #include <globalstate/codec.h>
@@ -447,12 +448,30 @@ void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out) {
     gs_json_end_object(out);
 }
 
+/* Takes `writing`, unless its holder is waiting for a database that does not respond. */
+static bool lock_for_query(struct gs_audit *audit) {
+    const uint64_t begun_ms = gs_mono_ms();
+    do {
+        const uint64_t until_ms = gs_wall_ms() + GS_OUTAGE_CHECK_MS;
+        const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
+                                       .tv_nsec = (long)(until_ms % 1000) * 1000000};
+        if (pthread_mutex_timedlock(&audit->writing, &until) == 0) {
+            return true;
+        }
+    } while (!gs_outage_ends_wait(begun_ms));
+    return false;
+}
+
 int gs_audit_query(struct gs_audit *audit, const struct gs_audit_query *query, struct gs_buffer *out,
                    uint64_t *ret_next) {
-    pthread_mutex_lock(&audit->writing);
+    if (!lock_for_query(audit)) {
+        return GS_ESTORE;
+    }
+    audit->engine->fails_fast = true;
     int error = write_all(audit);
     gs_buffer_byte(out, '[');
     error = error != 0 ? error : audit->engine->methods->query(audit->engine, query, out, ret_next);
+    audit->engine->fails_fast = false;
     pthread_mutex_unlock(&audit->writing);
     gs_buffer_byte(out, ']');
     return error != 0 ? error : out->failed;

@@ -52,6 +52,7 @@ struct gs_audit_engine_methods {
 /* Engines embed this as their first member. */
 struct gs_audit_engine {
     const struct gs_audit_engine_methods *methods;
+    bool fails_fast; /* a request waits for the current call, which should end in an outage (node/store/outage.h) */
 };
 
 /* What a store's engine opens for gs_audit_open (node/store/engines.h); errors as that. */

@@ -53,6 +53,7 @@ static struct postgres_engine *engine_of(struct gs_audit_engine *engine) {
 /* Plans are made for each question: which index serves it depends on what is asked for. */
 static int connect(struct postgres_engine *engine) {
     struct gs_pg_link *link = &engine->link;
+    link->fails_fast = engine->base.fails_fast;
     if (link->conn != NULL) {
         return 0;
     }

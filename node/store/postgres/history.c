@@ -45,7 +45,11 @@ static int connect(struct reader *reader) {
     if (error == 0) {
         error = gs_pg_session_check(&reader->link);
     }
-    return error == 0 ? gs_pg_prepare(&reader->link, GS_PG_READER) : error;
+    error = error != 0 ? error : gs_pg_prepare(&reader->link, GS_PG_READER);
+    if (error != 0) {
+        gs_pg_link_close(&reader->link); /* after a lock timeout, the session would lack its statements for good */
+    }
+    return error;
 }
 
 static void turn_page(struct reader *reader, PGresult *page) {
@@ -423,6 +427,7 @@ int gs_postgres_look(const char *url, struct gs_history_reader **ret_reader) {
         return GS_ENOMEM;
     }
     reader->base.methods = &methods;
+    reader->link.fails_fast = true;
     reader->url = strdup(url);
     if (reader->url == NULL) {
         close_reader(&reader->base);

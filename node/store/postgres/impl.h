@@ -82,10 +82,13 @@ int gs_pg_lease_raise(struct gs_postgres *postgres);
 /* Nobody else has it: a session of ours that does not end yet holds the lock, or whoever does has written nothing. */
 bool gs_pg_lease_is_own(struct gs_postgres *postgres);
 
-/* postgres/migrate.c: GS_EINVAL (a schema of another program), GS_EVERSION (newer), GS_ESTORE, GS_EIO. */
+/* postgres/migrate.c: applies all pending migrations or none. GS_EINVAL (a schema of another program), GS_EVERSION
+ * (newer), GS_ESTORE (also if a lock is in the way), GS_EIO. After an error, the caller closes the link. */
 int gs_pg_migrate(struct gs_pg_link *link);
 /* The same errors without any change, except that a newer schema is accepted. */
 int gs_pg_schema_check(struct gs_pg_link *link);
+/* Like gs_pg_schema_check, and GS_EBUSY if another session's locks may block a pending migration. */
+int gs_pg_migration_check(struct gs_pg_link *link);
 #define GS_PG_CREATE_MIGRATIONS                                                                                    \
     "CREATE TABLE IF NOT EXISTS global_state.schema_migrations (version integer PRIMARY KEY, name text NOT NULL, " \
     "applied_at timestamptz NOT NULL DEFAULT now())"

@@ -2,6 +2,7 @@
  * however that ends, and as appends go over no other connection, whoever has lost it cannot write. The epoch in the
  * table `lease` is raised with every lock and carried by every commit: it tells in the log who wrote what, and a commit
  * of an older epoch inserts nothing, also where the lock is not known (a standby that was promoted). */
+#include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
@@ -60,13 +61,26 @@ bool gs_pg_lease_is_own(struct gs_postgres *postgres) {
     return query_text(&postgres->link, sql, own, sizeof own) == 0 && strcmp(own, "t") == 0;
 }
 
+static _Atomic bool idle_locks_expire;
+
+void gs_postgres_expire_idle_locks(void) {
+    idle_locks_expire = true;
+}
+
+/* Behind a pooler or proxy, the server's keepalives do not detect that the node's machine has failed. PostgreSQL 13 has
+ * only the first of these settings. */
+static int limit_idle_time(struct gs_pg_link *link) {
+    return gs_pg_link_command(link, "SELECT set_config(name, '25s', false) FROM pg_settings "
+                                    "WHERE name IN ('idle_in_transaction_session_timeout', 'idle_session_timeout')");
+}
+
 int gs_pg_lease_lock(struct gs_postgres *postgres) {
     static const struct timespec pause = {.tv_nsec = 100 * 1000 * 1000};
     for (int waited_ms = 0;; waited_ms += 100) {
         char locked[8] = "";
         int error = query_text(&postgres->link, "SELECT pg_try_advisory_lock(" LOCK_KEYS ")", locked, sizeof locked);
         if (error != 0 || strcmp(locked, "t") == 0) {
-            return error;
+            return error == 0 && idle_locks_expire ? limit_idle_time(&postgres->link) : error;
         }
         if (waited_ms >= GS_PG_LEASE_WAIT_MS) {
             return name_holder(&postgres->link);

@@ -1,6 +1,7 @@
 #include "node/store/postgres/link.h"
 
 #include "node/base/clock.h"
+#include "node/store/outage.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -10,7 +11,10 @@
 #include <sys/socket.h>
 #include <time.h>
 
-enum { GENERATION_CHECK_MS = 100 };
+/* The pause after an abandoned wait lets retries and queued requests fail without a wait of their own. */
+enum { OUTAGE_PAUSE_MS = 500 };
+
+static const char no_response[] = "the server does not respond";
 
 /* libpq's messages end in a newline and may have several lines: one line, cut to fit. */
 static void set_trouble(struct gs_pg_link *link, const char *text) {
@@ -53,12 +57,13 @@ static int64_t answer_deadline_ms(const struct gs_pg_link *link) {
 
 /* Waits for `events` on the socket. 0, or GS_ESTORE at the deadline. */
 static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) {
+    const uint64_t begun_ms = link->fails_fast ? gs_mono_ms() : 0;
     for (;;) {
         if (link->generation != NULL && *link->generation != link->opened_generation) {
             return gs_pg_link_lose(link, "the connection is obsolete: the primary server or the lease has changed");
         }
         int64_t left = deadline_ms - (int64_t)gs_mono_ms();
-        int64_t most = link->generation != NULL ? GENERATION_CHECK_MS : INT32_MAX;
+        int64_t most = link->generation != NULL || link->fails_fast ? GS_OUTAGE_CHECK_MS : INT32_MAX;
         bool is_last = left <= most;
         left = is_last ? left : most;
         struct pollfd poll_fd = {.fd = PQsocket(link->conn), .events = events};
@@ -67,7 +72,11 @@ static int wait_for(struct gs_pg_link *link, short events, int64_t deadline_ms) 
             return 0;
         }
         if (ready == 0 && is_last) {
-            return gs_pg_link_lose(link, "the server does not respond");
+            return gs_pg_link_lose(link, no_response);
+        }
+        if (ready == 0 && link->fails_fast && gs_outage_ends_wait(begun_ms)) {
+            link->retry_at_ms = gs_mono_ms() + OUTAGE_PAUSE_MS;
+            return gs_pg_link_lose(link, no_response);
         }
         if (ready < 0 && errno != EINTR) {
             return gs_pg_link_lose(link, strerror(errno));
@@ -231,6 +240,9 @@ static int try_address(struct gs_pg_link *link, const char *url, const char *nam
     const char *const values[] = {"read-write",     "10",          "5",  "3",    "20000", url, address->host,
                                   address->numeric, address->port, name, "UTF8", NULL};
     gs_pg_link_close(link);
+    if (gs_mono_ms() < link->retry_at_ms && gs_outage_is_detected()) {
+        return gs_pg_link_lose(link, no_response);
+    }
     link->conn = PQconnectStartParams(keywords, values, 1);
     if (link->conn == NULL) {
         return GS_ENOMEM;

@@ -36,6 +36,9 @@ struct gs_pg_link {
     /* Unless NULL, a wait loses the connection when this counter differs from `opened_generation`. */
     const _Atomic uint64_t *generation;
     uint64_t opened_generation;
+    /* A request may be waiting for this link, so a wait loses the connection during an outage (node/store/outage.h). */
+    bool fails_fast;
+    uint64_t retry_at_ms; /* until then, connecting fails at once if that outage continues */
 };
 
 /* Connects to what `url` names (several hosts are tried in turn); `name` tells administrators who it is. Unless the URL

@@ -67,24 +67,70 @@ static int make_schema(struct gs_pg_link *link) {
     return error;
 }
 
-/* In one transaction; one that a failure leaves open is rolled back. */
 static int run_migration(struct gs_pg_link *link, const struct gs_migration *migration) {
     size_t size = strlen(migration->sql) + strlen(migration->name) + 200;
     char *sql = malloc(size);
     if (sql == NULL) {
         return GS_ENOMEM;
     }
-    (void)snprintf(sql, size, "BEGIN;\n%s;\nINSERT INTO schema_migrations (version, name) VALUES (%d, '%s');\nCOMMIT",
-                   migration->sql, migration->version, migration->name);
+    (void)snprintf(sql, size, "%s;\nINSERT INTO schema_migrations (version, name) VALUES (%d, '%s')", migration->sql,
+                   migration->version, migration->name);
     int error = gs_pg_link_command(link, sql);
     free(sql);
     if (error == GS_EIO) {
         char trouble[GS_PG_TROUBLE_MAX];
         (void)snprintf(trouble, sizeof trouble, "migration %.40s: %.140s", migration->name, link->trouble);
-        (void)gs_pg_link_command(link, "ROLLBACK"); /* the error that counts is the first */
         memcpy(link->trouble, trouble, sizeof trouble);
     }
     return error;
+}
+
+/* GS_EBUSY if a long transaction of another program has locked one of the tables. The server hides the age of another
+ * role's transactions. Autovacuum, which has no role, yields to a migration. */
+static int find_blocker(struct gs_pg_link *link) {
+    static const char sql[] =
+        "SELECT pid, application_name FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class c ON c.oid = "
+        "relation "
+        "WHERE granted AND datname = current_database() AND relnamespace = to_regnamespace('global_state') "
+        "AND usesysid IS NOT NULL AND application_name NOT LIKE 'globalstate %' "
+        "AND coalesce(xact_start < now() - interval '1 s', true) ORDER BY xact_start LIMIT 1";
+    PGresult *result = NULL;
+    int error = gs_pg_link_query(link, sql, &result);
+    if (error == 0 && PQntuples(result) == 1) {
+        (void)snprintf(link->trouble, sizeof link->trouble,
+                       "the migration of the schema must wait for the locks of session %s (application \"%s\")",
+                       PQgetvalue(result, 0, 0), PQgetvalue(result, 0, 1));
+        error = GS_EBUSY;
+    }
+    PQclear(result);
+    return error;
+}
+
+int gs_pg_migration_check(struct gs_pg_link *link) {
+    long version = 0;
+    int error = read_version(link, &version);
+    if (error == 0 && version < (long)gs_postgresql_migration_count) {
+        return find_blocker(link);
+    }
+    return error == GS_EVERSION ? 0 : error;
+}
+
+/* Other readers queue behind a lock request, so the timeout is short. It exceeds the default deadlock_timeout, after
+ * which the server cancels an autovacuum that is in the way. */
+static int run_pending(struct gs_pg_link *link, size_t version) {
+    int error = gs_pg_link_command(link, "BEGIN; SET LOCAL lock_timeout = 2000");
+    link->wait_ms = -1; /* an index over a log of any length */
+    for (size_t i = version; error == 0 && i < gs_postgresql_migration_count; i++) {
+        error = run_migration(link, &gs_postgresql_migrations[i]);
+    }
+    error = error != 0 ? error : gs_pg_link_command(link, "COMMIT");
+    link->wait_ms = 0;
+    const bool is_blocked = /* a lock timeout or a deadlock */
+        error == GS_EIO && (strcmp(link->sqlstate, "55P03") == 0 || strcmp(link->sqlstate, "40P01") == 0);
+    if (is_blocked && gs_pg_link_command(link, "ROLLBACK") == 0) {
+        (void)find_blocker(link); /* only for the message */
+    }
+    return is_blocked ? GS_ESTORE : error;
 }
 
 int gs_pg_migrate(struct gs_pg_link *link) {
@@ -93,10 +139,5 @@ int gs_pg_migrate(struct gs_pg_link *link) {
     if (error == 0 && version == 0) {
         error = make_schema(link);
     }
-    link->wait_ms = -1; /* an index over a log of any length */
-    for (size_t i = (size_t)version; error == 0 && i < gs_postgresql_migration_count; i++) {
-        error = run_migration(link, &gs_postgresql_migrations[i]);
-    }
-    link->wait_ms = 0;
-    return error;
+    return error == 0 && version < (long)gs_postgresql_migration_count ? run_pending(link, (size_t)version) : error;
 }

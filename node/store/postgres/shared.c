@@ -111,9 +111,12 @@ static int begin(struct gs_shared *shared, bool is_complete, struct gs_problem *
     return run(shared, &statement, NULL, problem);
 }
 
+/* TRUNCATE would wait for a running dump. */
 static int end(struct gs_shared *shared, struct gs_problem *problem) {
     static const struct statement statement = {
-        .sql = "DO $$ BEGIN TRUNCATE notes, idempotency_files, witness, shared_state; END $$", .writes = true};
+        .sql = "DO $$ BEGIN DELETE FROM notes; DELETE FROM idempotency_files; DELETE FROM witness; "
+               "DELETE FROM shared_state; END $$",
+        .writes = true};
     return run(shared, &statement, NULL, problem);
 }
 

@@ -74,17 +74,15 @@ static int record_migration(sqlite3 *db, const struct gs_migration *migration) {
 }
 
 /* In one transaction; an open one that is left by a failure ends with the connection. */
-static int run_migration(sqlite3 *db, const struct gs_migration *migration) {
+static int run_pending(sqlite3 *db, size_t version) {
     int result = sqlite3_exec(db,
                               "BEGIN IMMEDIATE; CREATE TABLE IF NOT EXISTS schema_migrations ("
                               "version INTEGER PRIMARY KEY, name TEXT NOT NULL, "
                               "applied_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))) STRICT",
                               NULL, NULL, NULL);
-    if (result == SQLITE_OK) {
-        result = sqlite3_exec(db, migration->sql, NULL, NULL, NULL);
-    }
-    if (result == SQLITE_OK) {
-        result = record_migration(db, migration);
+    for (size_t i = version; result == SQLITE_OK && i < gs_sqlite_migration_count; i++) {
+        result = sqlite3_exec(db, gs_sqlite_migrations[i].sql, NULL, NULL, NULL);
+        result = result == SQLITE_OK ? record_migration(db, &gs_sqlite_migrations[i]) : result;
     }
     return result == SQLITE_OK ? sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) : result;
 }
@@ -92,8 +90,8 @@ static int run_migration(sqlite3 *db, const struct gs_migration *migration) {
 int gs_sqlite_migrate(sqlite3 *db, const char *path, struct gs_problem *problem) {
     int64_t version = 0;
     int result = schema_version(db, &version);
-    for (size_t i = version > 0 ? (size_t)version : 0; result == SQLITE_OK && i < gs_sqlite_migration_count; i++) {
-        result = run_migration(db, &gs_sqlite_migrations[i]);
+    if (result == SQLITE_OK && version < (int64_t)gs_sqlite_migration_count) {
+        result = run_pending(db, version > 0 ? (size_t)version : 0);
     }
     return result == SQLITE_OK ? 0 : gs_sqlite_problem(problem, db, path, result);
 }

@@ -9,6 +9,7 @@
 #include "node/base/system/wake.h"
 #include "node/store/failpoint.h"
 #include "node/store/log/rewrite.h"
+#include "node/store/outage.h"
 #include "node/store/thread/project_thread.h"
 #include "node/store/thread/stall.h"
 
@@ -376,8 +377,29 @@ static void work_on_first(struct gs_store_thread *thread) {
     uv_mutex_lock(&thread->mutex);
 }
 
+/* With the mutex held, which is released meanwhile. */
+static void sample_stall(struct gs_store_thread *thread) {
+    if (thread->stall.kind != GS_STALL_UNLIMITED) {
+        const long id = thread->id;
+        uv_mutex_unlock(&thread->mutex); /* a thread that waits for the mutex would count as blocked */
+        struct gs_thread_sample sample = gs_thread_sample_read(id);
+        uv_mutex_lock(&thread->mutex);
+        gs_stall_sample(&thread->stall, &sample, now_ms());
+    }
+}
+
+static bool is_stalled(void *context) {
+    struct gs_store_thread *thread = context;
+    uv_mutex_lock(&thread->mutex);
+    sample_stall(thread);
+    const bool stalled = thread->stall.stalled;
+    uv_mutex_unlock(&thread->mutex);
+    return stalled;
+}
+
 static void run(void *argument) {
     struct gs_store_thread *thread = argument;
+    gs_outage_watch(is_stalled, thread);
     uv_mutex_lock(&thread->mutex);
     thread->id = gs_thread_id();
     start_projector(thread);
@@ -395,6 +417,7 @@ static void run(void *argument) {
     thread->projector = NULL;
     uv_mutex_unlock(&thread->mutex);
     gs_project_thread_stop(projector);
+    gs_outage_unwatch(thread);
     if (store == NULL) {
         return;
     }
@@ -593,13 +616,7 @@ int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_s
 
 bool gs_store_thread_check(struct gs_store_thread *thread) {
     uv_mutex_lock(&thread->mutex);
-    if (thread->stall.kind != GS_STALL_UNLIMITED) {
-        const long id = thread->id;
-        uv_mutex_unlock(&thread->mutex); /* a thread that waits for the mutex would count as blocked */
-        struct gs_thread_sample sample = gs_thread_sample_read(id);
-        uv_mutex_lock(&thread->mutex);
-        gs_stall_sample(&thread->stall, &sample, now_ms());
-    }
+    sample_stall(thread);
     bool probe_failed = thread->probe_failed;
     report_availability(thread);
     return !probe_failed;

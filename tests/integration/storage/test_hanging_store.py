@@ -2,6 +2,7 @@
 
 usage: test_hanging_store.py GLOBALSTATE FAIL_FSYNC
 """
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -18,6 +19,8 @@ PROGRAM, FAIL_FSYNC = sys.argv.pop(1), sys.argv.pop(1)
 SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"__asan_init", b"__tsan_init"))
 REGION = "eu-west"
 WRITE = {"ops": [{"op": "increment", "path": "/n", "by": 1}]}
+READS = [("GET", "/events/t/a"), ("GET", "/state/t/a?atVersion=1"), ("GET", "/audit"),
+         ("POST", "/subscriptions/work/take", {})]
 
 
 def write(node, key):
@@ -102,6 +105,36 @@ class HangingStore(unittest.TestCase):
             self.wait_recovered(node)
             self.assertEqual(write(node, "frozen").status, 200)
             self.assertEqual(node.state("t/frozen"), {"n": 1})
+
+    def start_with_history(self):
+        server = self.enterContext(Postgres())
+        node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.url()))[REGION]
+        self.assertEqual(node.call("PUT", "/subscriptions/work", {"types": ["t"]}).status, 201)
+        for _ in range(2):
+            node.write("t/a", *WRITE["ops"])
+        self.assertEqual([node.call(*read).status for read in READS[:3]], [200] * 3)
+        return server, node
+
+    def test_reads_of_a_frozen_database(self):
+        """The client's timeout is half that of the node's connections."""
+        server, node = self.start_with_history()
+        with concurrent.futures.ThreadPoolExecutor(len(READS) * 4) as pool, frozen(server):
+            for _ in ("before the stall is detected", "afterward"):
+                responses = pool.map(lambda read: node.call(*read), READS * 4)
+                self.assertEqual([response.status for response in responses], [503] * len(READS) * 4)
+        wait_for("reads", lambda: all(node.call(*read).status == 200 for read in READS))
+        self.assertNotIn("damaged", problems(node))
+
+    def test_a_slow_read_is_not_abandoned(self):
+        server, node = self.start_with_history()
+        waiting = "SELECT 1 FROM pg_stat_activity WHERE application_name = 'globalstate history' " \
+                  "AND wait_event_type = 'Lock' AND query_start < now() - interval '2.5 s'"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            with server.transaction("LOCK event_store"):
+                response = pool.submit(node.call, *READS[0])
+                wait_for("a slow query", lambda: response.done() or server.query(waiting), every=0.5)
+                self.assertFalse(response.done())
+            self.assertEqual(response.result().status, 200)
 
     @unittest.skipIf(SANITIZED, "a sanitizer's runtime must be loaded first")
     def test_sqlite(self):

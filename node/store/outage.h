@@ -1,0 +1,24 @@
+/* Lets every thread that waits for the database share the stall detection of the store thread (thread/stall.h).
+ *
+ * A reader alone cannot tell a slow query from a frozen server. A stall alone does not mean that reads fail, because
+ * commits may be waiting for a synchronous standby. So a reader gives up if the store has stalled and its own wait has
+ * lasted GS_OUTAGE_GRACE_MS. The state is process-wide, and any thread may call the functions. */
+#ifndef GS_NODE_STORE_OUTAGE_H
+#define GS_NODE_STORE_OUTAGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { GS_OUTAGE_GRACE_MS = 1000, GS_OUTAGE_CHECK_MS = 100 };
+
+/* Sets the detector, which runs on the waiting threads. `context` is borrowed until gs_outage_unwatch returns. */
+void gs_outage_watch(bool (*is_stalled)(void *context), void *context);
+void gs_outage_unwatch(const void *context);
+
+/* False in a process without a detector, such as a command. */
+bool gs_outage_is_detected(void);
+/* Whether to abandon a wait that began at the monotonic time `begun_ms`. Call it every GS_OUTAGE_CHECK_MS: the calls
+ * also advance the detector, so they work when the waiting thread is the event loop. */
+bool gs_outage_ends_wait(uint64_t begun_ms);
+
+#endif
