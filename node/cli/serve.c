@@ -49,6 +49,7 @@ enum { IDEMPOTENCY_SPARE = 1 << 19 /* keys, about 80 MB, while the database is s
 struct service {
     struct gs_serve_config config;
     char timeline[GS_TIMELINE_MAX + 1];
+    bool has_store_timeline; /* `timeline` was read with the store open */
     struct gs_key_pair keys;
     struct gs_trust trust;
     uv_loop_t loop;
@@ -129,11 +130,23 @@ static int read_local_timeline(struct service *service, struct gs_problem *probl
                                                          : read_timeline(service, &notes, problem);
 }
 
+static int set_profile(struct service *service, const struct gs_trust *trust, struct gs_problem *problem) {
+    const struct gs_serve_config *config = &service->config;
+    const struct gs_profile profile = {.cluster = gs_shard_cluster(config->cluster, config->shard),
+                                       .region = config->region,
+                                       .timeline = service->has_store_timeline ? service->timeline : config->timeline,
+                                       .key = service->keys.public_key,
+                                       .trust = trust};
+    return service->lease != NULL ? gs_lease_set_profile(service->lease, &profile, problem) : 0;
+}
+
 static int name_links(void *context, const struct gs_note_place *notes, gs_cluster *ret_links,
                       struct gs_problem *problem) {
     struct service *service = context;
     const gs_cluster cluster = gs_shard_cluster(service->config.cluster, service->config.shard);
     int error = read_timeline(service, notes, problem);
+    service->has_store_timeline = error == 0;
+    error = error != 0 ? error : set_profile(service, &service->trust, problem);
     if (error == 0) {
         *ret_links = gs_timeline_cluster(&cluster, service->timeline);
     }
@@ -250,6 +263,7 @@ static void reload_trust(struct service *service) {
     if (error == 0) {
         error = check_identity(service, &trust, &problem);
     }
+    error = error != 0 ? error : set_profile(service, &trust, &problem);
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "trust_refused", "the trust file was not reloaded: %s", problem.detail);
         gs_trust_close(&trust);
@@ -580,6 +594,7 @@ static int run(struct service *service, struct gs_problem *problem) {
     if (error == 0 && service->config.standby) {
         error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, service->config.shard,
                              &service->lease, problem);
+        error = error != 0 ? error : set_profile(service, &service->trust, problem);
     }
     if (error == 0) {
         error = start_node(service, problem);

@@ -40,6 +40,7 @@ runtime_lib = static_library(
     'jobs/rewriter.c',
     'jobs/saved_keys.c',
     'jobs/verdicts.c',
+    'lease/fitness.c',
     'lease/lease.c',
     'lease/policy.c',
     'loading/loader.c',

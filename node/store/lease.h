@@ -28,7 +28,7 @@ struct gs_lease_row {
     uint64_t holder;   /* 0: the lease is vacant */
     uint32_t lease_ms; /* the holder's GS_LEASE */
     char holder_name[GS_LEASE_HOLDER_MAX];
-    uint32_t standbys;  /* other processes that poll the lease and support the schema */
+    uint32_t standbys;  /* other processes that poll the lease, support the schema and are candidates */
     uint64_t successor; /* the standby that the holder has chosen for a hand-over; 0 if it is no longer a standby */
     uint64_t candidate; /* the standby that is best suited as the successor */
     uint64_t backup_ms; /* the time of the region's last backup (last_backup.h); 0: none */
@@ -36,6 +36,7 @@ struct gs_lease_row {
     bool is_too_new;    /* this program does not support the schema */
     bool has_shard;     /* a node has used the store, which belongs to `shard` since then */
     struct gs_shard shard;
+    const char *profile; /* the last that a holder has recorded, or empty; borrowed until the next `read` */
 };
 
 struct gs_lease_store;
@@ -47,11 +48,18 @@ struct gs_lease_store_methods {
      * `read` has the result. */
     int (*claim)(struct gs_lease_store *store, const struct gs_lease_row *seen);
 
-    /* The next four have no effect, and return GS_EBUSY, unless this process is the holder. */
+    /* Tests what a takeover needs, on a new connection, and changes nothing. Also returns GS_EBUSY if another session
+     * may block a pending migration. */
+    int (*rehearse)(struct gs_lease_store *store);
+    /* Sets whether this process counts as a standby and can be chosen as the successor. At first it does not. */
+    int (*set_candidate)(struct gs_lease_store *store, bool is_candidate);
+
+    /* The next five have no effect, and return GS_EBUSY, unless this process is the holder. */
     int (*renew)(struct gs_lease_store *store);
     /* Terminates the sessions of all earlier holders, and allows this process to open connections. */
     int (*evict)(struct gs_lease_store *store);
     int (*offer)(struct gs_lease_store *store, uint64_t successor);
+    int (*record_profile)(struct gs_lease_store *store, const char *profile);
     int (*release)(struct gs_lease_store *store);
 
     /* Any thread: makes current and later attempts to connect fail, except in `release`. A connection stays usable. */

@@ -47,6 +47,7 @@ process_tests = [
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],
   ['shards', files('shards/test_shards.py'), [], 400],
   ['standby', files('standby/test_standby.py'), [], 300],
+  ['standby_fitness', files('standby/test_standby_fitness.py'), [], 300],
   ['standby_database', files('standby/test_standby_database.py'), [], 240],
   ['removal_regions', files('history/test_removal.py'), [globalstate_failpoints, 'Regions'], 600],
   ['removal_one_region', files('history/test_removal.py'), [globalstate_failpoints, 'OneRegion'], 600],

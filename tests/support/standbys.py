@@ -61,6 +61,20 @@ def wait_standby(node):
     return node
 
 
+def wait_unfit(node, words):
+    """Waits until the process reports that it cannot take over, for a reason that contains `words`."""
+    def is_unfit():
+        response = probe(node, "/health/ready?standby=true")
+        return response and response.status == 503 and any(
+            problem["code"] == "standby_unfit" and words in problem["detail"] for problem in response.json["problems"])
+    wait_for_progress(lambda: f"an unfit standby ({words}): {node.log()[-2000:]}", is_unfit)
+    return node
+
+
+def wait_standby_count(active, count):
+    wait_for_progress(f"{count} standbys", lambda: health(active)["checks"]["lease"]["standbys"] == count)
+
+
 def start_active(node):
     node.start(wait=False)
     return wait_active(node)

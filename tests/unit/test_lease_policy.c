@@ -56,6 +56,31 @@ static void test_a_vacant_lease_is_claimed_at_once(void **state) {
     assert_int_equal(gs_lease_valid_until_ms(&f.policy), 0);
 }
 
+static void test_an_unfit_standby_never_claims(void **state) {
+    struct fixture f = with_holder(0);
+    (void)state;
+    f.process.fitness = GS_LEASE_UNFIT;
+    f.row.successor = US;
+    assert_int_equal(at(&f, 0), GS_LEASE_REST);
+    assert_int_equal(at(&f, LEASE_MS), GS_LEASE_REST);
+    assert_false(f.policy.is_invited);
+}
+
+static void test_the_last_resort_lets_others_go_first(void **state) {
+    struct fixture f = with_holder(0);
+    (void)state;
+    f.process.fitness = GS_LEASE_LAST_RESORT;
+    assert_int_equal(at(&f, 0), GS_LEASE_CLAIM); /* an ordinary start */
+    f.row.holder = OTHER;
+    f.row.successor = US;
+    assert_int_equal(at(&f, 0), GS_LEASE_REST);
+    assert_false(f.policy.is_invited);
+    f.row.holder = f.row.successor = 0;
+    assert_claims_at(&f, LEASE_MS);
+    f.row.standbys = 1;
+    assert_int_equal(at(&f, LEASE_MS), GS_LEASE_REST);
+}
+
 static void test_each_renewal_restarts_the_period(void **state) {
     struct fixture f = with_holder(OTHER);
     (void)state;
@@ -191,6 +216,8 @@ int main(void) {
         cmocka_unit_test(test_an_outsider_is_not_displaced),
         cmocka_unit_test(test_an_unfit_standby_does_not_claim),
         cmocka_unit_test(test_the_successor_goes_first),
+        cmocka_unit_test(test_an_unfit_standby_never_claims),
+        cmocka_unit_test(test_the_last_resort_lets_others_go_first),
         cmocka_unit_test(test_the_holder_renews),
         cmocka_unit_test(test_the_holder_resumes_after_an_outage),
         cmocka_unit_test(test_a_replaced_holder_yields_for_good),

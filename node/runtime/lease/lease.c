@@ -18,6 +18,7 @@ enum {
     RETRY_MS = 250,        /* after a failure */
     BEAT_MISSED_MS = 2000, /* the event loop counts as hung after this long without a beat */
     READ_STALE_MS = 3000,  /* the database counts as unavailable after this long without a successful read */
+    REHEARSE_MS = 3000,
     EXIT_MARGIN_MS = 1000
 };
 
@@ -30,10 +31,14 @@ struct gs_lease {
     _Atomic enum gs_role role; /* written with the lock held */
     _Atomic uint64_t valid_until_ms;
     _Atomic uint64_t responsive_until_ms;
+    _Atomic bool is_profile_confirmed;
+    _Atomic(char *) new_profile; /* owned, until the thread takes it */
 
     pthread_mutex_t lock; /* guards the members up to `context` */
     pthread_cond_t wake;
     struct gs_lease_status status;
+    struct gs_fitness fitness; /* only the thread writes it */
+    uint64_t unfit_since_ms;   /* wall clock */
     uint64_t read_ms;
     bool is_leaving, is_closing;
     void (*changed)(void *context);
@@ -43,6 +48,13 @@ struct gs_lease {
     struct gs_lease_policy policy;
     bool has_connected, is_failing;
     const char *obstacle; /* that was logged last */
+    char *profile;        /* owned */
+    bool is_candidate;
+    struct {
+        uint64_t due_ms;
+        int result;
+        char cause[GS_PROBLEM_DETAIL_MAX];
+    } rehearsal;
 };
 
 static void set_role(struct gs_lease *lease, enum gs_role role) {
@@ -95,6 +107,7 @@ static void publish_failure(struct gs_lease *lease, int error) {
                lease->store->trouble);
     }
     lease->is_failing = true;
+    lease->rehearsal.due_ms = 0;
     pthread_mutex_lock(&lease->lock);
     lease->status.is_connected = false;
     if (lease->is_leaving && lease->status.standbys == 0) {
@@ -128,6 +141,64 @@ static void log_obstacle(struct gs_lease *lease, const struct gs_lease_row *row)
         gs_log(GS_LOG_WARNING, "standby_blocked", "this standby does not take over: %s", obstacle);
     }
     lease->obstacle = obstacle;
+}
+
+static void publish_fitness(struct gs_lease *lease, const struct gs_fitness *fitness) {
+    if (strcmp(fitness->reason, lease->fitness.reason) == 0) {
+        return;
+    }
+    pthread_mutex_lock(&lease->lock);
+    if (lease->fitness.level == GS_LEASE_FIT) {
+        lease->unfit_since_ms = gs_wall_ms();
+    }
+    lease->fitness = *fitness;
+    pthread_mutex_unlock(&lease->lock);
+    if (fitness->level == GS_LEASE_FIT) {
+        gs_log(GS_LOG_INFO, "over", "standby_unfit: resolved");
+    } else {
+        gs_log(GS_LOG_WARNING, "standby_unfit", "%s; %s", fitness->reason, fitness->remedy);
+    }
+}
+
+/* Updates the fitness of a standby. `row` is read again after each step that may have outdated it. */
+static int assess(struct gs_lease *lease, struct gs_lease_row *row) {
+    struct gs_lease_store *store = lease->store;
+    if (gs_mono_ms() >= lease->rehearsal.due_ms) {
+        lease->rehearsal.result = store->methods->rehearse(store);
+        lease->rehearsal.due_ms = gs_mono_ms() + REHEARSE_MS;
+        memcpy(lease->rehearsal.cause, store->trouble, sizeof lease->rehearsal.cause);
+        int error = store->methods->read(store, row);
+        if (error != 0) {
+            return error;
+        }
+    }
+    const struct gs_fitness fitness =
+        gs_fitness_assess(lease->profile, row, lease->rehearsal.result, lease->rehearsal.cause);
+    const bool is_fit = fitness.level == GS_LEASE_FIT;
+    const bool has_changed = is_fit != lease->is_candidate;
+    int error = has_changed ? store->methods->set_candidate(store, is_fit) : 0;
+    if (error != 0) {
+        return error;
+    }
+    lease->is_candidate = is_fit;
+    publish_fitness(lease, &fitness);
+    return has_changed ? store->methods->read(store, row) : 0;
+}
+
+static void take_new_profile(struct gs_lease *lease) {
+    char *profile = atomic_exchange(&lease->new_profile, NULL);
+    if (profile != NULL) {
+        free(lease->profile);
+        lease->profile = profile;
+    }
+}
+
+static int record_profile(struct gs_lease *lease, const struct gs_lease_row *row) {
+    const bool is_confirmed = lease->is_profile_confirmed; /* first, because the recovery changes the profile */
+    take_new_profile(lease);
+    const bool is_due =
+        is_confirmed && lease->policy.phase == GS_LEASE_HOLDING && strcmp(lease->profile, row->profile) != 0;
+    return is_due ? lease->store->methods->record_profile(lease->store, lease->profile) : 0;
 }
 
 static int perform(struct gs_lease *lease, enum gs_lease_action action, const struct gs_lease_row *row) {
@@ -165,14 +236,27 @@ static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process) {
     if (error == 0 && reject_other_shard(lease, &row)) {
         return 0;
     }
+    if (error == 0 && lease->policy.phase == GS_LEASE_WAITING && row.holder != lease->policy.id) {
+        take_new_profile(lease);
+        error = assess(lease, &row);
+    }
     if (error == 0) {
+        const bool was_invited = lease->policy.is_invited;
         lease->has_connected = true;
+        process->fitness = lease->fitness.level;
         action = gs_lease_decide(&lease->policy, &row, process, gs_mono_ms());
+        if (lease->policy.is_invited && !was_invited) {
+            lease->rehearsal.due_ms = 0; /* the holder can still choose another successor */
+        }
         publish_row(lease, &row, process->is_leaving);
         log_obstacle(lease, &row);
     }
     uint64_t sent_ms = gs_mono_ms();
     error = error != 0 ? error : perform(lease, action, &row);
+    if (error == 0 && action != GS_LEASE_REST) {
+        publish_success(lease, action, sent_ms);
+    }
+    error = error != 0 ? error : record_profile(lease, &row);
     if (error != 0 && error != GS_EBUSY) {
         publish_failure(lease, error);
         return RETRY_MS;
@@ -180,9 +264,6 @@ static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process) {
     if (lease->is_failing) {
         gs_log(GS_LOG_INFO, "lease_available", "the lease is accessible again");
         lease->is_failing = false;
-    }
-    if (error == 0 && action != GS_LEASE_REST) {
-        publish_success(lease, action, sent_ms);
     }
     return action == GS_LEASE_REST || (action == GS_LEASE_RENEW && error == 0) ? POLL_MS : 0;
 }
@@ -244,6 +325,15 @@ int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard sh
     return 0;
 }
 
+int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile, struct gs_problem *problem) {
+    char *text = gs_profile_format(profile);
+    if (text == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the lease");
+    }
+    free(atomic_exchange(&lease->new_profile, text));
+    return 0;
+}
+
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem) {
     gs_lease_beat(lease);
     lease->has_thread = pthread_create(&lease->thread, NULL, run, lease) == 0;
@@ -266,6 +356,8 @@ void gs_lease_close(struct gs_lease *lease) {
     gs_signal_destroy(&lease->role_signal);
     pthread_cond_destroy(&lease->wake);
     pthread_mutex_destroy(&lease->lock);
+    free(lease->new_profile);
+    free(lease->profile);
     free(lease);
 }
 
@@ -280,11 +372,24 @@ void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_sta
     pthread_mutex_lock(&lease->lock);
     *ret_status = lease->status;
     ret_status->role = lease->role;
+    ret_status->is_eligible = lease->status.is_eligible && lease->fitness.level == GS_LEASE_FIT;
     ret_status->is_connected = lease->status.is_connected && gs_mono_ms() - lease->read_ms < READ_STALE_MS;
     ret_status->is_valid = gs_lease_is_valid(lease);
     pthread_mutex_unlock(&lease->lock);
     ret_status->is_eligible = ret_status->is_eligible && ret_status->is_connected;
     ret_status->is_recovering = lease->responsive_until_ms == GS_LEASE_RECOVERY;
+}
+
+bool gs_lease_get_trouble(struct gs_lease *lease, struct gs_trouble *ret_trouble) {
+    pthread_mutex_lock(&lease->lock);
+    const bool is_unfit = lease->role != GS_ROLE_ACTIVE && lease->fitness.level != GS_LEASE_FIT;
+    if (is_unfit) {
+        *ret_trouble = (struct gs_trouble){.code = "standby_unfit", .unready = true, .since_ms = lease->unfit_since_ms};
+        memcpy(ret_trouble->detail, lease->fitness.reason, sizeof ret_trouble->detail);
+        (void)snprintf(ret_trouble->remedy, sizeof ret_trouble->remedy, "%s", lease->fitness.remedy);
+    }
+    pthread_mutex_unlock(&lease->lock);
+    return is_unfit;
 }
 
 enum gs_role gs_lease_role(const struct gs_lease *lease) {
@@ -305,6 +410,10 @@ void gs_lease_beat(struct gs_lease *lease) {
 
 void gs_lease_exempt(struct gs_lease *lease, uint64_t ms) {
     lease->responsive_until_ms = ms == GS_LEASE_RECOVERY ? ms : gs_mono_ms() + ms;
+}
+
+void gs_lease_confirm_profile(struct gs_lease *lease) {
+    lease->is_profile_confirmed = true;
 }
 
 void gs_lease_activate(struct gs_lease *lease) {

@@ -9,7 +9,7 @@
 #define GS_NODE_RUNTIME_LEASE_LEASE_H
 
 #include "node/runtime/gateway/signal.h"
-#include "node/store/lease.h"
+#include "node/runtime/lease/fitness.h"
 
 struct gs_lease;
 
@@ -25,7 +25,7 @@ struct gs_lease_status {
     enum gs_role role;
     bool is_connected;  /* the last read succeeded, and is recent */
     bool is_valid;      /* this process may act as the holder now */
-    bool is_eligible;   /* it holds the lease, or would claim the lease if it expired */
+    bool is_eligible;   /* it is fit to take over, and has not been replaced */
     bool is_recovering; /* the event loop is blocked by a recovery */
     bool is_draining;   /* it is handing over, and new requests should go to its successor */
     bool has_stood_by;  /* while another process was active */
@@ -43,6 +43,8 @@ struct gs_lease_status {
  * GS_EINVAL if the engine has no lease, GS_ENOMEM. */
 int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard shard, struct gs_lease **ret_lease,
                  struct gs_problem *problem);
+/* Copies the profile of this process. Call it before gs_lease_start, and after each change. GS_ENOMEM. */
+int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile, struct gs_problem *problem);
 /* Starts the thread. From then on, the process counts as a standby. GS_ENOMEM. */
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
 /* Releases the lease if the process holds it and the database responds, ends the thread and frees `lease`. NULL is
@@ -52,6 +54,8 @@ void gs_lease_close(struct gs_lease *lease);
 /* The thread calls `changed`, with a lock held, when the status may have changed. NULL removes the callback. */
 void gs_lease_watch(struct gs_lease *lease, void (*changed)(void *context), void *context);
 void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_status);
+/* Whether this process is an unfit standby. If so, `ret_trouble` is its health condition. */
+bool gs_lease_get_trouble(struct gs_lease *lease, struct gs_trouble *ret_trouble);
 /* Members of the status that are read without a lock. */
 enum gs_role gs_lease_role(const struct gs_lease *lease);
 bool gs_lease_is_valid(const struct gs_lease *lease);
@@ -64,6 +68,8 @@ void gs_lease_beat(struct gs_lease *lease);
 #define GS_LEASE_RECOVERY UINT64_MAX
 void gs_lease_exempt(struct gs_lease *lease, uint64_t ms);
 
+/* The process has read the log with its profile, so standbys are compared with that profile from now on. */
+void gs_lease_confirm_profile(struct gs_lease *lease);
 /* The process has recovered from the store and serves requests. */
 void gs_lease_activate(struct gs_lease *lease);
 /* Begins a hand-over: a standby becomes the successor, and status.offer has the result. */

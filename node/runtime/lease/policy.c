@@ -35,9 +35,12 @@ static void watch(struct gs_lease_policy *policy, const struct gs_lease_row *row
 static enum gs_lease_action decide_as_standby(struct gs_lease_policy *policy, const struct gs_lease_row *row,
                                               const struct gs_lease_process *process, uint64_t now_ms) {
     watch(policy, row, now_ms);
-    bool may_claim = process->is_responsive && !row->has_outsider && !row->is_too_new;
-    policy->is_invited = may_claim && row->successor == policy->id;
+    bool is_fit = process->fitness == GS_LEASE_FIT;
+    bool is_last_resort = process->fitness == GS_LEASE_LAST_RESORT && row->standbys == 0;
+    bool may_claim = process->is_responsive && !row->has_outsider && !row->is_too_new && (is_fit || is_last_resort);
+    policy->is_invited = may_claim && is_fit && row->successor == policy->id;
     bool is_free = row->holder == 0 && !policy->awaits_outsider && (row->successor == 0 || policy->is_invited);
+    is_free = is_free && (is_fit || !policy->has_predecessor); /* the predecessor may only be restarting */
     uint32_t lease_ms = row->holder != 0 && row->lease_ms > policy->lease_ms ? row->lease_ms : policy->lease_ms;
     bool has_expired = now_ms - policy->unchanged_since_ms >= (uint64_t)lease_ms + policy->extra_ms;
     return may_claim && (is_free || has_expired) ? GS_LEASE_CLAIM : GS_LEASE_REST;

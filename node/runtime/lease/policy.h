@@ -21,11 +21,18 @@ enum gs_lease_phase { GS_LEASE_WAITING, GS_LEASE_HOLDING, GS_LEASE_REPLACED /* f
 
 enum gs_lease_action { GS_LEASE_REST, GS_LEASE_CLAIM, GS_LEASE_RENEW, GS_LEASE_EVICT, GS_LEASE_OFFER };
 
+enum gs_lease_fitness {
+    GS_LEASE_FIT,
+    GS_LEASE_LAST_RESORT, /* a takeover may fail, so the process attempts it only if no other process does */
+    GS_LEASE_UNFIT        /* a takeover would fail or do harm */
+};
+
 /* The condition of the process itself. */
 struct gs_lease_process {
     bool is_responsive; /* its event loop is running, or is recovering */
     bool is_active;     /* it has opened the store */
     bool is_leaving;    /* it wants to hand over */
+    enum gs_lease_fitness fitness;
 };
 
 /* Set `id` and `lease_ms`, and zero the rest. */

@@ -101,6 +101,9 @@ int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem)
     if (error == 0 && node->standby.opened_ms == 0) {
         node->standby.opened_ms = gs_mono_ms();
     }
+    if (error == 0 && node->core != NULL) {
+        gs_lease_confirm_profile(lease);
+    }
     uv_timer_start(&node->status, gs_node_on_status, 0, uv_timer_get_repeat(&node->status)); /* the next beat */
     (void)gs_node_may_link(node);
     return error;

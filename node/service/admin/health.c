@@ -65,6 +65,13 @@ static bool add_provider_trouble(const struct gs_service *service, struct gs_nod
     return added;
 }
 
+static void add_standby_trouble(const struct gs_service *service, struct gs_node_status *node) {
+    if (node->trouble_count < GS_TROUBLES_MAX &&
+        gs_lease_get_trouble(service->lease, &node->troubles[node->trouble_count])) {
+        node->trouble_count++;
+    }
+}
+
 /* The lease is read first, so the status is at least as recent as the one with which the process became active. */
 void gs_health_read(const struct gs_service *service, struct gs_health *health) {
     const struct gs_node_status *node = &health->node;
@@ -75,6 +82,7 @@ void gs_health_read(const struct gs_service *service, struct gs_health *health) 
     health->loop_age_ms = loop_age_ms(node);
     health->live = health->loop_age_ms < GS_LOOP_STUCK_MS || lease->is_recovering;
     if (!is_active(health)) {
+        add_standby_trouble(service, &health->node);
         health->ready = health->live && lease->role == GS_ROLE_SUCCESSOR;
         health->few_peers = false;
         health->degraded = !lease->is_eligible || has_provider_trouble;

@@ -1,8 +1,8 @@
-/* The lease store (node/store/lease.h): the table active_lease, on a connection of its own.
+/* The lease store (node/store/lease.h): the tables active_lease and active_profile, on a connection of its own.
  *
- * No migration creates the table, because a process must hold the lease before it migrates. Programs of all versions
- * share it, so its columns and the session names must not change. Each change is a single statement, so a frozen client
- * never holds a lock. Standbys write nothing: their sessions in pg_stat_activity show that they exist. */
+ * No migration creates them, because a process must hold the lease before it migrates. Programs of all versions
+ * share them, so their columns and the session names must not change. Each change is a single statement, so a frozen
+ * client never holds a lock. Standbys write nothing: their sessions in pg_stat_activity show that they exist. */
 #include "node/store/engines.h"
 #include "node/store/lease.h"
 #include "node/store/migration.h"
@@ -32,6 +32,8 @@ struct postgres_lease {
     uint64_t ignored_interrupts;
     bool has_shard; /* this connection has read `shard`, which never changes */
     struct gs_shard shard;
+    bool is_candidate;
+    PGresult *last_read; /* owned */
 };
 
 static const char create_table[] =
@@ -43,10 +45,26 @@ static const char create_table[] =
     "epoch bigint NOT NULL DEFAULT 0, changes bigint NOT NULL DEFAULT 0, holder bigint NOT NULL DEFAULT 0, "
     "holder_name text NOT NULL DEFAULT '', lease_ms bigint NOT NULL DEFAULT 0, successor bigint NOT NULL DEFAULT 0, "
     "backup_ms bigint NOT NULL DEFAULT 0); END IF; "
+    "IF to_regclass('global_state.active_profile') IS NULL THEN PERFORM pg_advisory_xact_lock(26483, 2); "
+    "CREATE TABLE IF NOT EXISTS global_state.active_profile ("
+    "only_row boolean PRIMARY KEY DEFAULT true CHECK (only_row), profile text NOT NULL); END IF; "
     "IF NOT EXISTS (SELECT FROM global_state.active_lease) THEN "
     "INSERT INTO global_state.active_lease DEFAULT VALUES ON CONFLICT DO NOTHING; END IF; END $$";
 
-enum { EPOCH, CHANGES, HOLDER, LEASE_MS, HOLDER_NAME, STANDBYS, SUCCESSOR, CANDIDATE, OUTSIDERS, SCHEMA, BACKUP_MS };
+enum {
+    EPOCH,
+    CHANGES,
+    HOLDER,
+    LEASE_MS,
+    HOLDER_NAME,
+    STANDBYS,
+    SUCCESSOR,
+    CANDIDATE,
+    OUTSIDERS,
+    SCHEMA,
+    BACKUP_MS,
+    PROFILE
+};
 
 /* A standby polls several times a second, so a session that has been silent for a lease period is of a frozen process.
  * The newest program is the best candidate. */
@@ -62,13 +80,14 @@ static const char read_lease[] =
     "coalesce((SELECT id FROM standbys WHERE id = successor LIMIT 1), 0), "
     "coalesce((SELECT id FROM standbys ORDER BY version DESC, id LIMIT 1), 0), "
     "(SELECT count(*) FROM pg_locks JOIN sessions USING (pid) WHERE " GS_PG_IS_WRITER_LOCK " AND name !~ " FENCED_NAME
-    "), (SELECT version FROM schema), backup_ms FROM active_lease";
+    "), (SELECT version FROM schema), backup_ms, (SELECT profile FROM active_profile) FROM active_lease";
 
-/* $1 is the id of this process. Each statement returns one row if it has taken effect. */
+/* A numeric $1 is the id of this process. Each statement returns one row if it has taken effect. */
 static const struct {
     const char *name, *sql;
 } statements[] = {
     {"read", read_lease},
+    {"rename", "SELECT set_config('application_name', $1::text, false)"},
     {"claim", "UPDATE active_lease SET epoch = epoch + 1, changes = changes + 1, holder = $1::bigint, successor = 0, "
               "holder_name = $2::text, lease_ms = $3::bigint WHERE changes = $4::bigint RETURNING 1"},
     {"renew", "UPDATE active_lease SET changes = changes + 1 WHERE holder = $1::bigint RETURNING 1"},
@@ -76,6 +95,8 @@ static const struct {
      "UPDATE active_lease SET changes = changes + 1, successor = $2::bigint WHERE holder = $1::bigint RETURNING 1"},
     {"release", "UPDATE active_lease SET changes = changes + 1, holder = 0, holder_name = '' WHERE holder = $1::bigint "
                 "RETURNING 1"},
+    {"record", "INSERT INTO active_profile (profile) SELECT $2::text FROM active_lease WHERE holder = $1::bigint "
+               "FOR SHARE ON CONFLICT (only_row) DO UPDATE SET profile = excluded.profile RETURNING 1"},
     /* The row lock keeps a delayed statement from terminating the sessions of a later holder. */
     {"evict", "WITH held AS MATERIALIZED (SELECT holder FROM active_lease WHERE holder = $1::bigint FOR SHARE) "
               "SELECT (SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE " IN_THIS_DATABASE
@@ -104,17 +125,27 @@ static int identify_server(struct postgres_lease *lease) {
     return 0;
 }
 
-static int open_session(struct postgres_lease *lease) {
-    struct gs_pg_link *link = &lease->link;
-    char name[GS_PG_NAME_MAX];
-    (void)snprintf(name, sizeof name, SESSION_PREFIX "%zu" GS_PG_FENCE_MARK "%llu", gs_postgresql_migration_count,
+/* Only the name of a candidate matches POLLER_NAME, so holders of all versions ignore the other processes. */
+static void name_session(const struct postgres_lease *lease, bool is_candidate, char ret_name[GS_PG_NAME_MAX]) {
+    (void)snprintf(ret_name, GS_PG_NAME_MAX, SESSION_PREFIX "%u%s" GS_PG_FENCE_MARK "%llu",
+                   (unsigned)gs_postgresql_migration_count, is_candidate ? "" : " unfit",
                    (unsigned long long)lease->id);
-    lease->has_shard = false;
+}
+
+static int open_link(struct postgres_lease *lease, struct gs_pg_link *link, const char *name) {
     link->generation = &lease->interrupts;
     link->opened_generation = lease->ignored_interrupts;
     int error = gs_pg_link_connect(link, lease->url, name, gs_pg_fence.address);
     link->generation = NULL;
-    error = error != 0 ? error : gs_pg_session_check(link);
+    return error != 0 ? error : gs_pg_session_check(link);
+}
+
+static int open_session(struct postgres_lease *lease) {
+    struct gs_pg_link *link = &lease->link;
+    char name[GS_PG_NAME_MAX];
+    name_session(lease, lease->is_candidate, name);
+    lease->has_shard = false;
+    int error = open_link(lease, link, name);
     /* A statement that this side has stopped waiting for must not stay in the queue for the row. */
     error = error != 0 ? error : gs_pg_link_command(link, "SET lock_timeout = 2000; SET jit = off");
     error = error != 0 ? error : identify_server(lease);
@@ -200,10 +231,12 @@ static int read_row(struct gs_lease_store *store, struct gs_lease_row *ret_row) 
         .backup_ms = gs_pg_number(result, 0, BACKUP_MS),
         .has_outsider = gs_pg_number(result, 0, OUTSIDERS) > 0,
         .is_too_new = gs_pg_number(result, 0, SCHEMA) > gs_postgresql_migration_count,
+        .profile = PQgetvalue(result, 0, PROFILE),
     };
     (void)snprintf(ret_row->holder_name, sizeof ret_row->holder_name, "%s", PQgetvalue(result, 0, HOLDER_NAME));
     const uint64_t schema_version = gs_pg_number(result, 0, SCHEMA);
-    PQclear(result);
+    PQclear(lease->last_read);
+    lease->last_read = result;
     if (ret_row->holder != lease->id) {
         close_fence();
     }
@@ -221,6 +254,45 @@ static int claim(struct gs_lease_store *store, const struct gs_lease_row *seen) 
     gs_pg_add_number(&parameters, seen->changes);
     int error = change(lease, "claim", &parameters);
     return error == GS_EBUSY ? 0 : error;
+}
+
+/* Only a superuser may terminate a superuser's session. */
+static int check_eviction(struct gs_pg_link *link) {
+    static const char sql[] =
+        "SELECT FROM pg_stat_activity JOIN pg_roles r ON r.oid = usesysid WHERE " IN_THIS_DATABASE
+        " AND application_name ~ " FENCED_NAME " AND application_name NOT LIKE '" SESSION_PREFIX "%' "
+        "AND current_setting('is_superuser') = 'off' "
+        "AND (rolsuper OR NOT (pg_has_role(usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE')))";
+    PGresult *result = NULL;
+    int error = gs_pg_link_query(link, sql, &result);
+    if (error == 0 && PQntuples(result) > 0) {
+        error = gs_pg_link_lose(link, "this role may not terminate the sessions of the active process");
+    }
+    PQclear(result);
+    return error;
+}
+
+static int rehearse(struct gs_lease_store *store) {
+    struct gs_pg_link link = {.wait_ms = RESPONSE_MS};
+    int error = open_link(lease_of(store), &link, "globalstate lease rehearsal");
+    error = error != 0 ? error : check_eviction(&link);
+    error = error != 0 ? error : gs_pg_migration_check(&link);
+    (void)snprintf(store->trouble, sizeof store->trouble, "%s", link.trouble);
+    gs_pg_link_close(&link);
+    return error == 0 || error == GS_EINVAL || error == GS_EBUSY ? error : GS_ESTORE;
+}
+
+static int set_candidate(struct gs_lease_store *store, bool is_candidate) {
+    struct postgres_lease *lease = lease_of(store);
+    struct gs_pg_parameters parameters = {.count = 0};
+    char name[GS_PG_NAME_MAX];
+    name_session(lease, is_candidate, name);
+    gs_pg_add_bytes(&parameters, name, strlen(name));
+    int error = change(lease, "rename", &parameters);
+    if (error == 0) {
+        lease->is_candidate = is_candidate;
+    }
+    return error;
 }
 
 static int renew(struct gs_lease_store *store) {
@@ -242,6 +314,13 @@ static int offer(struct gs_lease_store *store, uint64_t successor) {
     return change(lease_of(store), "offer", &parameters);
 }
 
+static int record_profile(struct gs_lease_store *store, const char *profile) {
+    struct gs_pg_parameters parameters = {.count = 0};
+    gs_pg_add_number(&parameters, lease_of(store)->id);
+    gs_pg_add_bytes(&parameters, profile, strlen(profile));
+    return change(lease_of(store), "record", &parameters);
+}
+
 static int release(struct gs_lease_store *store) {
     struct postgres_lease *lease = lease_of(store);
     close_fence();
@@ -257,6 +336,7 @@ static void close_lease(struct gs_lease_store *store) {
     struct postgres_lease *lease = lease_of(store);
     close_fence();
     gs_pg_link_close(&lease->link);
+    PQclear(lease->last_read);
     free(lease->url);
     free(lease);
 }
@@ -264,9 +344,12 @@ static void close_lease(struct gs_lease_store *store) {
 static const struct gs_lease_store_methods methods = {
     .read = read_row,
     .claim = claim,
+    .rehearse = rehearse,
+    .set_candidate = set_candidate,
     .renew = renew,
     .evict = evict,
     .offer = offer,
+    .record_profile = record_profile,
     .release = release,
     .interrupt = interrupt,
     .close = close_lease,

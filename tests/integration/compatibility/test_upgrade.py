@@ -16,7 +16,7 @@ from pathlib import Path
 
 from features import LargePlayers, features_of, write_features
 from released import write_others, write_players
-from support import builders
+from support import builders, standbys
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.postgres import Postgres
 from support.releases import RELEASES, ROOT, VERSION
@@ -135,6 +135,34 @@ class Upgrade(unittest.TestCase):
 
     def test_rolling_upgrade_on_postgresql(self):
         self.roll(self.enterContext(Postgres()))
+
+    def test_rolling_upgrade_with_standbys(self):
+        server = self.enterContext(Postgres())
+        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
+                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
+        first = standbys.start_active(cluster[REGIONS[0]])
+        standbys.write(first, "one")
+        old, new = standbys.start_standby(standbys.add_process(first, "old")), standbys.add_process(first, "new")
+        new.is_upgraded = True
+        standbys.start_standby(new)
+        standbys.wait_standby_count(first, 2)
+        version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
+        if version < len(list(ROOT.glob("sql/postgresql/*.sql"))):
+            with server.dump_locks() as pid:  # the old program hands over to the standby that needs no migration
+                standbys.wait_unfit(new, f"the locks of session {pid} ")
+                self.assertEqual(first.stop(), 0)
+                standbys.wait_active(old)
+            active = old
+        else:
+            old.stop()
+            active = first
+        standbys.write(active, "two")
+        standbys.wait_standby(new)
+        self.assertEqual(active.stop(), 0)
+        standbys.write(standbys.wait_active(new), "three")
+        self.assertEqual(new.state("a/b"), {"n": 3})
+        first.is_upgraded = True
+        standbys.start_standby(first)
 
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
