@@ -177,7 +177,8 @@ class Postgres:
         """Keeps a transaction open that has run `sql`, which must return no rows. Yields the session's process id."""
         command = [os.path.join(self.bin, "psql"), "-XqAt", "-v", "ON_ERROR_STOP=1", self.url(database, socket=True)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env={}) as psql:
-            print(f"BEGIN; SET search_path = global_state; {sql}; SELECT pg_backend_pid();", file=psql.stdin, flush=True)
+            print(f"BEGIN; SET search_path = global_state; {sql}; SELECT pg_backend_pid();",
+                  file=psql.stdin, flush=True)
             yield int(psql.stdout.readline())
 
     def dump_locks(self, database="postgres"):

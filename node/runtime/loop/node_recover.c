@@ -6,6 +6,7 @@
 #include "node/runtime/recovery/recovery.h"
 #include "node/runtime/recovery/store_opener.h"
 #include "node/runtime/recovery/store_shard.h"
+#include "node/store/outage.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -160,6 +161,7 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     struct gs_store *store = NULL;
     /* Requests that queue up during the recovery would otherwise reach the new core before it has caught up. */
     gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0);
+    gs_outage_unwatch(node);
     int error = recover(node, &store, problem);
     gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0 && node->core != NULL);
     if (error != 0) {
@@ -204,7 +206,14 @@ void gs_node_begin(struct gs_node *node) {
 
 static void on_retry(uv_timer_t *timer);
 
+/* The detector of outages while the node has no store thread. The audit log is read even then. */
+static bool lacks_store(void *context) {
+    (void)context;
+    return true;
+}
+
 void gs_node_retry_later(struct gs_node *node) {
+    gs_outage_watch(lacks_store, node);
     uint64_t ms = node->retry_ms == 0 ? RELOAD_DELAY_MS : node->retry_ms * 2;
     node->retry_ms = ms < RELOAD_LAST_MS ? ms : RELOAD_LAST_MS;
     uv_timer_start(&node->retry, on_retry, node->retry_ms, 0);

@@ -81,6 +81,20 @@ class DatabaseLocks(unittest.TestCase):
         self.assertEqual(node.state("a/b"), {"n": 2})
         self.assertEqual(server.query("SELECT count(*) FROM global_state.shared_state"), [["0"]])
 
+    def test_a_checkpoint_is_rebuilt_during_a_dump(self):
+        node, server = self.node, self.postgres()
+        node.start()
+        write(node, "one")
+        node.stop()
+        node.start()  # a start checkpoints what it has replayed
+        wait_for("a checkpoint", lambda: server.query("SELECT 1 FROM global_state.aggregate_states WHERE id = 'b'"),
+                 60, every=0.5)
+        node.stop()
+        server.query("DELETE FROM global_state.aggregate_states WHERE id = 'b'")
+        with server.dump_locks():
+            node.start()
+            self.assertEqual(node.state("a/b"), {"n": 1})
+
     def test_the_lock_of_a_silent_machine_expires_behind_a_pooler(self):
         node, server = self.node, self.postgres()
         pooler = self.enterContext(PgBouncer(server, "session"))

@@ -125,6 +125,14 @@ class HangingStore(unittest.TestCase):
         wait_for("reads", lambda: all(node.call(*read).status == 200 for read in READS))
         self.assertNotIn("damaged", problems(node))
 
+    def test_audit_reads_of_a_node_that_could_not_open_its_store(self):
+        server = self.enterContext(Postgres())
+        node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), start=False, DATABASE_URL=server.url()))[REGION]
+        with concurrent.futures.ThreadPoolExecutor(8) as pool, frozen(server):
+            node.start(wait=False)
+            wait_for("the HTTP server", lambda: "serves HTTP" in node.log())
+            self.assertEqual(list(pool.map(lambda _: node.call("GET", "/audit").status, range(8))), [503] * 8)
+
     def test_a_slow_read_is_not_abandoned(self):
         server, node = self.start_with_history()
         waiting = "SELECT 1 FROM pg_stat_activity WHERE application_name = 'globalstate history' " \
