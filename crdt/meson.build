@@ -68,6 +68,7 @@ crdt_lib = static_library(
     'packed/pack.c',
     'packed/packer.c',
     'packed/pages.c',
+    'packed/template.c',
     'packed/unpack.c',
     'parts/clean.c',
     'parts/fingerprint.c',

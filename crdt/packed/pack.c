@@ -37,6 +37,7 @@ struct rebuild {
     struct gs_memory *memory; /* the aggregate's */
     struct gs_arena arena;
     struct gs_buffer scratch;
+    struct gs_template base;
     struct records fresh;   /* the fields to pack */
     struct records pending; /* the slots of the next pages */
     struct page_list pages; /* the result */
@@ -115,8 +116,33 @@ static bool select_field(struct rebuild *rebuild, struct gs_field *field) {
     return copy != NULL;
 }
 
+/* A map without pages takes its middle field as the template; the first ones tend to have unusually short numbers. */
+static void compress_fresh(struct rebuild *rebuild, const struct gs_dot_map *map) {
+    struct record *fresh = rebuild->fresh.list;
+    struct gs_buffer *out = &rebuild->scratch;
+    if (!fresh) {
+        return;
+    }
+    rebuild->base = map->pages
+                        ? map->pages->base
+                        : gs_template_make(gs_page_after_name(fresh[rebuild->fresh.count / 2].bytes[GS_PAGE_STATE]));
+    for (uint32_t i = 0; i < rebuild->fresh.count; i++) {
+        struct gs_slice *state = &fresh[i].bytes[GS_PAGE_STATE];
+        struct gs_slice rest = gs_page_after_name(*state);
+        out->length = 0;
+        gs_buffer_append(out, state->bytes, state->length - rest.length);
+        gs_template_compress(&rebuild->base, rest, out);
+        const uint8_t *copy = out->failed == 0 ? gs_arena_copy(&rebuild->arena, out->bytes, out->length) : NULL;
+        if (!copy) {
+            rebuild->error = GS_ENOMEM;
+            return;
+        }
+        *state = gs_slice_make(copy, out->length);
+    }
+}
+
 static void create_page(struct rebuild *rebuild, const struct record *records, uint32_t count) {
-    size_t size = sizeof(struct gs_page) + count * sizeof(uint16_t[GS_PAGE_FORMATS]);
+    size_t size = sizeof(struct gs_page) + count * sizeof(uint16_t[GS_PAGE_FORMATS]) + GS_TEMPLATE_PADDING;
     for (uint32_t i = 0; i < count; i++) {
         size += records[i].bytes[GS_PAGE_STATE].length + records[i].bytes[GS_PAGE_JSON].length;
     }
@@ -197,7 +223,7 @@ static bool install(struct rebuild *rebuild, struct gs_dot_map *map) {
         return false;
     }
     if (!map->pages) {
-        *pages = (struct gs_pages){.packing = rebuild->packing};
+        *pages = (struct gs_pages){.packing = rebuild->packing, .base = rebuild->base};
     }
     map->pages = pages;
     pages->count = rebuild->pages.count;
@@ -230,6 +256,7 @@ void gs_pages_pack(struct gs_dot_map *map, struct gs_packing *packing) {
             gs_pages_pack(field->store.map, packing);
         }
     }
+    compress_fresh(&rebuild, map);
     for (size_t i = 0; map->pages && i < map->pages->count; i++) {
         merge_page(&rebuild, map->pages->list[i], i + 1 < map->pages->count ? map->pages->list[i + 1] : NULL);
     }

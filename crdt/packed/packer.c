@@ -4,10 +4,11 @@
 #include <globalstate/packer.h>
 
 enum {
-    GROWTH_BYTES_MIN = 4096,
+    AGGREGATE_BYTES_MIN = 4096,
+    GROWTH_BYTES_MIN = 2048,
     GROWTH_SHARE = 8,
     WORK_BYTES_MAX = 3 * 1024 * 1024, /* bounds one step */
-    SAVED_ENTRY_BYTES = 96            /* what packing typically saves */
+    SAVED_ENTRY_BYTES = 108           /* what packing typically saves */
 };
 
 bool gs_aggregate_is_packed(const struct gs_aggregate *aggregate) {
@@ -46,7 +47,7 @@ void gs_packing_review(struct gs_packing *packing) {
 
 void gs_packer_add(struct gs_packer *packer, struct gs_aggregate *aggregate, void *owner) {
     if (!aggregate->packing) {
-        bool is_worthwhile = packer->is_eager || aggregate->memory.used >= GROWTH_BYTES_MIN;
+        bool is_worthwhile = packer->is_eager || aggregate->memory.used >= AGGREGATE_BYTES_MIN;
         aggregate->packing = is_worthwhile ? gs_memory_alloc(&aggregate->memory, sizeof(struct gs_packing)) : NULL;
         if (!aggregate->packing) {
             return;

@@ -14,8 +14,8 @@ struct gs_slice gs_page_bytes(const struct gs_page *page, enum gs_page_format fo
 }
 
 /* The name follows the one-byte head of the field's array. A gs_reader would validate it in every comparison. */
-struct gs_slice gs_page_name(const struct gs_page *page, uint32_t index) {
-    const uint8_t *head = gs_page_bytes(page, GS_PAGE_STATE, index, index + 1).bytes + 1;
+static struct gs_slice name_in(struct gs_slice state) {
+    const uint8_t *head = state.bytes + 1;
     switch (head[0]) {
     case MSGPACK_STR8:
         return gs_slice_make(head + 2, head[1]);
@@ -26,9 +26,26 @@ struct gs_slice gs_page_name(const struct gs_page *page, uint32_t index) {
     }
 }
 
+struct gs_slice gs_page_name(const struct gs_page *page, uint32_t index) {
+    return name_in(gs_page_bytes(page, GS_PAGE_STATE, index, index + 1));
+}
+
+struct gs_slice gs_page_after_name(struct gs_slice state) {
+    struct gs_slice name = name_in(state);
+    return gs_slice_make(name.bytes + name.length, state.length - (size_t)(name.bytes - state.bytes) - name.length);
+}
+
+size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, uint8_t out[GS_SLOT_ROOM]) {
+    struct gs_slice state = gs_page_bytes(pages->list[slot.page], GS_PAGE_STATE, slot.index, slot.index + 1);
+    struct gs_slice tokens = gs_page_after_name(state);
+    size_t head = state.length - tokens.length;
+    memcpy(out, state.bytes, head);
+    return head + gs_template_expand(&pages->base, tokens, out + head);
+}
+
 void gs_page_free(struct gs_page *page, struct gs_memory *memory) {
     struct gs_slice json = gs_page_bytes(page, GS_PAGE_JSON, 0, page->count);
-    gs_memory_free(memory, page, (size_t)(json.bytes - (const uint8_t *)page) + json.length);
+    gs_memory_free(memory, page, (size_t)(json.bytes - (const uint8_t *)page) + json.length + GS_TEMPLATE_PADDING);
 }
 
 size_t gs_pages_size(size_t count) {
@@ -70,13 +87,26 @@ struct gs_slot gs_pages_seek(const struct gs_pages *pages, struct gs_slice name)
     return slot.index < page->count ? slot : (struct gs_slot){.page = slot.page + 1};
 }
 
-static void copy_slots(const struct gs_page *page, enum gs_page_format format, uint32_t first, uint32_t end,
-                       struct gs_buffer *out) {
-    while (first < end) {
+/* These two functions append the fields of one page, from `at` up to the index `end`. */
+static void copy_states(const struct gs_pages *pages, struct gs_slot at, uint32_t end, struct gs_buffer *out) {
+    uint8_t bytes[4 * GS_SLOT_ROOM];
+    while (at.index < end) {
+        size_t length = 0;
+        for (; at.index < end && length + GS_SLOT_ROOM <= sizeof bytes; at.index++) {
+            length +=
+                gs_page_is_vacant(pages->list[at.page], at.index) ? 0 : gs_pages_expand(pages, at, bytes + length);
+        }
+        gs_buffer_append(out, bytes, length);
+    }
+}
+
+static void copy_json(const struct gs_pages *pages, struct gs_slot at, uint32_t end, struct gs_buffer *out) {
+    const struct gs_page *page = pages->list[at.page];
+    for (uint32_t first = at.index; first < end;) {
         uint32_t vacant = page->vacant >> first;
         uint32_t gap = vacant != 0 ? first + (uint32_t)__builtin_ctz(vacant) : end;
         if (gap > first) {
-            struct gs_slice run = gs_page_bytes(page, format, first, gap < end ? gap : end);
+            struct gs_slice run = gs_page_bytes(page, GS_PAGE_JSON, first, gap < end ? gap : end);
             gs_buffer_append(out, run.bytes, run.length);
         }
         first = gap + 1;
@@ -87,10 +117,10 @@ void gs_pages_copy(const struct gs_pages *pages, enum gs_page_format format, str
                    const struct gs_slice *name, struct gs_buffer *out) {
     struct gs_slot end = name ? gs_pages_seek(pages, *name) : (struct gs_slot){.page = (uint32_t)pages->count};
     for (; at->page < end.page; *at = (struct gs_slot){.page = at->page + 1}) {
-        copy_slots(pages->list[at->page], format, at->index, pages->list[at->page]->count, out);
+        (format == GS_PAGE_JSON ? copy_json : copy_states)(pages, *at, pages->list[at->page]->count, out);
     }
     if (end.index > 0) {
-        copy_slots(pages->list[end.page], format, at->index, end.index, out);
+        (format == GS_PAGE_JSON ? copy_json : copy_states)(pages, *at, end.index, out);
     }
     *at = end;
 }

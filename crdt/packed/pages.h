@@ -2,20 +2,23 @@
 #ifndef GS_CRDT_PACKED_PAGES_H
 #define GS_CRDT_PACKED_PAGES_H
 
+#include "crdt/packed/template.h"
 #include "crdt/types/type.h"
 
 enum {
     GS_PAGE_SLOTS_MAX = 32,
-    GS_SLOT_BYTES_MAX = 1024 /* in each format */
+    GS_SLOT_BYTES_MAX = 1024, /* in each format, before compression */
+    GS_SLOT_ROOM = GS_SLOT_BYTES_MAX + GS_TEMPLATE_PADDING
 };
 
 enum gs_page_format {
-    GS_PAGE_STATE, /* a field of crdt/FORMAT.md */
+    GS_PAGE_STATE, /* a field of crdt/FORMAT.md; in a page, the part after its name is compressed (template.h) */
     GS_PAGE_JSON,  /* ,"name":value */
     GS_PAGE_FORMATS
 };
 
-/* Fields in the order of their names. The state bytes of all slots follow `ends`, and their JSON follows those. */
+/* Fields in the order of their names. The state bytes of all slots follow `ends`, and their JSON follows those.
+ * GS_TEMPLATE_PADDING bytes end the page. */
 struct gs_page {
     uint32_t vacant; /* one bit for each slot whose field has been unpacked */
     uint32_t count;  /* of slots; at least 1 */
@@ -37,8 +40,9 @@ struct gs_packing {
 /* The map owns it. */
 struct gs_pages {
     struct gs_packing *packing;
-    uint32_t fields;  /* slots that are not vacant; at least 1 */
-    uint32_t entries; /* in those fields */
+    uint32_t fields;         /* slots that are not vacant; at least 1 */
+    uint32_t entries;        /* in those fields */
+    struct gs_template base; /* never changes, so slots move between pages as they are */
     size_t count;
     struct gs_page *list[]; /* owned, in the order of their names */
 };
@@ -56,6 +60,10 @@ static inline bool gs_page_is_vacant(const struct gs_page *page, uint32_t index)
 /* The bytes of the slots from `first` up to, but excluding, `end`, which is greater. Borrowed from the page. */
 struct gs_slice gs_page_bytes(const struct gs_page *page, enum gs_page_format format, uint32_t first, uint32_t end);
 struct gs_slice gs_page_name(const struct gs_page *page, uint32_t index);
+/* The part of a field's state that follows its name. */
+struct gs_slice gs_page_after_name(struct gs_slice state);
+/* Writes the slot's state, decompressed, and returns its length. */
+size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, uint8_t out[GS_SLOT_ROOM]);
 void gs_page_free(struct gs_page *page, struct gs_memory *memory);
 /* The size of a struct gs_pages with `count` pages. */
 size_t gs_pages_size(size_t count);

@@ -4,16 +4,16 @@
 
 #include <globalstate/packer.h>
 
-static int unpack_slot(struct gs_dot_map *map, struct gs_page *page, uint32_t index) {
+static int unpack_slot(struct gs_dot_map *map, struct gs_slot slot) {
     struct gs_packing *packing = map->pages->packing;
-    struct gs_slice bytes = gs_page_bytes(page, GS_PAGE_STATE, index, index + 1);
+    uint8_t bytes[GS_SLOT_ROOM];
     struct gs_reader reader;
     struct gs_decoding decoding = {.reader = &reader,
                                    .memory = &packing->aggregate->memory,
                                    .origins = packing->origins.list,
                                    .origin_count = packing->origins.count,
                                    .context = &packing->aggregate->context};
-    gs_reader_init(&reader, bytes.bytes, bytes.length);
+    gs_reader_init(&reader, bytes, gs_pages_expand(map->pages, slot, bytes));
     struct gs_field *field = gs_field_decode(&decoding, NULL);
     if (!field) {
         return reader.error;
@@ -23,7 +23,7 @@ static int unpack_slot(struct gs_dot_map *map, struct gs_page *page, uint32_t in
         return GS_ENOMEM;
     }
     uint32_t entries = (uint32_t)gs_field_add_entries(field, 0);
-    page->vacant |= UINT32_C(1) << index;
+    map->pages->list[slot.page]->vacant |= UINT32_C(1) << slot.index;
     map->pages->fields--;
     map->pages->entries -= entries;
     packing->entries -= entries;
@@ -36,12 +36,12 @@ void gs_pages_unpack(const struct gs_dot_map *map, struct gs_slice first, const 
     struct gs_packing *packing = pages->packing;
     int *error = &packing->packer->error;
     for (struct gs_slot at = gs_pages_seek(pages, first); at.page < pages->count && *error == 0;) {
-        struct gs_page *page = pages->list[at.page];
+        const struct gs_page *page = pages->list[at.page];
         if (last && gs_slice_compare(gs_page_name(page, at.index), *last) > 0) {
             break;
         }
         if (!gs_page_is_vacant(page, at.index)) {
-            *error = unpack_slot(own, page, at.index);
+            *error = unpack_slot(own, at);
         }
         if (++at.index == page->count) {
             at = (struct gs_slot){.page = at.page + 1};

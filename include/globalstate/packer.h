@@ -1,6 +1,6 @@
 /* Packing: the fields of an aggregate that are not in use are held as bytes instead of as a tree of allocations.
  *
- * A packed field takes about a quarter of the memory, and encoding it or writing it as JSON is a copy. No result
+ * A packed field takes about a fifth of the memory, and is encoded or written as JSON without being decoded. No result
  * depends on whether a field is packed. Only aggregates that were added to a packer are ever packed.
  *
  * Any function that needs a packed field unpacks it, even through a const pointer. This has three consequences:

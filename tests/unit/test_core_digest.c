@@ -296,7 +296,7 @@ static void test_scrubbing_is_for_what_is_old(void **state) {
 
 enum { PLAYERS = 40, PLAYERS_PER_STEP_MAX = 16 };
 
-/* Each has about 70 KB when it is packed. */
+/* Each has about 40 KB when it is packed. */
 static void write_players(struct core_fixture *fixture) {
     struct gs_buffer ops = {0};
     for (int i = 0; i < 500; i++) {

@@ -1,4 +1,5 @@
 /* A packed aggregate must behave exactly like an unpacked one with the same events, in less memory. */
+#include "crdt/packed/template.h"
 #include "tests/unit/failing_memory.h"
 #include "tests/unit/random.h"
 #include "tests/unit/replica_fixture.h"
@@ -304,8 +305,50 @@ static void test_unpacking_without_memory_is_reported(void **state) {
     assert_true(nth > 20);
 }
 
+/* The bytes are the example with random replacements, insertions and deletions. Returns the length of their tokens. */
+static size_t compress_variant(struct random *random, struct gs_slice example, uint32_t edit_percent) {
+    const struct gs_template base = gs_template_make(example);
+    struct gs_buffer bytes = {0};
+    struct gs_buffer tokens = {0};
+    struct gs_buffer expanded = {0};
+    gs_buffer_byte(&bytes, example.bytes[0]);
+    for (size_t i = 1; i < example.length; i++) {
+        bool is_edited = random_below(random, 100) < edit_percent;
+        for (uint32_t count = is_edited ? random_below(random, 3) : 1; count > 0; count--) {
+            gs_buffer_byte(&bytes, is_edited ? (uint8_t)random_below(random, 256) : example.bytes[i]);
+        }
+    }
+    gs_template_compress(&base, gs_slice_make(bytes.bytes, bytes.length), &tokens);
+    const size_t length = tokens.length;
+    assert_in_range(length, 1, bytes.length + bytes.length / 14 + 1);
+    (void)gs_buffer_reserve(&tokens, GS_TEMPLATE_PADDING);
+    uint8_t *out = gs_buffer_reserve(&expanded, bytes.length + GS_TEMPLATE_PADDING);
+    assert_int_equal(gs_template_expand(&base, gs_slice_make(tokens.bytes, length), out), bytes.length);
+    assert_memory_equal(out, bytes.bytes, bytes.length);
+    gs_buffer_close(&bytes);
+    gs_buffer_close(&tokens);
+    gs_buffer_close(&expanded);
+    return length;
+}
+
+static void test_templates_restore_any_bytes(void **state) {
+    (void)state;
+    struct random random = {1};
+    uint8_t example[400];
+    size_t similar = 0;
+    for (uint32_t round = 0; round < 2000; round++) {
+        for (size_t i = 0; i < sizeof example; i++) {
+            example[i] = (uint8_t)random_below(&random, 2 + round % 255);
+        }
+        compress_variant(&random, gs_slice_make(example, 1 + round % sizeof example), round % 101);
+        similar += compress_variant(&random, gs_slice_make(example, 100), 5);
+    }
+    assert_in_range(similar / 2000, 1, 25);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_templates_restore_any_bytes),
         cmocka_unit_test(test_random_histories),
         cmocka_unit_test(test_random_history_with_parts),
         cmocka_unit_test(test_packing_keeps_the_kind_of_hash),

@@ -16,7 +16,7 @@
 enum {
     STEP_KIB = GS_STEP_BYTES / 1024,
     PROMPT_KIB_MAX = 4,               /* hashing a larger aggregate costs more than the write that changed it */
-    BACKLOG_KIB_MAX = 256 * STEP_KIB, /* bounds the time for which a flush waits */
+    BACKLOG_KIB_MAX = 384 * STEP_KIB, /* bounds the time for which a flush waits */
     HURRY_ROUNDS = 3,                 /* a flush waits for this multiple of the backlog that it finds */
     ABANDONED_MS = 1000,              /* after which a flush that has not come is no longer expected */
     BUSY_MS = 1                       /* between ticks that have work left */

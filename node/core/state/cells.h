@@ -92,7 +92,7 @@ enum { GS_PARTS_STEP_BYTES = 256 * 1024, GS_PARTS_BYTES_A_MS = 64 * 1024 };
 
 /* The memory of aggregates that one step of a background task processes, which takes a millisecond or two. A step ends
  * with the aggregate that exceeds it. */
-enum { GS_STEP_BYTES = 1024 * 1024 };
+enum { GS_STEP_BYTES = 640 * 1024 };
 
 /* Updates the memory statistics and the eviction policy with the present size of the cell's aggregate. */
 void gs_cell_recount(struct gs_core *core, struct gs_cell *cell);
