@@ -107,6 +107,7 @@ static uint32_t count_known(const struct fixture *fixture, uint32_t first, uint3
         gs_old_requests_recall(fixture->requests, command);
         if (command->request.write.recalled != NULL) {
             const struct gs_idempotency_entry *entry = command->request.write.recalled[1];
+            assert_true(gs_old_requests_may_hold(fixture->requests, command));
             assert_null(command->request.write.recalled[0]);
             assert_int_equal(entry->seq, i);
             assert_int_equal(entry->versions[0], 3 * (uint64_t)i);
@@ -129,6 +130,22 @@ static void test_requests_are_found(void **state) {
     assert_int_equal(count_known(fixture, 0, REQUESTS + 2), REQUESTS + 1);
     assert_int_equal(add(fixture, REQUESTS + 1, 1, 100), 0); /* in a file of its own */
     assert_int_equal(count_known(fixture, 0, REQUESTS + 2), REQUESTS + 2);
+}
+
+static void test_new_keys_seldom_need_the_disk(void **state) {
+    struct fixture *fixture = *state;
+    struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
+    uint32_t lookups = 0;
+    assert_non_null(command);
+    assert_int_equal(add(fixture, 0, REQUESTS, 100), 0);
+    for (uint32_t i = 0; i < 1000; i++) {
+        const struct gs_write write = {.idempotency = key_of(REQUESTS + i)};
+        command->request.write.writes = &write;
+        command->request.write.count = 1;
+        lookups += gs_old_requests_may_hold(fixture->requests, command);
+    }
+    assert_in_range(lookups, 0, 10);
+    gs_command_free(command);
 }
 
 static void test_old_ones_go(void **state) {
@@ -160,6 +177,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_requests_are_found, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_old_ones_go, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_new_keys_seldom_need_the_disk, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_damage_is_done_without, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

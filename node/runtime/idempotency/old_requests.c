@@ -21,6 +21,8 @@
 enum { NAME_SIZE = GS_OLD_REQUESTS_NAME_SIZE };
 #define NAME_FORMAT "%016" PRIx64 "-%" PRIx64
 
+enum { PROBES_MAX = 256 }; /* of filters by an event loop; more take longer than a hand-off to another thread */
+
 struct known_run {
     struct gs_request_run run;
     uint64_t newest_ms, number;
@@ -282,18 +284,33 @@ static const struct gs_idempotency_entry *find(const struct gs_old_requests *req
     return entry;
 }
 
-bool gs_old_requests_may_hold(struct gs_old_requests *requests, const struct gs_command *command) {
-    bool has_key = false;
-    for (uint32_t i = 0; i < command->request.write.count && !has_key; i++) {
-        has_key = command->request.write.writes[i].idempotency.present;
+static bool passes_a_filter(const struct gs_old_requests *requests, const struct gs_idempotency *key) {
+    uint8_t name[20];
+    gs_idempotency_name(key, name);
+    const uint64_t fingerprint = gs_request_fingerprint(name);
+    bool passes = false;
+    for (size_t i = 0; i < requests->count && !passes; i++) {
+        passes = gs_request_run_may_have(&requests->runs[i].run, fingerprint);
     }
-    if (!has_key) {
+    return passes;
+}
+
+bool gs_old_requests_may_hold(struct gs_old_requests *requests, const struct gs_command *command) {
+    const struct gs_write *writes = command->request.write.writes;
+    size_t keys = 0;
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        keys += writes[i].idempotency.present ? 1 : 0;
+    }
+    if (keys == 0) {
         return false;
     }
     pthread_rwlock_rdlock(&requests->lock);
-    bool has_files = requests->count > 0;
+    bool may_hold = keys * requests->count > PROBES_MAX;
+    for (uint32_t i = 0; requests->count > 0 && i < command->request.write.count && !may_hold; i++) {
+        may_hold = writes[i].idempotency.present && passes_a_filter(requests, &writes[i].idempotency);
+    }
     pthread_rwlock_unlock(&requests->lock);
-    return has_files;
+    return may_hold;
 }
 
 void gs_old_requests_recall(struct gs_old_requests *requests, struct gs_command *command) {

@@ -47,8 +47,11 @@ static uint32_t find_bit(uint64_t fingerprint, int number) {
     return (uint32_t)((fingerprint * UINT64_C(0x9E3779B97F4A7C15)) >> (9 * number)) % (LINE_SIZE * 8);
 }
 
-static bool may_have(const struct gs_request_run *run, uint64_t fingerprint) {
-    const uint8_t *line = run->bytes + HEAD_SIZE + find_line(run->lines, fingerprint);
+bool gs_request_run_may_have(const struct gs_request_run *run, uint64_t fingerprint) {
+    if (run->filter == NULL) {
+        return true;
+    }
+    const uint8_t *line = run->filter + find_line(run->lines, fingerprint);
     for (int i = 0; i < LINE_BITS; i++) {
         uint32_t bit = find_bit(fingerprint, i);
         if ((line[bit / 8] >> (bit % 8) & 1) == 0) {
@@ -86,12 +89,9 @@ uint64_t gs_request_fingerprint(const uint8_t name[20]) {
     return hash(name, 20);
 }
 
-const struct gs_idempotency_entry *gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
-                                                       const uint8_t name[20], struct gs_arena *arena) {
+static const struct gs_idempotency_entry *search(const struct gs_request_run *run, uint64_t fingerprint,
+                                                 const uint8_t name[20], struct gs_arena *arena) {
     size_t entries = HEAD_SIZE + run->lines * LINE_SIZE + run->count * sizeof(struct place);
-    if (!may_have(run, fingerprint)) {
-        return NULL;
-    }
     for (uint64_t i = find_first(run, fingerprint); i < run->count; i++) {
         struct place place = read_place(run, i);
         if (place.fingerprint != fingerprint) {
@@ -110,6 +110,23 @@ const struct gs_idempotency_entry *gs_request_run_find(const struct gs_request_r
         }
     }
     return NULL;
+}
+
+/* Otherwise the filter's false positives would gradually make every file's index resident. The pages stay cached. */
+static void release_pages(const struct gs_request_run *run) {
+    (void)madvise((void *)(uintptr_t)run->bytes, run->size, MADV_DONTNEED);
+}
+
+const struct gs_idempotency_entry *gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
+                                                       const uint8_t name[20], struct gs_arena *arena) {
+    if (!gs_request_run_may_have(run, fingerprint)) {
+        return NULL;
+    }
+    const struct gs_idempotency_entry *entry = search(run, fingerprint, name, arena);
+    if (entry == NULL) {
+        release_pages(run);
+    }
+    return entry;
 }
 
 bool gs_request_run_open(const char *path, struct gs_request_run *ret_run) {
@@ -135,12 +152,18 @@ bool gs_request_run_open(const char *path, struct gs_request_run *ret_run) {
         munmap(bytes, run.size);
         return false;
     }
+    run.filter = malloc(run.lines * LINE_SIZE);
+    if (run.filter != NULL) {
+        memcpy(run.filter, run.bytes + HEAD_SIZE, run.lines * LINE_SIZE);
+    }
+    release_pages(&run);
     (void)madvise(bytes, run.size, MADV_RANDOM);
     *ret_run = run;
     return true;
 }
 
 void gs_request_run_close(struct gs_request_run *run) {
+    free(run->filter);
     munmap((void *)(uintptr_t)run->bytes, run->size);
 }
 

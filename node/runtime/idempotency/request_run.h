@@ -13,6 +13,7 @@ struct gs_idempotency_entry;
 
 struct gs_request_run {
     const uint8_t *bytes; /* mapped: the kernel decides what of it is in memory */
+    uint8_t *filter;      /* an owned copy, so that reading it never waits for the disk; NULL without memory */
     size_t size;
     uint64_t count, lines;
 };
@@ -26,6 +27,8 @@ void gs_request_run_close(struct gs_request_run *run);
 
 /* Of an entry's name, for every run the same. */
 uint64_t gs_request_fingerprint(const uint8_t name[20]);
+/* False if the file does not have the request. It does not read the file. */
+bool gs_request_run_may_have(const struct gs_request_run *run, uint64_t fingerprint);
 /* The entry of that name, in the arena. NULL: it is not there, or damaged, or there is no memory. */
 const struct gs_idempotency_entry *gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
                                                        const uint8_t name[20], struct gs_arena *arena);
