@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 enum {
-    GS_TIME_SLICE_US = 5000,
+    GS_TIME_SLICE_US = 2000,
     GS_TIME_SLICE_CHEAP_US = 200, /* while two readings of the clock are closer than this, ... */
     GS_TIME_SLICE_STRIDE = 8      /* ... it is read only once for so many items, because reading it is a system call */
 };

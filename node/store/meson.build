@@ -142,12 +142,12 @@ store_lib = static_library(
   sqlite_migrations,
   postgresql_migrations,
   include_directories: root_include,
-  dependencies: [base, model, gossip, crdt, sqlite, libpq, dependency('threads')],
+  dependencies: [base, system, model, gossip, crdt, sqlite, libpq, dependency('threads')],
 )
 store = declare_dependency(
   link_with: store_lib,
   include_directories: root_include,
-  dependencies: [base, model, gossip, crdt, sqlite, libpq, dependency('threads')],
+  dependencies: [base, system, model, gossip, crdt, sqlite, libpq, dependency('threads')],
 )
 
 libuv = dependency('libuv')

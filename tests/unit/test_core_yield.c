@@ -1,16 +1,17 @@
 /* Batches, queued writes and background work let other commands pass once they have used their time slice. */
 #include "tests/unit/core_fixture.h"
 
+#include "node/base/time_slice.h"
 #include "node/core/replica.h"
 
 enum { WRITES = 6 };
 
 static const char one[] = "[{'op':'increment','path':'/n','by':1}]";
 
-/* Each write takes 2 ms. */
+/* The third write ends a time slice. */
 static uint64_t busy_us(void) {
     static uint64_t used_us;
-    return used_us += 2000;
+    return used_us += GS_TIME_SLICE_US * 2 / 5;
 }
 
 static struct gs_command *begin(struct core_fixture *fixture, bool atomic, int *answered) {

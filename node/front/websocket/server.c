@@ -10,13 +10,14 @@
 #include <uv.h>
 
 enum {
-    TICK_MS = 1000,
-    GOODBYE_MS = 1000,   /* for clients to answer */
-    FINISH_MS = 5000,    /* before that, for the requests in progress */
-    POLL_MS = 5,         /* between checks for the end of requests */
-    DRAINED = 256,       /* clients that are written to before others are listened to */
-    READ_BYTES = 2048,   /* of one read; libwebsockets allocates as much for each connection */
-    SEND_BUFFER = 65536, /* what the system keeps for a client that does not read */
+    TICK_MS = 1000,         /* between two ticks of one connection */
+    TICK_CONNECTIONS = 256, /* that tick together, while all others wait */
+    GOODBYE_MS = 1000,      /* for clients to answer */
+    FINISH_MS = 5000,       /* before that, for the requests in progress */
+    POLL_MS = 5,            /* between checks for the end of requests */
+    DRAINED = 256,          /* clients that are written to before others are listened to */
+    READ_BYTES = 2048,      /* of one read; libwebsockets allocates as much for each connection */
+    SEND_BUFFER = 65536,    /* what the system keeps for a client that does not read */
     ALIVE_S = 60,
     ALIVE_PROBES = 4,
     ALIVE_PROBE_S = 15 /* of TCP: finds out that a silent client is gone */
@@ -108,9 +109,11 @@ static void tick(void *owner) {
 
 static void on_tick(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
-    gs_sessions_visit(server->sessions, tick);
-    if (gs_sessions_count(server->sessions) == 0) {
-        uv_timer_stop(timer);
+    const uint32_t count = gs_sessions_count(server->sessions);
+    const uint32_t turns = count / TICK_CONNECTIONS < TICK_MS ? count / TICK_CONNECTIONS + 1 : TICK_MS;
+    gs_sessions_visit(server->sessions, count / turns + 1, tick);
+    if (count > 0) {
+        uv_timer_start(timer, on_tick, TICK_MS / turns, 0);
     }
 }
 
@@ -132,7 +135,7 @@ static void cancel(void *owner) {
 /* The core and the disk threads may still hold requests, and would notify a closed handle. */
 static void on_end(uv_timer_t *timer) {
     struct gs_stream_server *server = timer->data;
-    gs_sessions_visit(server->sessions, cancel);
+    gs_sessions_visit(server->sessions, UINT32_MAX, cancel);
     if (gs_sessions_busy(server->sessions)) {
         uv_timer_start(timer, on_end, POLL_MS, 0);
     } else {
@@ -156,7 +159,7 @@ static void await_requests(uv_timer_t *timer) {
 static void say_goodbye(struct gs_stream_server *server) {
     server->saying_goodbye = true;
     gs_sessions_stop(server->sessions);
-    gs_sessions_visit(server->sessions, end_for_shutdown);
+    gs_sessions_visit(server->sessions, UINT32_MAX, end_for_shutdown);
     server->finish_ms = gs_mono_ms() + FINISH_MS;
     await_requests(&server->end);
 }
@@ -183,7 +186,7 @@ static int admit(struct gs_stream_server *server, struct lws *wsi) {
     (void)setsockopt(lws_get_socket_fd(wsi), SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
     lws_set_opaque_user_data(wsi, connection);
     if (uv_is_active((uv_handle_t *)&server->tick) == 0) {
-        uv_timer_start(&server->tick, on_tick, TICK_MS, TICK_MS);
+        uv_timer_start(&server->tick, on_tick, TICK_MS, 0);
     }
     return 0;
 }

@@ -21,7 +21,7 @@ static const int64_t last_second = 253402300799; /* of the year 9999 */
 
 struct gs_session {
     struct gs_sessions *sessions;
-    LIST_ENTRY(gs_session) link;
+    TAILQ_ENTRY(gs_session) link;
     void *owner;
     struct gs_caller caller;
     struct gs_pipeline *pipeline;
@@ -37,7 +37,7 @@ struct gs_sessions {
     struct gs_sessions_config config;
     struct gs_pipelines *pipelines;
     struct gs_listeners *listeners;
-    LIST_HEAD(, gs_session) open;
+    TAILQ_HEAD(, gs_session) open; /* in the order of their next visits */
     uint32_t count;
     bool stopped;
 };
@@ -50,6 +50,7 @@ struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_
     if (sessions == NULL) {
         return NULL;
     }
+    TAILQ_INIT(&sessions->open);
     sessions->service = service;
     sessions->config = *config;
     sessions->pipelines = gs_pipelines_new(service, &pipelines);
@@ -85,8 +86,11 @@ bool gs_sessions_busy(const struct gs_sessions *sessions) {
     return gs_pipelines_busy(sessions->pipelines);
 }
 
-void gs_sessions_visit(struct gs_sessions *sessions, void (*visit)(void *owner)) {
-    for (struct gs_session *one = LIST_FIRST(&sessions->open); one != NULL; one = LIST_NEXT(one, link)) {
+void gs_sessions_visit(struct gs_sessions *sessions, uint32_t limit, void (*visit)(void *owner)) {
+    for (uint32_t i = 0; i < limit && i < sessions->count; i++) {
+        struct gs_session *one = TAILQ_FIRST(&sessions->open);
+        TAILQ_REMOVE(&sessions->open, one, link);
+        TAILQ_INSERT_TAIL(&sessions->open, one, link);
         visit(one->owner);
     }
 }
@@ -111,7 +115,7 @@ static int join(struct gs_session *session, struct gs_fault *fault) {
     if (session->pipeline == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    LIST_INSERT_HEAD(&sessions->open, session, link);
+    TAILQ_INSERT_TAIL(&sessions->open, session, link);
     sessions->count++;
     return 0;
 }
@@ -151,7 +155,7 @@ void gs_session_close(struct gs_session *session) {
         return;
     }
     if (session->pipeline != NULL) {
-        LIST_REMOVE(session, link);
+        TAILQ_REMOVE(&session->sessions->open, session, link);
         session->sessions->count--;
     }
     gs_listener_close(session->listener);

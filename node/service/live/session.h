@@ -37,8 +37,9 @@ void gs_sessions_free(struct gs_sessions *sessions);
 uint32_t gs_sessions_count(const struct gs_sessions *sessions);
 /* True while a request is in progress, even one of a closed session. */
 bool gs_sessions_busy(const struct gs_sessions *sessions);
-/* Calls `visit` with the owner of each session. `visit` must not open or close a session. */
-void gs_sessions_visit(struct gs_sessions *sessions, void (*visit)(void *owner));
+/* Calls `visit` with the owners of up to `limit` sessions: those that have waited longest for a visit.
+ * `visit` must not open or close a session. */
+void gs_sessions_visit(struct gs_sessions *sessions, uint32_t limit, void (*visit)(void *owner));
 
 /* Advances requests, and wakes the sessions that have messages. The front calls it before each wait for events. Returns
  * the milliseconds after which it is due again even without `notify`, or -1. */

@@ -6,6 +6,7 @@
 #include "node/store/audit/engine.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/priority.h"
 #include "node/store/engines.h"
 #include "node/store/outage.h"
 #include "node/store/removal_clock.h"
@@ -258,6 +259,7 @@ static void *run(void *argument) {
     bool away = false;
     bool has_work = true; /* other than entries */
     uint64_t trim_ms = 0; /* monotonic */
+    (void)gs_priority_background();
     pthread_mutex_lock(&audit->lock);
     while (!audit->stopping) {
         if (!away && !has_work && audit->count == 0 && audit->lost == 0) {
