@@ -49,6 +49,15 @@ static struct gs_arena_chunk *chunk_add(struct gs_arena *arena, size_t size) {
     return chunk;
 }
 
+void gs_arena_expect(struct gs_arena *arena, size_t size) {
+    if (arena->chunks == NULL && size > 0) {
+        arena->chunks = chunk_new(arena, size);
+        if (arena->chunks != NULL) {
+            arena->chunks->next = NULL;
+        }
+    }
+}
+
 void *gs_arena_alloc(struct gs_arena *arena, size_t size) {
     const size_t alignment = alignof(max_align_t);
     if (size > SIZE_MAX - alignment) {

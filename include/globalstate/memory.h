@@ -44,6 +44,8 @@ struct gs_arena {
     struct gs_memory *memory;
 };
 
+/* A hint for an empty arena that lives long and holds little: it starts with `size` bytes instead of 1 KiB. */
+void gs_arena_expect(struct gs_arena *arena, size_t size);
 /* `size` bytes that live until gs_arena_close, or NULL. */
 void *gs_arena_alloc(struct gs_arena *arena, size_t size);
 /* A copy of `length` bytes (one byte is allocated when length is 0), or NULL. */

@@ -232,6 +232,7 @@ static int read_scopes(const struct gs_auth *auth, struct gs_slice claims, struc
 
 static int read_principal(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal,
                           struct gs_jwt_outcome *outcome) {
+    gs_arena_expect(&principal->arena, GS_SUBJECT_MAX); /* every connection holds a principal */
     int error = read_text(principal, gs_map_get(claims, "sub"), GS_SUBJECT_MAX, &principal->subject);
     error = blame(error == 0 && principal->subject.length == 0 ? GS_ESIGNATURE : error, GS_FLAW_SUB, outcome);
     error = error != 0 ? error : read_scopes(auth, claims, principal, outcome);

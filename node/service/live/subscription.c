@@ -303,6 +303,7 @@ int gs_subscription_read(struct gs_slice value, const struct gs_principal *princ
     if (subscription == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a live query");
     }
+    gs_arena_expect(&subscription->arena, sizeof(struct gs_selector) + GS_ID_BYTES_MAX); /* usually one aggregate */
     int error = gs_members_read(value, "", names, 7, members, problem);
     error = error == 0 ? read_name(members[0], subscription, problem) : error;
     error = error == 0 ? read_content(members[2], principal, subscription, problem) : error;
