@@ -206,6 +206,10 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
                               ret_backup->engine);
     }
     error = join(path, engine->dump_file, file, problem);
+    struct gs_problem obstacle = {0};
+    if (error == 0 && engine->is_server && engine->check_dump(file, &obstacle) != 0) {
+        gs_backup_find(ret_backup, "%s", obstacle.detail);
+    }
     return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, ret_backup, problem);
 }
 
@@ -267,7 +271,7 @@ static int return_notes(const char *path, const char *notes, const struct gs_bac
 }
 
 /* The dump of a region with standbys has the original's notes. Any process may start first, so the restored notes
- * replace them in the database. */
+ * replace them in the database. A region with standbys also needs them there if the original had no standbys. */
 static int replace_shared_notes(const struct gs_backup_place *to, struct gs_problem *problem) {
     struct gs_note_place place = {0};
     struct gs_shared_state state = {0};
@@ -277,7 +281,7 @@ static int replace_shared_notes(const struct gs_backup_place *to, struct gs_prob
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     int error = place.shared != NULL ? place.shared->methods->read_state(place.shared, &state, problem) : 0;
-    if (error == 0 && state.in_use) {
+    if (error == 0 && place.shared != NULL && (state.in_use || to->has_standbys)) {
         error = join(to->data_dir, "notes", notes, problem);
         error = error != 0 ? error : gs_note_place_clear(&place, problem);
         error = error != 0 ? error : gs_shared_add_notes(place.shared, notes, &count, problem);

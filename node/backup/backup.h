@@ -47,6 +47,7 @@ enum { GS_BACKUP_NAMED_MAX = 100 /* findings that are named; all are counted */ 
 struct gs_backup_place {
     const char *store;    /* as DATABASE_URL has it */
     const char *data_dir; /* GS_DATA_DIR */
+    bool has_standbys;    /* GS_STANDBY */
 };
 
 struct gs_backup {
@@ -67,8 +68,8 @@ void gs_backup_close(struct gs_backup *backup);
 int gs_backup_make(const struct gs_backup_place *from, const char *path, const char *region,
                    const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem);
 
-/* Compares all files with the manifest, and verifies the log and the checkpoint of an embedded store. Returns 0 if the
- * check could run; the findings are in `ret_backup`. */
+/* Compares all files with the manifest. Then verifies the log and the checkpoint of an embedded store, or checks that
+ * this machine can load the dump of a server. Returns 0 if the check could run; the findings are in `ret_backup`. */
 int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem);
 
 struct gs_backup_return {

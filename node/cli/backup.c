@@ -31,6 +31,7 @@ static void find_place(const char *store, const char *data_dir, char buffer[PATH
     ret_place->data_dir = setting(data_dir, "GS_DATA_DIR", "data");
     (void)snprintf(buffer, PATH_MAX, GS_STORE_DEFAULT_PREFIX "%.4000s" GS_STORE_DEFAULT_FILE, ret_place->data_dir);
     ret_place->store = setting(store, "DATABASE_URL", buffer);
+    ret_place->has_standbys = strcmp(setting(NULL, "GS_STANDBY", "off"), "on") == 0;
 }
 
 static int show(const char *path, const struct gs_backup *backup, bool json, bool made) {

@@ -64,6 +64,8 @@ struct gs_store_engine {
     const char *dump_file; /* the name of that file in a backup */
     /* For a server: loads a dump atomically into a database without a store. GS_EBUSY if the database has one. */
     int (*load)(const char *location, const char *from, struct gs_problem *problem);
+    /* For a server: checks, without connecting, that this machine could load a dump into the server that it is from. */
+    int (*check_dump)(const char *path, struct gs_problem *problem);
     const char *occupied; /* for a server: the error message for a restore into a database that has a store */
 };
 

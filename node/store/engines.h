@@ -26,10 +26,10 @@ int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_prob
 /* The method `dump`, by VACUUM INTO. GS_EIO, GS_ECORRUPT. */
 int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem);
 
-/* The methods `dump` and `load` for the schema global_state, by pg_dump and pg_restore. A new dump is read back once.
- * The secrets of the URL are passed in the program's environment, which other users cannot read. GS_ESTORE (with the
- * program's message), GS_EBUSY (the schema exists), GS_EINVAL (the program is missing, or the URL is invalid),
- * GS_ENOMEM. */
+/* The methods `check_dump`, `dump` and `load` for the schema global_state, by pg_dump and pg_restore. `dump` checks its
+ * result. GS_ESTORE (with the program's message), GS_EBUSY (the schema exists), GS_EINVAL (no suitable version of the
+ * program is installed, or the URL or the archive is invalid), GS_EIO, GS_ENOMEM. */
+int gs_postgres_check_dump(const char *path, struct gs_problem *problem);
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem);
 int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem);
 #define GS_POSTGRES_OCCUPIED \

@@ -36,6 +36,7 @@ static const struct gs_store_engine engines[] = {
         .dump = gs_postgres_dump,
         .dump_file = "store.dump",
         .load = gs_postgres_load,
+        .check_dump = gs_postgres_check_dump,
         .occupied = GS_POSTGRES_OCCUPIED,
     },
     {.name = "memory", .prefixes = {"memory:"}, .open = gs_memory_open, .open_audit = gs_audit_sqlite_open},

@@ -130,6 +130,8 @@ process_tests = [
   ['rules_check', files('schemas/test_rules_check.py'), [], 180],
   ['service', files('cli/test_service.py'), [], 120],
   ['backup', files('storage/test_backup.py'), [], 180],
+  ['backup_postgres', files('storage/test_backup_postgres.py'), ['OneVersion'], 180],
+  ['backup_postgres_versions', files('storage/test_backup_postgres.py'), ['AllVersions'], 600],
   ['heal', files('replication/test_heal.py'), [], 180],
   ['import', files('cli/test_import.py'), [], 240],
   ['logs_and_seasons', files('types/test_logs_and_seasons.py'), [], 180],

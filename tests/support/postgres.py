@@ -16,7 +16,7 @@ from support.waits import wait_for_progress
 
 START_SECONDS = 60
 _running = []
-_fresh = None  # a data directory as initdb leaves it: it is made once a process, and copied
+_fresh = {}  # for each folder of programs, a data directory as initdb leaves it: it is made once a process, and copied
 
 
 def binaries():
@@ -34,8 +34,8 @@ def binaries():
 def _end_all():
     for server in list(_running):
         server.close()
-    if _fresh is not None:
-        shutil.rmtree(os.path.dirname(_fresh), ignore_errors=True)
+    for data in _fresh.values():
+        shutil.rmtree(os.path.dirname(data), ignore_errors=True)
 
 
 atexit.register(_end_all)
@@ -65,8 +65,8 @@ def running_processes():
 
 
 class Postgres:
-    def __init__(self, start=True, clone_of=None, **settings):
-        self.bin, self.process, self.port = binaries(), None, free_port()
+    def __init__(self, start=True, clone_of=None, folder=None, **settings):
+        self.bin, self.process, self.port = folder or binaries(), None, free_port()
         self.directory = self.make_directory()
         self.data = os.path.join(self.directory, "data")
         self.log_path = os.path.join(self.directory, "log")
@@ -102,12 +102,11 @@ class Postgres:
         return directory
 
     def make_data(self):
-        global _fresh
-        if _fresh is None:
+        if self.bin not in _fresh:
             made = os.path.join(self.make_directory(), "data")
             self.run("initdb", "-D", made, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "-N")
-            _fresh = made
-        self.run("/bin/cp", "-a", _fresh, self.data)
+            _fresh[self.bin] = made
+        self.run("/bin/cp", "-a", _fresh[self.bin], self.data)
 
     def run(self, program, *arguments):
         done = subprocess.run([*self.guard, os.path.join(self.bin, program), *arguments], capture_output=True,

@@ -1,153 +1,135 @@
+/* Dumps and loads the schema with versions of pg_dump and pg_restore that suit both the server and the archive. */
 #include "node/store/engines.h"
-
-#include <globalstate/memory.h>
+#include "node/store/postgres/client_programs.h"
+#include "node/store/postgres/link.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <libpq-fe.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-enum { VARIABLES_MAX = 64, SAID_MAX = 2000 };
+enum { INTEGER_SIZE = 5 /* in an archive: a sign and four bytes, little-endian */, DATE_INTEGERS = 7, TEXT_MAX = 256 };
 
-extern char **environ;
-
-struct surroundings {
-    char *variables[VARIABLES_MAX + 1]; /* owned */
-    int count;
+/* Major versions of PostgreSQL. */
+struct archive {
+    int server;        /* that was dumped */
+    int writer;        /* of pg_dump */
+    int oldest_reader; /* of pg_restore */
 };
 
-static void close_surroundings(struct surroundings *surroundings) {
-    for (int i = 0; i < surroundings->count; i++) {
-        free(surroundings->variables[i]);
-    }
+/* The newest client whose SQL a server is known to accept. PostgreSQL promises this only for the server's own version.
+ * Clients from 17 on set transaction_timeout, which earlier servers reject. */
+static int newest_client(int server) {
+    return server <= 16 ? 16 : server <= 18 ? 18 : server;
 }
 
-static int add(struct surroundings *surroundings, const char *name, const char *value) {
-    struct gs_buffer text = {0};
-    gs_buffer_printf(&text, "%s=%s", name, value);
-    gs_buffer_byte(&text, '\0');
-    if (text.failed != 0 || surroundings->count == VARIABLES_MAX) {
-        gs_buffer_close(&text);
-        return GS_ENOMEM;
-    }
-    surroundings->variables[surroundings->count++] = (char *)text.bytes;
-    return 0;
-}
-
-/* What libpq reads from its environment (PGHOST, PGPASSWORD …), as the URL says it. */
-static int read_url(const char *url, struct surroundings *surroundings, struct gs_problem *problem) {
-    static const char *const kept[] = {"PATH", "HOME", "LD_LIBRARY_PATH", "TMPDIR"};
-    char *wrong = NULL;
-    PQconninfoOption *options = PQconninfoParse(url, &wrong);
-    if (options == NULL) {
-        int error = gs_problem_set(problem, GS_EINVAL, NULL, "%s", wrong != NULL ? wrong : "out of memory");
-        PQfreemem(wrong);
-        return error;
-    }
-    int error = add(surroundings, "LC_ALL", "C");
-    for (size_t i = 0; error == 0 && i < sizeof kept / sizeof kept[0]; i++) {
-        const char *value = getenv(kept[i]);
-        error = value != NULL ? add(surroundings, kept[i], value) : 0;
-    }
-    for (const PQconninfoOption *option = options; error == 0 && option->keyword != NULL; option++) {
-        if (option->envvar != NULL) {
-            const char *value = option->val != NULL ? option->val : getenv(option->envvar);
-            error = value != NULL ? add(surroundings, option->envvar, value) : 0;
-        }
-    }
-    PQconninfoFree(options);
-    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "out of memory");
-}
-
-/* The last thing that the program said, in one line. */
-static void listen_to(int file, char said[SAID_MAX]) {
-    size_t length = 0;
-    ssize_t count = 1;
-    while (count > 0 || (count < 0 && errno == EINTR)) {
-        char chunk[512];
-        count = read(file, chunk, sizeof chunk);
-        for (ssize_t i = 0; i < count; i++) {
-            if (length < SAID_MAX - 1) {
-                said[length++] = chunk[i] == '\n' ? ' ' : chunk[i];
-            }
-        }
-    }
-    while (length > 0 && said[length - 1] == ' ') {
-        length--;
-    }
-    said[length] = '\0';
-}
-
-static int run(const char *url, char *const arguments[], struct gs_problem *problem) {
-    struct surroundings surroundings = {0};
-    posix_spawn_file_actions_t actions;
-    char said[SAID_MAX] = "";
-    int ends[2] = {-1, -1};
-    pid_t child;
-    int status = 0;
-    int error = url != NULL ? read_url(url, &surroundings, problem) : 0;
-    if (error == 0 && pipe(ends) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot create a pipe: %s", strerror(errno));
-    }
+static int read_server_version(const char *url, int *ret_major, struct gs_problem *problem) {
+    struct gs_pg_link link = {0};
+    int error = gs_pg_link_open(&link, url, "globalstate backup");
     if (error != 0) {
-        close_surroundings(&surroundings);
-        return error;
+        return gs_problem_set(problem, error, NULL, "%s", link.trouble);
     }
-    (void)fcntl(ends[0], F_SETFD, FD_CLOEXEC);
-    (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-    (void)posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0);
-    (void)posix_spawn_file_actions_adddup2(&actions, ends[1], 2);
-    (void)posix_spawn_file_actions_addclose(&actions, ends[1]);
-    int spawned =
-        posix_spawnp(&child, arguments[0], &actions, NULL, arguments, url != NULL ? surroundings.variables : environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    close(ends[1]);
-    if (spawned == 0) {
-        listen_to(ends[0], said);
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-        }
-    }
-    close(ends[0]);
-    close_surroundings(&surroundings);
-    if (spawned != 0) {
-        return gs_problem_set(problem, GS_EINVAL, NULL, "%s: %s (on Debian, install the package postgresql-client)",
-                              arguments[0], strerror(spawned));
-    }
-    if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        bool there = strstr(said, "already exists") != NULL;
-        return gs_problem_set(problem, there ? GS_EBUSY : GS_ESTORE, NULL, "%s%.300s",
-                              there ? GS_POSTGRES_OCCUPIED ": " : "", said);
-    }
+    *ret_major = PQserverVersion(link.conn) / 10000;
+    gs_pg_link_close(&link);
     return 0;
+}
+
+static bool read_text(FILE *file, char text[TEXT_MAX]) {
+    uint8_t length[INTEGER_SIZE];
+    memset(text, 0, TEXT_MAX);
+    return fread(length, sizeof length, 1, file) == 1 && (length[0] | length[2] | length[3] | length[4]) == 0 &&
+           fread(text, 1, length[1], file) == length[1];
+}
+
+/* `pg_restore --list` prints the same, but only if a suitable version is already installed. */
+static bool read_header(FILE *file, struct archive *ret_archive) {
+    struct {
+        uint8_t magic[5], major, minor, revision, integer_size, offset_size, format;
+    } head;
+    char database[TEXT_MAX], server[TEXT_MAX], writer[TEXT_MAX];
+    if (fread(&head, sizeof head, 1, file) != 1 || memcmp(head.magic, "PGDMP", sizeof head.magic) != 0) {
+        return false;
+    }
+    const int compression_size = head.minor >= 15 ? 1 : INTEGER_SIZE;
+    if (fseek(file, compression_size + DATE_INTEGERS * INTEGER_SIZE, SEEK_CUR) != 0 || !read_text(file, database) ||
+        !read_text(file, server) || !read_text(file, writer)) {
+        return false;
+    }
+    struct archive archive = {.server = gs_pg_major_version(server), .writer = gs_pg_major_version(writer)};
+    /* Versions 12 to 15 share the format 1.14, and versions 17 and 18 share 1.16. */
+    archive.oldest_reader = head.minor == 14 ? 12 : head.minor == 16 ? 17 : archive.writer;
+    if (archive.server == 0 || archive.writer == 0) {
+        return false;
+    }
+    *ret_archive = archive;
+    return true;
+}
+
+/* Finds a pg_restore that loads the archive into a server of the version `target`; 0 means the dumped server's. */
+static int find_reader(const char *path, int target, char ret_program[PATH_MAX], struct gs_problem *problem) {
+    struct archive archive = {0};
+    FILE *file = fopen(path, "rbe");
+    if (file == NULL) {
+        return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", path, strerror(errno));
+    }
+    const bool is_archive = read_header(file, &archive);
+    (void)fclose(file);
+    if (!is_archive) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%s is not in a known format of pg_dump", path);
+    }
+    target = target != 0 ? target : archive.server;
+    const int newest = newest_client(target);
+    if (archive.writer > newest) {
+        return gs_problem_set(
+            problem, GS_EINVAL, NULL,
+            "pg_dump %d wrote this backup, so it cannot be restored into PostgreSQL %d; restore it into "
+            "PostgreSQL %d, with the package postgresql-client-%d",
+            archive.writer, target, archive.writer, archive.writer);
+    }
+    const struct gs_pg_versions versions = {
+        .oldest = archive.oldest_reader, .preferred = archive.writer, .newest = newest};
+    return gs_pg_program_find("pg_restore", versions, ret_program, problem);
+}
+
+int gs_postgres_check_dump(const char *path, struct gs_problem *problem) {
+    char program[PATH_MAX];
+    char *const arguments[] = {program, "--file=/dev/null", "--", (char *)path, NULL};
+    int error = find_reader(path, 0, program, problem);
+    return error != 0 ? error : gs_pg_program_run(NULL, arguments, problem);
 }
 
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem) {
-    char *const arguments[] = {"pg_dump",    "--format=custom", "--schema=global_state",
+    char program[PATH_MAX];
+    char *const arguments[] = {program,      "--format=custom", "--schema=global_state",
                                "--no-owner", "--no-privileges", "--no-password",
                                "--file",     (char *)to,        NULL};
-    char *const read_back[] = {"pg_restore", "--file=/dev/null", (char *)to, NULL};
-    int error = run(url, arguments, problem);
-    return error != 0 ? error : run(NULL, read_back, problem);
+    int server = 0;
+    int error = read_server_version(url, &server, problem);
+    const struct gs_pg_versions versions = {.oldest = server, .preferred = server, .newest = newest_client(server)};
+    error = error != 0 ? error : gs_pg_program_find("pg_dump", versions, program, problem);
+    error = error != 0 ? error : gs_pg_program_run(url, arguments, problem);
+    return error != 0 ? error : gs_postgres_check_dump(to, problem);
 }
 
 int gs_postgres_load(const char *url, const char *from, struct gs_problem *problem) {
-    const char *database = "postgres";
-    char *wrong = NULL;
-    PQconninfoOption *options = PQconninfoParse(url, &wrong);
-    for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++) {
-        database = strcmp(option->keyword, "dbname") == 0 && option->val != NULL ? option->val : database;
+    char program[PATH_MAX];
+    /* pg_restore connects only with --dbname. An empty URL takes all parameters from the environment. */
+    char *const arguments[] = {program,
+                               "--single-transaction",
+                               "--exit-on-error",
+                               "--no-owner",
+                               "--no-privileges",
+                               "--no-password",
+                               "--dbname=postgresql://",
+                               "--",
+                               (char *)from,
+                               NULL};
+    struct gs_problem cause = {0};
+    int server = 0;
+    int error = read_server_version(url, &server, &cause);
+    error = error != 0 ? error : find_reader(from, server, program, &cause);
+    error = error != 0 ? error : gs_pg_program_run(url, arguments, &cause);
+    if (error == GS_ESTORE && strstr(cause.detail, "already exists") != NULL) {
+        return gs_problem_set(problem, GS_EBUSY, NULL, GS_POSTGRES_OCCUPIED ": %s", cause.detail);
     }
-    char *const arguments[] = {
-        "pg_restore", "--single-transaction", "--exit-on-error", "--no-owner", "--no-privileges", "--no-password",
-        "--dbname",   (char *)database,       (char *)from,      NULL};
-    int error = run(url, arguments, problem);
-    PQconninfoFree(options);
-    PQfreemem(wrong);
-    return error;
+    return error != 0 ? gs_problem_set(problem, error, NULL, "%s", cause.detail) : 0;
 }

@@ -3,15 +3,13 @@
 usage: test_checkpoint_rows.py GLOBALSTATE
 """
 import contextlib
-import hashlib
-import json
 import os
 import pathlib
 import sqlite3
 import sys
 import unittest
 
-from format import msgpack
+from support.backups import reseal
 from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
 
@@ -108,12 +106,7 @@ class CheckpointRows(unittest.TestCase):
         self.assertEqual(self.cluster.run("backup", str(backup), **self.node.environment()).returncode, 0)
         self.path = backup / "store.db"
         self.sql(DAMAGES[0][0])
-        manifest = json.loads((backup / "manifest.json").read_text())["manifest"]
-        for file in manifest["files"]:
-            content = (backup / file["name"]).read_bytes()
-            file.update(bytes=len(content), blocks=[hashlib.blake2b(content, digest_size=16).hexdigest()])
-        checksum = hashlib.blake2b(msgpack(manifest), digest_size=16, key=b"globalstate/backup/v1").hexdigest()
-        (backup / "manifest.json").write_text(json.dumps({"manifest": manifest, "checksum": checksum}))
+        reseal(backup)
         done = self.cluster.run("backup", "--check", str(backup))
         self.assertEqual(done.returncode, 1, done)
         self.assertIn(LOST, done.stdout)
