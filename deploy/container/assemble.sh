@@ -24,13 +24,16 @@ make_directories() {
 }
 
 copy_programs() {
-    local libraries postgres file applet
+    local libraries file applet
     libraries=/usr/lib/$(gcc -print-multiarch)
-    # /usr/bin/pg_dump is a Perl script that selects one of these.
-    postgres=$(printf '%s\n' /usr/lib/postgresql/*/bin/pg_dump | sort -V | tail -n 1)
     install -m 755 -s "$program" "$root/usr/bin/globalstate"
-    for file in /bin/busybox /usr/bin/curl /usr/sbin/haproxy "$postgres" "${postgres%/*}/pg_restore"; do
+    for file in /bin/busybox /usr/bin/curl /usr/bin/flock /usr/sbin/haproxy; do
         copy "$file" "/usr/bin/${file##*/}"
+    done
+    # `globalstate backup` selects the version that suits the server.
+    for file in /usr/lib/postgresql/*/bin/pg_{dump,restore}; do
+        copy "$file" "$file"
+        ln -sf "$file" "$root/usr/bin/"
     done
     for applet in $(busybox --list); do
         [[ -e $root/usr/bin/$applet ]] || ln -s busybox "$root/usr/bin/$applet"
@@ -60,6 +63,7 @@ write_configuration() {
     : >"$root/etc/machine-id"
     install -D -m 644 -t "$root/usr/lib/globalstate" "$deploy"/{haproxy.cfg,router.*,container/{health,demo-secrets}.sh}
     chmod 755 "$root"/usr/lib/globalstate/*.sh
+    install -m 644 "$deploy/package/backup.sh" "$root/usr/lib/globalstate/"
 }
 
 # Adds each package's license, and its version in the place where vulnerability scanners read it.

@@ -51,7 +51,7 @@ print(*(s.getsockname()[1] for s in [socket.create_server(("127.0.0.1", 0)) for 
 pods() {
     python3 -c 'import sys, yaml
 for workload in yaml.safe_load_all(sys.stdin):
-    spec = workload.get("spec", {}).get("template", {}).get("spec")
+    spec = workload.get("spec", {}).get("jobTemplate", workload).get("spec", {}).get("template", {}).get("spec")
     if spec:
         if sys.argv[1:]:
             spec["containers"][0]["securityContext"] = {"privileged": True}

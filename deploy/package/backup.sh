@@ -2,6 +2,7 @@
 # usage: backup.sh
 # Creates a verified backup in BACKUP_DIR, named after the current time, and retains the newest BACKUP_KEEP backups.
 # Old backups are removed only after a success. The node's settings must be in the environment.
+# The container image runs this script with BusyBox's shell and tools.
 set -euo pipefail
 : "${BACKUP_DIR:=/var/backups/globalstate}" "${BACKUP_KEEP:=7}"
 name='[0-9]{8}T[0-9]{6}Z'
@@ -13,7 +14,7 @@ die() {
 
 # Prints the directories that match a regular expression, newest first.
 list() {
-    find . -mindepth 1 -maxdepth 1 -type d -regextype posix-extended -regex "\./$1" | sort -r
+    find . -mindepth 1 -maxdepth 1 -type d | sed -En "/^\.\/$1\$/p" | sort -r
 }
 
 case $BACKUP_KEEP in

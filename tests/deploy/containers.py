@@ -4,7 +4,7 @@ usage: containers.py (GLOBALSTATE | --build | ARCHIVE.tar) [CASE…]
 
 With a program, the test assembles the image's file system from this machine's packages and needs no network. With
 --build, it builds the image with deploy/image.sh."""
-import json, os, pathlib, re, shlex, shutil, signal, subprocess, sys, tarfile, tempfile, unittest
+import http.client, json, os, pathlib, re, shutil, signal, socket, subprocess, sys, tarfile, tempfile, unittest
 
 import yaml
 
@@ -293,8 +293,9 @@ class Kubernetes(Case):
 
     def start_proxy(self, name, **patch):
         variables = {item["name"]: item.get("value") for item in self.proxy["env"] + patch.get("env", [])}
-        return self.start(Container(engine, name, None, {key: value for key, value in variables.items() if value},
-                                    {"/tmp": self.make_empty_dir(name)}, (self.proxy | patch)["command"]))
+        return self.start(Container(engine, name, (self.proxy | patch)["args"],
+                                    {key: value for key, value in variables.items() if value},
+                                    {"/tmp": self.make_empty_dir(name)}, self.proxy["command"]))
 
     def test_region(self):
         self.start_postgres("database", "game", "password", "region")
@@ -330,8 +331,35 @@ class Kubernetes(Case):
             entry for entry in self.succeed(proxy, "GET", "/audit").json["entries"] if entry["subject"] == "operator"],
             PATIENCE)
         self.assertEqual({entry["address"] for entry in entries}, {HOST})
-        hook = shlex.split(self.proxy["lifecycle"]["preStop"]["exec"]["command"][-1])
-        self.assertEqual(proxy.stop(signal.Signals["SIG" + hook[hook.index("kill") + 1][1:]]), 0)
+        self.check_backup_job(secret)
+
+        # The proxy finishes an open request after SIGTERM.
+        connection = http.client.HTTPConnection(engine.addresses["proxy"], 8087, timeout=PATIENCE)
+        self.addCleanup(connection.close)
+        connection.request("PATCH", ADA, headers={"Authorization": "Bearer " + self.token, "Expect": "100-continue",
+                                                  "Content-Type": "application/json",
+                                                  "Content-Length": len(json.dumps(ONE))})
+        connection.sock.recv(1, socket.MSG_PEEK)
+        proxy.signal(signal.SIGTERM)
+        wait_for("the proxy stops listening", lambda: not proxy.call("GET", "/health/live"), PATIENCE)
+        connection.send(json.dumps(ONE).encode())
+        self.assertEqual(connection.getresponse().status, 200)
+        connection.close()
+        self.assertEqual(proxy.process.wait(PATIENCE), 0)
+
+    def check_backup_job(self, secret):
+        template = documents("processes/backups.yaml")[1]["spec"]["jobTemplate"]
+        (spec,) = template["spec"]["template"]["spec"]["containers"]
+        environment = {item["name"]: item.get("value") or (secret / "database-url").read_text() for item in spec["env"]}
+        mounts = {mount["mountPath"]: secret if mount["name"] == "secrets" else self.make_empty_dir(
+            "job-" + mount["name"]) for mount in spec["volumeMounts"]}
+        old = [f"2020010{day}T030000Z" for day in range(1, 9)]
+        job = Container(engine, "job", None, self.settings | environment, mounts, spec["command"])
+        self.output(job, "mkdir", *(f"/backups/{name}" for name in (*old, old[0] + ".part", "lost+found")))
+        self.output(job)
+        *retained, new, other = sorted(os.listdir(mounts["/backups"]))
+        self.assertEqual((retained, other), (old[2:], "lost+found"))
+        self.output(job, "globalstate", "backup", "--check", "/backups/" + new)
 
     def test_shards(self):
         (overlay,) = documents("shards/kustomization.yaml")
@@ -339,7 +367,7 @@ class Kubernetes(Case):
         self.start_postgres("databases", "game", "password", *(f"shard{index}" for index in range(len(shards))))
         pods = []
         for index, shard in enumerate(shards):
-            self.assertEqual(set(re.findall(r"globalstate-\w+", shard["patches"][0]["patch"])),
+            self.assertEqual(set(re.findall(r"globalstate-\w+", str(shard["patches"]))),
                              {"globalstate" + shard["nameSuffix"]})
             settings = dict(literal.split("=") for literal in shard["configMapGenerator"][0]["literals"])
             pods += self.start_pods(shard["nameSuffix"], f"databases/shard{index}", **settings)

@@ -20,7 +20,9 @@ test('reload', python3, args: [files('reload.py')], suite: 'deploy', timeout: 40
 # it builds from the network, so only `tests/run.sh --all` includes that suite.
 test('containers', python3, args: [files('containers.py'), globalstate_exe], suite: 'deploy', timeout: 400)
 test('image', python3, args: [files('containers.py'), '--build'], suite: 'image', timeout: 1800)
-add_test_setup('offline', exclude_suites: ['image', 'upgrade'], is_default: true)
+# The manifests in real pods. The test is skipped unless Kubernetes' programs are installed.
+test('pods', python3, args: [files('pods.py'), globalstate_exe], suite: 'pods', timeout: 1800, is_parallel: false)
+add_test_setup('offline', exclude_suites: ['image', 'pods', 'upgrade'], is_default: true)
 
 # Shards: up.sh --shards, moving a shard under load, and the example of a trade between shards.
 foreach name : ['up_shards', 'move_shard', 'transfers']

@@ -4,7 +4,8 @@ resources:
   - statefulset.yaml
   - services.yaml
   - policies.yaml
-# The generated name contains a hash, so a changed setting starts a rolling update.
+  - backups.yaml
+# The generated name contains a hash, so a changed setting makes the pods outdated.
 configMapGenerator:
   - name: globalstate
     envs: [settings.env]

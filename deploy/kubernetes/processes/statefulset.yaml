@@ -3,10 +3,15 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: globalstate
+  labels: {app.kubernetes.io/name: globalstate}
 spec:
   replicas: 2
   serviceName: globalstate-pods
   podManagementPolicy: Parallel
+  # roll.sh replaces the pods. A RollingUpdate ignores the disruption budget, and stops pod 1 even if pod 0 is down.
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null # removes the default from an existing StatefulSet
   selector:
     matchLabels: {app.kubernetes.io/name: globalstate}
   template:
@@ -56,9 +61,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # A standby must count as ready, or a rolling update never continues. successThreshold gives the proxies time
-          # to detect a new standby before the active process is stopped. minReadySeconds cannot do that: evictions
-          # ignore it, and so do the rolling updates of a parallel StatefulSet in many versions of Kubernetes.
+          # A standby must count as ready, or a rollout never continues. successThreshold gives the proxies time to
+          # detect a new standby before the active process is stopped. minReadySeconds cannot do that, because evictions
+          # ignore it. Only this probe fails while a process catches up with other regions, so nothing restarts it.
           readinessProbe:
             httpGet: {path: "/health/ready?standby=true", port: http}
             periodSeconds: 2

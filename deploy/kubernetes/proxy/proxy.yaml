@@ -31,8 +31,10 @@ spec:
       containers:
         - name: proxy
           image: globalstate
+          # SIGTERM would abort requests, so a shell sends SIGUSR1 instead. The signal interrupts the first `wait`.
+          command: [sh, -c, 'trap ''kill -USR1 $!'' TERM; "$@" & wait $! || wait $!', proxy]
           # Without -n, HAProxy sizes its tables by the open-file limit, which can be a billion in a container.
-          command: [haproxy, -db, -n, "8000", -f, /usr/lib/globalstate/haproxy.cfg]
+          args: [haproxy, -db, -n, "8000", -f, /usr/lib/globalstate/haproxy.cfg]
           env:
             - {name: GS_PROXY_PLAIN, value: ":8087,:8088"}
             - {name: GS_PROXY_NODE, value: "globalstate-a:8087"}
@@ -49,11 +51,11 @@ spec:
           livenessProbe:
             tcpSocket: {port: http}
             periodSeconds: 10
-          # SIGTERM would abort requests. Wait until the Service has dropped this pod, then let open requests finish.
+          # The proxy accepts connections until the Service has dropped this pod.
           lifecycle:
             preStop:
               exec:
-                command: [sh, -c, "sleep 5; kill -USR1 1; sleep 80"]
+                command: [sleep, "5"]
           resources:
             requests: {cpu: 500m, memory: 256Mi}
             limits: {memory: 1Gi}

@@ -7,7 +7,7 @@ spec:
     spec:
       containers:
         - name: proxy
-          command:
+          args:
             - sh
             - -ec
             - |

@@ -15,20 +15,19 @@ configMapGenerator:
       - GS_SEEDS=
 # Each shard has its own key, trust file and database.
 patches:
-  - patch: |
-      apiVersion: apps/v1
-      kind: StatefulSet
-      metadata:
-        name: globalstate
-      spec:
-        template:
-          spec:
-            containers:
-              - name: node
-                env:
-                  - name: DATABASE_URL
-                    valueFrom:
-                      secretKeyRef: {name: globalstate-s1}
-            volumes:
-              - name: secrets
-                secret: {secretName: globalstate-s1}
+  - target: {kind: StatefulSet|Deployment}
+    patch: |
+      - op: replace
+        path: /spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/name
+        value: globalstate-s1
+      - op: replace
+        path: /spec/template/spec/volumes/0/secret/secretName
+        value: globalstate-s1
+  - target: {kind: CronJob}
+    patch: |
+      - op: replace
+        path: /spec/jobTemplate/spec/template/spec/containers/0/env/0/valueFrom/secretKeyRef/name
+        value: globalstate-s1
+      - op: replace
+        path: /spec/jobTemplate/spec/template/spec/volumes/0/secret/secretName
+        value: globalstate-s1
