@@ -37,4 +37,4 @@ if [ "${list:--}" != - ]; then
     if [ ! -r "$list" ] || [ -d "$list" ]; then die "cannot read $list"; fi
     exec <"$list"
 fi
-ROUTER_FILES=$here exec awk -v resolve="$resolve" -f "$here/router.awk"
+LC_ALL=C ROUTER_FILES=$here exec awk -v resolve="$resolve" -f "$here/router.awk"

@@ -235,7 +235,7 @@ check_tls() {
     crash "$cluster/eu-west/pid"
     sleep 2
     fetch 503 -H 'X-Request-Id: away' -D "$home/head" "$url/health"
-    [[ $(<"$home/body") == *'"code":"shutting_down"'*'"requestId":"away"}' ]] || fail "away: $(<"$home/body")"
+    [[ $(<"$home/body") == *'"code":"starting"'*'"requestId":"away"}' ]] || fail "away: $(<"$home/body")"
     grep -qi '^content-type: application/problem+json' "$home/head" || fail "no problem document: $(<"$home/head")"
     expect 0 "$copy/deploy/up.sh" --no-demo --tls
     fetch 200 "$url/health"

@@ -13,6 +13,9 @@ test('hand_over', python3, args: [files('hand_over.py'), globalstate_exe], suite
 # The router's rules, in front of mock shards.
 test('routing', python3, args: [files('routing.py'), globalstate_exe], suite: 'deploy', timeout: 400)
 
+# What the proxy and the router report about a write, and whose address they forward.
+test('forwarding', python3, args: [files('forwarding.py')], suite: 'deploy', timeout: 400)
+
 # Requests that arrive just after a reload of the proxy or the router.
 test('reload', python3, args: [files('reload.py')], suite: 'deploy', timeout: 400)
 

@@ -1,11 +1,10 @@
 """Requests that arrive before HAProxy's first health checks end do not go to a standby, with haproxy.cfg or the router.
 
 usage: reload.py"""
-import concurrent.futures, contextlib, http.server, pathlib, shutil, threading, time, unittest
+import concurrent.futures, contextlib, http.server, threading, time, unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 from support.cluster import free_port, wait_for
-from support.shard_cluster import PATIENCE, Router
+from support.shard_cluster import PATIENCE, RegionProxy, Router
 
 REQUESTS = (("GET", "/state/player/ada?shard=0", None), ("GET", "/events?wait=1&shard=0", None),
             ("POST", "/events?shard=0", {"data": "x" * 100000}), ("GET", "/stream?shard=0", None))
@@ -28,13 +27,6 @@ class Process(http.server.BaseHTTPRequestHandler):
     def handle(self):
         with contextlib.suppress(OSError):
             super().handle()
-
-
-class Proxy(Router):
-    """HAProxy with haproxy.cfg itself."""
-
-    def configure(self, addresses):
-        shutil.copy(ROOT / "deploy/haproxy.cfg", self.configuration)
 
 
 class Reload(unittest.TestCase):
@@ -70,8 +62,7 @@ class Reload(unittest.TestCase):
                          [{"status": "ok", "port": kind} for kind in ("http", "http", "http", "stream")], proxy.log())
 
     def test_proxy(self):
-        names = ("GS_PROXY_NODE", "GS_PROXY_STREAM", "GS_PROXY_NODE_B", "GS_PROXY_STREAM_B")
-        self.check(Proxy([], **dict(zip(names, self.addresses))))
+        self.check(RegionProxy(self.shards))
 
     def test_router(self):
         self.check(Router(self.shards))

@@ -24,7 +24,7 @@ class Echo(http.server.BaseHTTPRequestHandler):
             body += self.rfile.read(size + 2)[:size]
             if size == 0:
                 break
-        role = {"role": "standby"} if self.server == STANDBY else {}
+        role = {"status": "standby", "role": "standby"} if self.server == STANDBY else {}
         text = json.dumps({"status": "ok", "mock": self.server, "crc": zlib.crc32(body), **role}, separators=(",", ":"))
         status = "503 Unavailable" if role and self.path == "/health/ready" else "200 OK"
         self.wfile.write(f"HTTP/1.1 {status}\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
@@ -197,7 +197,7 @@ class Configurations(unittest.TestCase):
         for shard in (0, 1):
             response = router.call("GET", f"/state/player/{id_in(shard, 3)}", None, {"Origin": ORIGIN})
             self.assertEqual((response.status, response.json["code"], response.json["shards"]),
-                             (503, "shutting_down", 3))
+                             (503, "starting", 3))
             self.assertEqual((response.headers["shard"], response.headers["retry-after"]), (f"{shard}/3", "1"))
             self.assertIn("Shard", response.headers["access-control-expose-headers"])
             wait_for("the router responds to the preflight",
@@ -206,7 +206,7 @@ class Configurations(unittest.TestCase):
     def test_a_drain_goes_to_the_active_process(self):
         router = self.enterContext(Router([f"{line(STANDBY)} {line(0)}", f"{line(1)} {line(STANDBY)}"]))
         for shard, standby in enumerate("ab"):
-            router.wait_logged(f"drain_{shard}/{standby} is DOWN")
+            router.wait_logged(f"node_{shard}/{standby} is DOWN")
             for method in ("POST", "DELETE"):
                 self.assertEqual(outcome(router, method, f"/cluster/drain?shard={shard}"), shard)
 
@@ -244,6 +244,17 @@ class Configurations(unittest.TestCase):
         is_known.set()
         self.assertEqual(outcome(router, "GET", "/cluster?shard=1"), 1)
         self.assertEqual(outcome(router, "GET", "/stream?shard=1"), STREAM)
+
+    def test_lists_from_other_systems(self):
+        def generate(content):
+            return subprocess.run([GENERATOR], input=content, capture_output=True)
+        text = "0 a:1 a:2 # first\n\n1 b:1 b:2\n"
+        expected = generate(text.encode()).stdout
+        self.assertIn(b"for 2 shards", expected)
+        for end in ("\n", "\r\n", "\r"):
+            self.assertEqual(generate(text.replace("\n", end).encode("utf-8-sig")).stdout, expected)
+            self.assertIn(b"line 4 must", generate((text + "x").replace("\n", end).encode()).stderr)
+        self.assertIn(b"UTF-16", generate(text.encode("utf-16")).stderr)
 
     def test_invalid_lists(self):
         many = "".join(f"{shard} a:1 a:2\n" for shard in range(65))

@@ -126,7 +126,8 @@ def targets_of(check):
 
 
 def all_targets(checks):
-    return sorted({target for check in checks for target in targets_of(check)})
+    """Never empty, because ninja would then build everything."""
+    return sorted({target for check in checks for target in targets_of(check)}) or ["build.ninja"]
 
 
 def command_of(check, source, build):
@@ -134,7 +135,7 @@ def command_of(check, source, build):
     SEEDS [FIRST]
     | (unit | conformance | integration | scenes) NAME
     | property TYPE PROGRAMS | transcript NAME | script FILE PROGRAM… [TEST…]"""
-    program, python = str(build / targets_of(check)[0]), str(source / "tests/python")
+    program, python = str(build / all_targets([check])[0]), str(source / "tests/python")
     if check[0] in ("simulate", "forks", "found", "snapshots", "clocks", "cold", "homes", "verdicts", "standbys",
                     "grants"):
         worlds = [] if check[0] == "simulate" else ["--" + check[0]]

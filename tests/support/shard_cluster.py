@@ -6,7 +6,7 @@
 
 One token serves all shards. A router serves HTTP and /stream on the same port.
 """
-import contextlib, itertools, os, pathlib, signal, subprocess, tempfile, zlib
+import contextlib, itertools, os, pathlib, re, signal, subprocess, tempfile, zlib
 
 from support.cluster import REGIONS, Client, Cluster, free_port
 from support.waits import wait_for_progress
@@ -32,7 +32,7 @@ def addresses_of(*nodes):
 
 class Router:
     """HAProxy with the generated configuration. `addresses` has one text for each shard; `settings` are variables.
-    With `is_patient`, a node without a standby does not count as down when a busy machine delays its health check."""
+    With `is_patient`, a node does not count as down when a busy machine delays its health check."""
 
     def __init__(self, addresses, options=(), is_patient=False, **settings):
         self.port, self.options, self.is_patient = free_port(), options, is_patient
@@ -52,10 +52,14 @@ class Router:
             self.close()
             raise
 
-    def configure(self, addresses):
+    def generate(self, addresses):
         lines = "".join(f"{shard} {line}\n" for shard, line in enumerate(addresses))
-        text = subprocess.check_output([GENERATOR, *self.options], input=lines, encoding="utf-8")
+        return subprocess.check_output([GENERATOR, *self.options], input=lines, encoding="utf-8")
+
+    def configure(self, addresses):
+        text = self.generate(addresses)
         if self.is_patient:
+            text = re.sub(r"\n +timeout check .*", "", text)
             text = text.replace("\ndefaults\n", f"\ndefaults\n    timeout check {PATIENCE}s\n")
         self.configuration.write_text(text, encoding="utf-8")
 
@@ -105,6 +109,17 @@ class Router:
 
     def __exit__(self, *_):
         self.close()
+
+
+class RegionProxy(Router):
+    """HAProxy with haproxy.cfg itself, for a region without shards. `addresses` has one text."""
+
+    def __init__(self, addresses, **settings):
+        names = ("GS_PROXY_NODE", "GS_PROXY_STREAM", "GS_PROXY_NODE_B", "GS_PROXY_STREAM_B")
+        super().__init__(addresses, **dict(zip(names, addresses[0].split())), **settings)
+
+    def generate(self, addresses):
+        return GENERATOR.with_name("haproxy.cfg").read_text(encoding="utf-8")
 
 
 class ShardCluster:

@@ -115,13 +115,13 @@ class Request:
         return self.response
 
     def exchange(self, node):
-        """Sends the request to a node over HTTP."""
+        """Sends the request over HTTP to the shipped proxy or router of a node."""
         body = b"" if self.body is None else json.dumps(self.body).encode()
         headers = {**self.headers, "host": "127.0.0.1", "content-length": len(body)}
         headers.update({"authorization": "Bearer " + self.token} if self.token else {})
         headers.update({"content-type": "application/json"} if body and self.transport == "websocket" else {})
         lines = [f"{self.method} {self.path} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
-        with Connection(node.http_port, timeout=None) as connection:
+        with Connection(node.haproxy_port, timeout=None) as connection:
             connection.send("\r\n".join(lines).encode() + b"\r\n\r\n" + body)
             answer = connection.read(self.method)
         is_json = answer.body and "json" in answer.headers.get("content-type", "")
@@ -344,7 +344,7 @@ class Proxy:
 
     def serve_stream(self, client):
         head, _, headers = client.read_head()
-        with socket.create_connection(("127.0.0.1", self.node.stream_port)) as connection:
+        with socket.create_connection(("127.0.0.1", self.node.haproxy_port)) as connection:
             node = Wire(connection)
             node.send(head)
             head, (_, status, *_), fields = node.read_head()

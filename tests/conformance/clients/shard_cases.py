@@ -45,7 +45,7 @@ class ShardCase(unittest.TestCase):
         self.near.open()
 
     def proxy(self, region, router):
-        target = types.SimpleNamespace(region=region, http_port=router.port, stream_port=router.port)
+        target = types.SimpleNamespace(region=region, haproxy_port=router.port)
         proxy = Proxy(target, self.requests, self.faults, Rules(), NoDefect(None))
         self.addCleanup(proxy.close)
         return proxy

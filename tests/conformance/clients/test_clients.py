@@ -4,6 +4,7 @@ usage: test_clients.py GLOBALSTATE DRIVER [CASE...]     for example: ... go WebS
 
 On a loaded machine an attempt can time out, and a client then retries or fails over. The cases therefore allow
 additional attempts, and faults apply to whichever region a request reaches."""
+import contextlib
 import itertools
 import sys
 import tempfile
@@ -17,9 +18,11 @@ from support.cluster import REGIONS, Cluster
 from driver import WAIT_SECONDS, Driver, build
 from support.forwarder import Network
 from support.http_client import token
+from maintenance_cases import BehindProxy, BehindRouter, MaintenanceCase  # noqa: F401
 from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request, lose_response, problem,
                    relay, reply, truncate_response, withhold_response)
 from shard_cases import HttpShards, ShardCase, WebSocketShards  # noqa: F401
+from support.shard_cluster import RegionProxy, addresses_of
 from support.waits import wait_for
 
 STEAM_ID = 76561198012345679
@@ -611,11 +614,15 @@ class Defects(unittest.TestCase):
 
 def main(program, name, *cases):
     with tempfile.TemporaryDirectory(prefix="gs-driver-") as directory:
-        Case.program = ShardCase.program = build(name, directory)
-        ShardCase.node_program = program
-        with Cluster(program, network=Network()) as Case.cluster:
+        Case.program = ShardCase.program = MaintenanceCase.program = build(name, directory)
+        ShardCase.node_program = MaintenanceCase.node_program = program
+        with Cluster(program, network=Network()) as Case.cluster, contextlib.ExitStack() as stack:
             Case.cluster.wait_linked()
             Case.cluster.wait_converged()
+            for node in Case.cluster:
+                haproxy = stack.enter_context(RegionProxy([addresses_of(node)], is_patient=True))
+                haproxy.wait_serves(0)
+                node.haproxy_port = haproxy.port
             run = unittest.main(__name__, argv=[sys.argv[0], *cases], exit=False, verbosity=2)
     return 0 if run.result.wasSuccessful() else 1
 

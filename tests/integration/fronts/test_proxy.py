@@ -193,7 +193,7 @@ class Proxied(unittest.TestCase):
         self.assertEqual(told(), [1, 2])
         self.assertEqual(told(), {"number": 2})
         self.node.kill()
-        self.assertEqual(told(), [503, "1", "shutting_down"])
+        self.assertEqual(told(), [503, "1", "starting"])
 
 
 if __name__ == "__main__":

@@ -57,7 +57,8 @@ class Case(unittest.TestCase):
         try:
             yield
         finally:  # a failed health check must not take effect after the restart
-            self.router.wait_logged(f"node_{shard}/node is DOWN", start)
+            for backend in ("node", "serving"):
+                self.router.wait_logged(f"{backend}_{shard}/node is DOWN", start)
             self.node(shard).start()
             self.router.wait_serves(shard)
 
@@ -239,7 +240,7 @@ class TwoRegions(Case):
         for shard in SHARDS:
             self.assertEqual(self.node(shard, US).call("GET", "/cluster").json["drains"][0]["region"], US)
         wait_for("the router rejects ordinary requests to the drained nodes", lambda: all(
-            self.sharded.routers[US].call("GET", f"/cluster?shard={shard}").status == 503 for shard in SHARDS),
+            self.sharded.routers[US].call("GET", f"/state?shard={shard}").status == 503 for shard in SHARDS),
             PATIENCE)
         self.assertEqual(self.command("drain", url=other).stdout, drained)
         self.command("drain", "--end", "--shard", 0, url=other)
