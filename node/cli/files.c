@@ -5,11 +5,13 @@
 #include <globalstate/codec.h>
 #include <globalstate/text.h>
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -42,19 +44,101 @@ static struct gs_slice contents(const struct gs_buffer *text) {
     return gs_slice_make(text->bytes, text->length);
 }
 
-static void drop_mark(struct gs_buffer *text) {
-    struct gs_slice rest = gs_text_skip_mark(contents(text));
-    if (rest.length < text->length) {
-        memmove(text->bytes, rest.bytes, rest.length);
-        sodium_memzero(text->bytes + rest.length, text->length - rest.length); /* the file may hold a secret */
-        text->length = rest.length;
+static void shorten(struct gs_buffer *text, size_t length) {
+    if (length < text->length) {
+        sodium_memzero(text->bytes + length, text->length - length); /* the file may hold a secret */
+        text->length = length;
     }
+}
+
+/* Removes byte-order marks, which concatenated files have on any line, and replaces a CR that ends a line by itself
+ * with LF. In a file that has LF, a CR before a blank only separates words: a script has appended to a line with CRLF.
+ */
+static void normalize(struct gs_buffer *text) {
+    const bool has_lf = text->length > 0 && memchr(text->bytes, '\n', text->length) != NULL;
+    bool is_comment = false;
+    size_t length = 0;
+    for (struct gs_slice rest = gs_text_skip_mark(contents(text)); rest.length > 0;) {
+        const uint8_t byte = rest.bytes[0];
+        const uint8_t next = rest.length > 1 ? rest.bytes[1] : 0;
+        const bool separates_words = has_lf && !is_comment && (next == ' ' || next == '\t');
+        const bool ends_line = byte == '\n' || (byte == '\r' && next != '\n' && !separates_words);
+        text->bytes[length++] = ends_line ? '\n' : byte;
+        is_comment = !ends_line && (is_comment || byte == '#');
+        rest = gs_slice_make(rest.bytes + 1, rest.length - 1);
+        rest = ends_line ? gs_text_skip_mark(rest) : rest;
+    }
+    shorten(text, length);
+}
+
+struct position {
+    size_t line, column; /* from 1; a column is a character */
+};
+
+static struct position locate(struct gs_slice text, size_t offset) {
+    struct position position = {1, 1};
+    for (size_t i = 0; i < offset && i < text.length; i++) {
+        if (text.bytes[i] == '\n') {
+            position = (struct position){position.line + 1, 1};
+        } else if ((text.bytes[i] & 0xc0) != 0x80) {
+            position.column++;
+        }
+    }
+    return position;
+}
+
+/* In Windows PowerShell, `>>` appends UTF-16 to a UTF-8 file. */
+static int refuse_zeros(struct gs_slice text, const char *path, struct gs_problem *problem) {
+    const uint8_t *zero = text.length > 0 ? memchr(text.bytes, 0, text.length) : NULL;
+    if (zero == NULL) {
+        return 0;
+    }
+    return gs_problem_set(problem, GS_EUTF8, path,
+                          "%s, line %zu: found a zero byte, as in UTF-16; the whole file must be UTF-8", path,
+                          locate(text, (size_t)(zero - text.bytes)).line);
 }
 
 int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem) {
     int error = read_bytes(path, max, ret_text, problem);
-    drop_mark(ret_text);
-    return error != 0 ? error : gs_text_refuse_wide(contents(ret_text), path, problem);
+    normalize(ret_text);
+    error = error != 0 ? error : gs_text_refuse_wide(contents(ret_text), path, problem);
+    return error != 0 ? error : refuse_zeros(contents(ret_text), path, problem);
+}
+
+int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buffer *ret_value,
+                      struct gs_problem *problem) {
+    static const char offset_label[] = " (byte "; /* the parser reports its position only in the detail */
+    struct gs_buffer text = {0};
+    struct gs_problem cause = {0};
+    int error = gs_file_read(path, max, &text, problem);
+    if (error == 0 && (error = gs_text_parse_json(contents(&text), depth_max, ret_value, &cause)) != 0) {
+        const char *label = strstr(cause.detail, offset_label);
+        if (label == NULL) {
+            gs_problem_set(problem, error, NULL, "%s is not valid JSON: %s", path, cause.detail);
+        } else {
+            char *rest = NULL;
+            const struct position at = locate(contents(&text), strtoul(label + strlen(offset_label), &rest, 10));
+            gs_problem_set(problem, error, NULL, "%s is not valid JSON: %.*s (line %zu, column %zu%s", path,
+                           (int)(label - cause.detail), cause.detail, at.line, at.column, rest);
+        }
+    }
+    gs_buffer_close(&text);
+    return error;
+}
+
+static void trim(struct gs_buffer *text) {
+    size_t from = 0;
+    size_t to = text->length;
+    while (from < to && isspace(text->bytes[to - 1])) {
+        to--;
+    }
+    while (from < to && isspace(text->bytes[from])) {
+        from++;
+    }
+    if (from > 0) {
+        memmove(text->bytes, text->bytes + from, to - from);
+    }
+    shorten(text, to - from);
 }
 
 /* Replaces the trailing line breaks with a NUL. */
@@ -72,6 +156,7 @@ int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_pr
         error = gs_problem_set(problem, GS_EUTF8, path, "cannot read %s", path);
         gs_text_explain(contents(ret_text), problem);
     }
+    trim(ret_text);
     return error != 0 ? error : end_line(ret_text);
 }
 

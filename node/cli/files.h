@@ -7,11 +7,14 @@
 
 #include <globalstate/memory.h>
 
-/* Reads a whole text file of at most `max` bytes into an empty buffer, without a UTF-8 byte-order mark. GS_EIO,
+/* Reads a whole text file of at most `max` bytes into an empty buffer, without UTF-8 byte-order marks. GS_EIO,
  * GS_ETOOBIG, or GS_EUTF8 for UTF-16 and UTF-32, with the reason in `problem->detail`. Comments may be in any 8-bit
- * encoding. */
+ * encoding. Lines that end with CR alone get LF instead. */
 int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem);
-/* The same as a NUL-terminated line without its trailing newline. The line must be valid UTF-8. */
+/* The same, parsed as JSON. A syntax error names its line and column. */
+int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buffer *ret_value,
+                      struct gs_problem *problem);
+/* The same as a NUL-terminated line without surrounding white space. The line must be valid UTF-8. */
 int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_problem *problem);
 
 /* An HS256 secret, which may be text or arbitrary bytes. Zero-initialise. The slices point into `bytes`. */

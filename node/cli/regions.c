@@ -2,6 +2,7 @@
 
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
+#include "node/runtime/config/stray.h"
 
 #include <string.h>
 
@@ -77,12 +78,19 @@ struct gs_slice gs_region_member(const struct gs_region_view *region, const char
     return gs_map_get(gs_slice_make(region->cluster.bytes, region->cluster.length), name);
 }
 
+static int check_token(const char *file, const char *token, struct gs_problem *problem) {
+    const char *stray = strpbrk(token, "\r\n") != NULL ? "has more than one line"
+                                                       : gs_stray_describe(gs_slice_make(token, strlen(token)));
+    return stray == NULL ? 0 : gs_problem_set(problem, GS_EINVAL, file, "the token in %s %s", file, stray);
+}
+
 int gs_region_token(const char *command, const char *file, struct gs_buffer *ret_token) {
     struct gs_problem problem = {0};
     if (file == NULL) {
         return 0;
     }
     int error = gs_file_read_line(file, ret_token, &problem);
+    error = error != 0 ? error : check_token(file, (const char *)ret_token->bytes, &problem);
     if (error != 0) {
         gs_buffer_close(ret_token);
         gs_cli_fail(command, "%s", problem.detail);

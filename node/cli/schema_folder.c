@@ -28,19 +28,12 @@ static int make_path(const char *directory, struct gs_slice type, char path[PATH
 }
 
 static int read_schema(const char *path, struct gs_buffer *schema, struct gs_problem *problem) {
-    struct gs_buffer text = {0};
-    struct gs_problem cause = {0};
-    int error = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &text, problem);
-    if (error == 0 &&
-        (error = gs_json_parse((const char *)text.bytes, text.length, GS_VALUE_DEPTH_MAX, schema, &cause)) != 0) {
-        gs_problem_set(problem, error, NULL, "%s is not valid JSON: %s", path, cause.detail);
-    }
+    int error = gs_file_read_json(path, GS_SCHEMA_FILE_BYTES_MAX, GS_VALUE_DEPTH_MAX, schema, problem);
     if (error == 0 && gs_value_kind(gs_slice_make(schema->bytes, schema->length)) != GS_KIND_MAP) {
         error =
             gs_problem_set(problem, GS_EINVAL, NULL,
                            "%s must contain an object, such as {\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", path);
     }
-    gs_buffer_close(&text);
     return error;
 }
 

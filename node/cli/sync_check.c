@@ -7,8 +7,6 @@
 #include "node/cli/files.h"
 #include "node/cli/sync_show.h"
 
-#include <globalstate/text.h>
-
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -81,18 +79,14 @@ static int check(struct gs_slice answer, const struct gs_trust *trust) {
 }
 
 int gs_cli_sync_check(const char *path, const char *trust_path) {
-    struct gs_buffer text = {0};
     struct gs_buffer value = {0};
     struct gs_trust trust = {0};
     struct gs_problem problem = {0};
-    int error = gs_file_read(path, FILE_MAX, &text, &problem);
+    int error = gs_file_read_json(path, FILE_MAX, DEPTH_MAX, &value, &problem);
     error = error != 0 ? error : gs_trust_file_read(trust_path, &trust, &problem);
-    error =
-        error != 0 ? error : gs_text_parse_json(gs_slice_make(text.bytes, text.length), DEPTH_MAX, &value, &problem);
     int status = error != 0 ? gs_cli_fail("sync", "%s", problem.detail)
                             : check(gs_slice_make(value.bytes, value.length), &trust);
     gs_trust_close(&trust);
     gs_buffer_close(&value);
-    gs_buffer_close(&text);
     return status;
 }

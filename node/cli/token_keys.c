@@ -3,10 +3,13 @@
 #include "gossip/trust.h"
 #include "node/auth/key_file.h"
 #include "node/auth/verifier.h"
+#include "node/auth/words.h"
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/cli/files.h"
+#include "node/runtime/config/stray.h"
 
+#include <globalstate/codec.h>
 #include <globalstate/text.h>
 
 #include <sodium.h>
@@ -37,6 +40,14 @@ void gs_secret_warn_if_readable(const char *path) {
     }
 }
 
+/* A secret of random bytes may begin or end with anything. */
+static void warn_of_stray_secret(const char *path, struct gs_slice secret) {
+    const char *stray = gs_utf8_valid(secret.bytes, secret.length) ? gs_stray_describe(secret) : NULL;
+    if (stray != NULL) {
+        gs_log(GS_LOG_WARNING, "stray_characters", "the secret in %s %s; the node uses it unchanged", path, stray);
+    }
+}
+
 static int read_secret(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
     if (config->jwt_secret != NULL) {
         return keep(keys, config->jwt_secret, strlen(config->jwt_secret), &keys->auth.secret, problem);
@@ -51,6 +62,7 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
     }
     if (error == 0) {
         gs_secret_warn_if_readable(config->jwt_secret_file);
+        warn_of_stray_secret(config->jwt_secret_file, file.secret);
         struct gs_slice secret = file.with_mark.length > 0 ? file.with_mark : file.secret;
         error = keep(keys, secret.bytes, secret.length, &keys->auth.secret, problem);
     }
@@ -123,6 +135,18 @@ static int read_keys(const struct gs_serve_config *config, struct gs_token_keys 
     return error;
 }
 
+static void warn_of_stray_id(const char *path, struct gs_slice text) {
+    struct gs_words words = {0};
+    while (gs_words_next(&text, &words)) {
+        const char *stray = words.count > 0 ? gs_stray_describe(words.words[0]) : NULL;
+        if (stray != NULL) {
+            gs_log(GS_LOG_WARNING, "stray_characters", "%s, line %u: the token id %s, so it may revoke nothing", path,
+                   (unsigned)words.line, stray);
+            return;
+        }
+    }
+}
+
 static int read_denied(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
     const char *path = config->jwt_deny_file;
     if (path == NULL) {
@@ -131,6 +155,7 @@ static int read_denied(const struct gs_serve_config *config, struct gs_token_key
     struct gs_buffer text = {0};
     int error = gs_file_read(path, GS_DENY_FILE_MAX, &text, problem);
     if (error == 0) {
+        warn_of_stray_id(path, gs_slice_make(text.bytes, text.length));
         error = gs_deny_list_parse((const char *)text.bytes, text.length, (int64_t)(gs_wall_ms() / 1000), &keys->arena,
                                    &keys->auth.denied, problem);
         if (error != 0) {

@@ -4,9 +4,12 @@
 #include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
 #include "node/runtime/config/injected.h"
+#include "node/runtime/config/stray.h"
 #include "node/runtime/config/url.h"
 #include "node/store/breaker.h"
 #include "node/store/engine.h"
+
+#include <globalstate/text.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -586,6 +589,54 @@ static int read_shard(const char *text, struct gs_serve_config *config, struct g
                                 GS_SHARDS_MAX);
 }
 
+/* Whether the environment has `name` after a byte-order mark, or with blanks around it, where getenv does not find it.
+ */
+static bool has_distorted_variable(const char *name) {
+    const size_t length = strlen(name);
+    for (char **entry = environ; *entry != NULL; entry++) {
+        const char *at = (const char *)gs_text_skip_mark(gs_slice_make(*entry, strlen(*entry))).bytes;
+        at += strspn(at, " \t");
+        if (strncmp(at, name, length) == 0 && at[length + strspn(at + length, " \t")] == '=' &&
+            (at != *entry || at[length] != '=')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Values are never trimmed: a secret, path or cluster name with a stray character works as long as it stays the same.
+ * An identity provider's claims cannot match such a value, so there it is an error. */
+static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                                  struct gs_problem *problem) {
+    const bool has_provider = optional(values, JWKS_URL) != NULL || optional(values, JWKS_FILE) != NULL;
+    config->suspicions = (const char **)gs_arena_alloc(&config->arena, SETTING_COUNT * sizeof *config->suspicions);
+    if (config->suspicions == NULL) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
+    }
+    for (int i = 0; i < SETTING_COUNT; i++) {
+        if (!is_given(values, (enum setting)i) && has_distorted_variable(settings[i].name)) {
+            return gs_problem_set(problem, GS_EINVAL, settings[i].name,
+                                  "the variable's name contains a byte-order mark or a space");
+        }
+        const char *stray = values[i] != NULL ? gs_stray_describe(gs_slice_make(values[i], strlen(values[i]))) : NULL;
+        if (stray != NULL && has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE || i == JWKS_SCOPE_PREFIX)) {
+            return gs_problem_set(problem, GS_EINVAL, settings[i].name, "the value %s, so no token would match it",
+                                  stray);
+        }
+        config->suspicions[i] = stray;
+    }
+    return 0;
+}
+
+void gs_serve_config_warn(const struct gs_serve_config *config) {
+    for (int i = 0; i < SETTING_COUNT; i++) {
+        if (config->suspicions[i] != NULL) {
+            gs_log(GS_LOG_WARNING, "stray_characters", "the value of %s %s; the node uses it unchanged",
+                   settings[i].name, config->suspicions[i]);
+        }
+    }
+}
+
 static int read_jwks(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     const char *url = optional(values, JWKS_URL);
     const char *file = optional(values, JWKS_FILE);
@@ -695,6 +746,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = use_development_defaults(values, &config, problem);
     }
     identify_log(values);
+    if (error == 0) {
+        error = check_stray_characters(values, &config, problem);
+    }
     if (error == 0) {
         error = check_environment(problem);
     }

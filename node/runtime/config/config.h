@@ -83,11 +83,14 @@ struct gs_serve_config {
     uint64_t close_after_ms; /* 0: never */
     uint64_t verify_interval_ms;
     uint64_t bootstrap_events, bootstrap_rate;
+    const char **suspicions; /* for gs_serve_config_warn: one entry for each setting, usually NULL */
 };
 
 /* Reads the environment and the arguments after `serve`. 0; GS_EINVAL with the setting in `problem->field`; 1 if
  * `--help` was asked for and printed. Calls gs_log_identify, even if it fails. */
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem);
+/* Logs the settings whose values are accepted but probably have stray characters. */
+void gs_serve_config_warn(const struct gs_serve_config *config);
 /* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */
 int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);
 void gs_serve_config_close(struct gs_serve_config *config);

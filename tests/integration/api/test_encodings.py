@@ -8,6 +8,7 @@ from support.websocket import TEXT, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 MARK = "\ufeff"
+LISTS = ("GS_TRUST_FILE", "JWT_KEYS_FILE", "JWT_DENY_FILE")
 WIDE = [(mark, name) for name in ("UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE") for mark in ("", MARK)]
 
 
@@ -131,6 +132,62 @@ class Encodings(unittest.TestCase):
         minted = self.cluster.run("token", "--subject", "a", "--scopes", "admin", "--secret-file",
                                   self.node.extra["JWT_SECRET_FILE"]).stdout.strip()
         self.assertEqual(self.node.call("GET", "/cluster", bearer=minted).status, 200)
+
+    def test_line_endings(self):
+        files = {name: self.save("cr-" + name, (("# first\n" if name in LISTS else "\n") + " " + text + " \n")
+                                 .replace("\n", "\r").encode())
+                 for name, text in self.texts.items() if name != "JWT_SECRET_FILE"}
+        files["JWT_DENY_FILE"] = self.save("mixed", f'# ids\r a\rb\r\n{MARK}c\nd\r 99999999999\n"e"\n'.encode())
+        with Cluster(PROGRAM, ("eu-west",), **files) as other:
+            node = other["eu-west"]
+            self.assertEqual([node.call("GET", "/cluster", bearer=token(jti=jti)).status
+                              for jti in (*"abcd", "99999999999")], [401] * 4 + [200])
+            second = token(secret="k" * 32, header={"alg": "HS256", "kid": "second"})
+            self.assertEqual(node.call("GET", "/cluster", bearer=second).status, 200)
+            self.assertIn("line 6: the token id is enclosed in quotes", node.log())
+        path = self.save("appended", b"# ids\n" + "stolen\r\n".encode("UTF-16LE"))
+        self.assertRegex(self.cluster.run("token", "revoke", "--jti", "a", "--deny-file", path).stderr,
+                         "line 2.*UTF-16")
+
+    def test_token_files(self):
+        def status(text):
+            return self.cluster.run("status", "--url", self.url, "--token-file", self.save("bearer", windows(text)))
+
+        self.assertEqual(status(f"\n {token()} \n\n").returncode, 0)
+        self.assertIn("bearer is enclosed in quotes", status(f'"{token()}" \n').stderr)
+        self.assertIn("bearer has more than one line", status(f"{token()[:40]}\n{token()[40:]}\n").stderr)
+
+    def test_a_json_error_names_its_line(self):
+        folder = os.path.join(self.cluster.directory, "schemas")
+        os.mkdir(folder)
+        for end in ("\n", "\r\n", "\r"):
+            self.save("schemas/a.json", (MARK + end.join(("{", ' "fields": {', '  "/é": ?}}'))).encode())
+            done = self.cluster.run("schema", "apply", folder, "--url", self.url, "--token-file",
+                                    self.cluster.token_file)
+            self.assertRegex(done.stderr, r"a.json is not valid JSON: .* \(line 3, column 9\)")
+
+    def test_stray_characters_in_settings(self):
+        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game", "GS_JWKS_SCOPE_PREFIX": "gs:"}
+        settings = {**self.node.environment(), "JWT_JWKS_FILE": "keys", **claims}
+        for name, value in claims.items():
+            for form, reason in (("{}\r", "carriage return"), ("{} ", "space"), ('"{}"', "quotes"), ("'{}'", "quotes")):
+                done = self.cluster.run("serve", **{**settings, name: form.format(value)})
+                self.assertEqual(done.returncode, 2)
+                self.assertRegex(done.stderr, f"{name}: .*{reason}")
+        for name in (MARK + "DATABASE_URL", "DATABASE_URL "):
+            done = self.cluster.run("serve", **{**settings, name: "x"})
+            self.assertIn("DATABASE_URL: the variable's name", done.stderr)
+        self.assertNotIn("stray_characters", self.node.log())
+
+    def test_a_secret_with_stray_characters_keeps_working(self):
+        secret = SECRET + " "
+        for settings in ({"JWT_SECRET": secret},
+                         {"JWT_SECRET": None, "JWT_SECRET_FILE": self.save("spaced", (secret + "\r\n").encode())}):
+            with Cluster(PROGRAM, ("eu-west",), **settings) as other:
+                node = other["eu-west"]
+                self.assertEqual(node.call("GET", "/cluster", bearer=token(secret=secret)).status, 200)
+                self.assertRegex(node.log(), "stray_characters.*ends with a space")
+                self.assertNotIn(SECRET, node.log())
 
     def test_a_token_on_standard_input(self):
         def revoke(data):

@@ -1,0 +1,38 @@
+#include "node/runtime/config/stray.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+static bool begins_with(struct gs_slice value, const char *text) {
+    return value.length >= strlen(text) && memcmp(value.bytes, text, strlen(text)) == 0;
+}
+
+static bool ends_with(struct gs_slice value, const char *text) {
+    return value.length >= strlen(text) && memcmp(value.bytes + value.length - strlen(text), text, strlen(text)) == 0;
+}
+
+const char *gs_stray_describe(struct gs_slice value) {
+    static const struct {
+        const char *text, *phrase;
+    } invisible[] = {
+        {"\r", "begins or ends with a carriage return (CR)"},
+        {"\n", "begins or ends with a line break"},
+        {" ", "begins or ends with a space"},
+        {"\t", "begins or ends with a tab"},
+        {"\u00a0", "begins or ends with a no-break space"},
+        {"\u200b", "begins or ends with a zero-width space"},
+        {"\ufeff", "begins or ends with a byte-order mark"},
+    };
+    static const char *const quotes[][2] = {{"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
+    for (size_t i = 0; i < sizeof invisible / sizeof invisible[0]; i++) {
+        if (begins_with(value, invisible[i].text) || ends_with(value, invisible[i].text)) {
+            return invisible[i].phrase;
+        }
+    }
+    for (size_t i = 0; i < sizeof quotes / sizeof quotes[0]; i++) {
+        if (value.length > 1 && begins_with(value, quotes[i][0]) && ends_with(value, quotes[i][1])) {
+            return "is enclosed in quotes";
+        }
+    }
+    return NULL;
+}
