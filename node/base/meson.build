@@ -12,7 +12,7 @@ base = declare_dependency(link_with: base_lib, include_directories: [public_incl
 uv = dependency('libuv')
 system_lib = static_library(
   'gs_system',
-  files('system/log.c', 'system/priority.c', 'system/process.c', 'system/terminal.c'),
+  files('system/log.c', 'system/output.c', 'system/priority.c', 'system/process.c', 'system/terminal.c'),
   include_directories: [public_include, root_include],
   dependencies: [crdt, uv],
 )

@@ -5,6 +5,7 @@
 #include "node/backup/timeline.h"
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/base/system/output.h"
 #include "node/base/system/priority.h"
 #include "node/base/system/process.h"
 #include "node/cli/command_line.h"
@@ -590,8 +591,8 @@ static void expire_idle_locks(const struct gs_serve_config *config) {
 static int run(struct service *service, struct gs_problem *problem) {
     limit_connections(service);
     expire_idle_locks(&service->config);
-    int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
-    if (error == 0 && service->config.standby) {
+    int error = 0;
+    if (service->config.standby) {
         error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, service->config.shard,
                              &service->lease, problem);
         error = error != 0 ? error : set_profile(service, &service->trust, problem);
@@ -632,6 +633,18 @@ static int run(struct service *service, struct gs_problem *problem) {
     return 0;
 }
 
+/* The priority is raised first, because the event loop shares a lock with the threads that write the log. */
+static int prepare_process(struct service *service, struct gs_problem *problem) {
+    int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
+    if (gs_output_start() != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");
+    }
+    gs_serve_config_warn(&service->config);
+    return error == 0 && service->config.is_development
+               ? gs_development_prepare(&service->development, &service->config, problem)
+               : error;
+}
+
 int gs_cli_serve(int argc, char **argv) {
     struct service service = {0};
     struct gs_problem problem = {0};
@@ -640,11 +653,12 @@ int gs_cli_serve(int argc, char **argv) {
         return 0;
     }
     if (error != 0) {
+        (void)gs_output_start();
         gs_log(GS_LOG_ERROR, "refused", "%s: %s", problem.field, problem.detail);
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);
-    if (service.config.is_development && gs_development_prepare(&service.development, &service.config, &problem) != 0) {
+    if (prepare_process(&service, &problem) != 0) {
         gs_log(GS_LOG_ERROR, "failed", "%s", problem.detail);
         gs_development_close(&service.development);
         gs_serve_config_close(&service.config);

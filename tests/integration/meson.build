@@ -103,6 +103,7 @@ process_tests = [
   ['find_history', files('history/test_find_history.py'), [], 240],
   ['rollback', files('history/test_rollback.py'), [], 120],
   ['audit', files('access/test_audit.py'), [], 120],
+  ['log_output', files('monitoring/test_log_output.py'), [], 240],
   ['tracing', files('monitoring/test_tracing.py'), [], 180],
   ['audit_reason', files('access/test_audit_reason.py'), [], 180],
   ['checkpoint_rows', files('storage/test_checkpoint_rows.py'), [], 300],

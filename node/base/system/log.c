@@ -1,6 +1,7 @@
 #include "node/base/system/log.h"
 
 #include "node/base/clock.h"
+#include "node/base/system/output.h"
 #include "node/base/system/terminal.h"
 
 #include <globalstate/codec.h>
@@ -9,7 +10,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { MESSAGE_MAX = 1024, REGION_MAX = 64 };
 
@@ -44,12 +44,15 @@ static void append_identity(struct gs_buffer *line) {
     }
 }
 
-void gs_log_write(struct gs_buffer *line) {
+static void write_line(struct gs_buffer *line, enum gs_output_kind kind) {
     gs_buffer_byte(line, '\n');
     if (line->failed == 0) {
-        ssize_t written = write(STDERR_FILENO, line->bytes, line->length);
-        (void)written;
+        gs_output_write(gs_slice_make(line->bytes, line->length), kind);
     }
+}
+
+void gs_log_write(struct gs_buffer *line) {
+    write_line(line, GS_OUTPUT_ROUTINE);
 }
 
 /* A path may hold any bytes, and a message may have been cut in the middle of a character; JSON is UTF-8. */
@@ -70,7 +73,7 @@ void gs_log(enum gs_log_level level, const char *event, const char *format, ...)
     if (length < 0) {
         return;
     }
-    if (isatty(STDERR_FILENO)) {
+    if (gs_output_is_terminal()) {
         gs_buffer_text(&line, "globalstate: ");
         gs_terminal_escape(gs_slice_make(message, strlen(message)), &line);
         append_identity(&line);
@@ -80,6 +83,6 @@ void gs_log(enum gs_log_level level, const char *event, const char *format, ...)
         gs_json_text(&line, "message", message);
         gs_json_end_object(&line);
     }
-    gs_log_write(&line);
+    write_line(&line, GS_OUTPUT_IMPORTANT);
     gs_buffer_close(&line);
 }

@@ -4,7 +4,7 @@
  *     globalstate: … [eu-west, shard 1]
  *
  * The lines of requests (node/service/access/access_log.h) have the same beginning, and their request id. Each line is
- * one write, so that lines of several threads do not mix. Never fails: there is nowhere to say so. */
+ * one write, so that lines of several threads do not mix. A server drops lines instead of blocking (output.h). */
 #ifndef GS_NODE_SERVE_LOG_H
 #define GS_NODE_SERVE_LOG_H
 
@@ -23,7 +23,7 @@ __attribute__((format(printf, 3, 4)))
 void gs_log(enum gs_log_level level, const char *event, const char *format, ...);
 
 /* For lines with members of their own: gs_log_begin opens the object and writes the members that precede "message"
- * above. gs_log_write adds a newline and writes the line. */
+ * above. gs_log_write adds a newline and writes the line. Such lines are the first to be dropped. */
 void gs_log_begin(enum gs_log_level level, const char *event, struct gs_buffer *line);
 void gs_log_write(struct gs_buffer *line);
 

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/base/system/output.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/lease/policy.h"
 #include "node/store/engine.h"
@@ -274,6 +275,7 @@ static void await_exit(struct gs_lease *lease) {
     while (!lease->is_closing) {
         if (pthread_cond_timedwait(&lease->wake, &lease->lock, &deadline) != 0 && !lease->is_closing) {
             gs_log(GS_LOG_ERROR, "failed", "%s; the orderly shutdown did not finish in time", lease->status.failure);
+            gs_output_flush();
             _exit(1);
         }
     }

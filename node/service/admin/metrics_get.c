@@ -2,6 +2,7 @@
  *
  * A function a subject. Names, types and labels stay as they are once published: rules and dashboards ask for them. */
 #include "node/base/clock.h"
+#include "node/base/system/output.h"
 #include "node/core/cold/cold.h"
 #include "node/insight/feed.h"
 #include "node/service/access/provider.h"
@@ -408,6 +409,9 @@ static void write_process(const struct gs_service *service, struct gs_buffer *ou
     gs_metric_write_head(out, "process_start_time_seconds", "gauge",
                          "Time at which the process began to serve, in seconds since 1970.");
     gs_buffer_printf(out, "process_start_time_seconds %.3f\n", (double)service->started_ms / 1e3);
+    gs_metric_write(out, "gs_log_lines_dropped_total", "counter",
+                    "Lines of log output that were dropped because stderr or stdout was full or not writable.",
+                    gs_output_dropped_lines());
     if (service->write_front_metrics != NULL) {
         service->write_front_metrics(service->front_metrics_context, out);
     }
