@@ -5,7 +5,7 @@ import time
 from typing import Any, Dict, List, Optional
 
 import patience
-from client import Caller, Json
+from client import Caller, Json, receipt_of
 from game import ACCOUNTS, SCHEMAS, SUBSCRIPTION, TYPES
 from history import OK, Entry, History, now
 from patience import until
@@ -49,6 +49,18 @@ class Administrator:
             entry = self.clients[region.name].write(region, "mark", {}, [], retry_for=30)
             return entry if entry.outcome == OK else None
         return until(f"{region.name} accepts a write", attempt)
+
+    def read_marks(self, region: Region, marks: List[str]) -> bool:
+        """Records which of these marks each process has, without a causal token. Returns whether one has responded."""
+        client, outcomes = self.clients[region.name], []
+        receipts = [{"type": "receipt", "id": receipt_of(mark)} for mark in marks]
+        for process in region.nodes:
+            start = now()
+            response = client.send(region, "POST", "/state/read", {"aggregates": receipts}, process=process)
+            items = response.body.get("items", [])
+            found = [mark for mark, item in zip(marks, items) if item and mark in item["state"]]
+            outcomes.append(client.record(region, "read-marks", {"marks": marks}, start, response, value=found).outcome)
+        return OK in outcomes
 
     def replicate(self, source: Region, targets: List[Region]) -> None:
         """Waits until `targets` have every event that `source` has now."""

@@ -22,6 +22,12 @@ def outcome_of(response: Response) -> str:
     return REJECTED if is_certain or response.status == NOT_SENT else UNKNOWN
 
 
+def receipt_of(write: str) -> str:
+    """The id of the aggregate that has the receipt of a write."""
+    client, number = write.rsplit("-", 1)
+    return f"{client}-{int(number) // RECEIPTS_PER_AGGREGATE}"
+
+
 class Caller:
     """Used by one thread. Requests go to the region's proxy, unless a method is given the name of a process."""
 
@@ -71,8 +77,7 @@ class Caller:
         """
         self.writes += 1
         name = f"{self.name}-{self.writes}"
-        receipt = change(f"receipt/{self.name}-{self.writes // RECEIPTS_PER_AGGREGATE}",
-                         op("increment", f"/{name}", by=1))
+        receipt = change(f"receipt/{receipt_of(name)}", op("increment", f"/{name}", by=1))
         start, attempts = now(), []
         while True:
             sent = now()

@@ -32,8 +32,8 @@ class Database:
         hosts = ",".join(server.machine.address for server in self.servers)
         return f"postgres://{user}:{PASSWORD}@{hosts}/{name}?target_session_attrs=read-write"
 
-    def sql(self, statements: str) -> str:
-        rows: str = tool("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.url("postgres", "postgres"), text=statements,
+    def sql(self, statements: str, name: str = "postgres") -> str:
+        rows: str = tool("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", self.url("postgres", name), text=statements,
                          PGCONNECT_TIMEOUT="10")
         return rows
 

@@ -18,14 +18,17 @@ from history import now
 from patience import until
 from support.sandbox import HOME, LOGS, ToolFailed, tool
 from services import Service
-from topology import PROGRAM, Region, erase_data_directory, set_clock
+from topology import PROGRAM, Gate, Region, erase_data_directory, set_clock
 from workloads import RUSH_SECONDS, Load
 
 FAILOVER_SECONDS = 90  # the longest time that a failed primary stays down if Patroni promotes no standby
+RESTORE_IN_SERVICE = "restore-in-service"
+ALTERATIONS = ("version = version + 1000000", "id = id || 'x'", "updated = 1",
+               "state = set_byte(state, length(state) - 1, get_byte(state, length(state) - 1) # 1)")
 
 
 class StoreDamaged(Exception):
-    """A backup has found damage. Unlike ToolFailed, this error is not retried."""
+    """A backup has found damage, or `verify` has missed it. Unlike ToolFailed, this error is not retried."""
 
 
 class Injected(NamedTuple):
@@ -126,32 +129,114 @@ class Strike:
         if not self.region.database.switch_over(self.primary):
             self.log("Patroni did not confirm the switchover")
 
-    def restore(self) -> None:
-        """Replaces the database with a backup that lacks the last seconds of writes.
+    @contextlib.contextmanager
+    def without_processes(self) -> Iterator[None]:
+        with contextlib.ExitStack() as stack:
+            for node in self.region.nodes.values():
+                stack.enter_context(node.killed())
+            yield
 
-        G1 protects a write only while some disk holds it, and G9 recognizes a retry only in a region that has the
-        original. The region is therefore out of service from before its writes have replicated until it has fetched
-        them again. With that procedure, the judges need no exemption for a restore.
-        """
+    def restore(self) -> None:
+        """Other faults may make the peers unreachable, so the administrator ends the outage, and not the node."""
+        administrator, is_dump = self.injector.administrator, self.make_old_backup()
+        with administrator.lock, self.region.gate.closed():
+            with self.restored(is_dump):
+                pass
+            for other in self.cluster.others(self.region):
+                administrator.replicate(other, [self.region])
+
+    def restore_in_service(self) -> None:
+        """The clients return before the processes do, so only the node's readiness protects them from the backup's
+        state. The links come up late, but within GS_START_WAIT. No other region has a fault meanwhile."""
         region, administrator, others = self.region, self.injector.administrator, self.cluster.others(self.region)
-        is_dump, erases = self.random.random() < 0.5, self.random.random() < 0.5
+        is_dump = self.make_old_backup()
+        for other in others:
+            until(f"{other.name} recovers", other.active)
+        with administrator.lock, contextlib.ExitStack() as delay:
+            with region.gate.closed(), self.restored(is_dump):
+                marks = [administrator.mark(other).write for other in others]
+                peers = [machine for other in others for machine in other.machines]
+                delay.enter_context(self.cluster.network.partition(region.machines, peers, both_ways=True))
+            until(f"a process of {region.name} has started", region.has_started)
+            time.sleep(2)
+            administrator.read_marks(region, marks)
+            delay.close()
+            until(f"{region.name} serves state", lambda: administrator.read_marks(region, marks), every=0.02)
+
+    def make_old_backup(self) -> bool:
+        """Makes a backup that will lack the last seconds of writes. Returns whether pg_dump has made it."""
+        is_dump = self.random.random() < 0.5
         self.log(f"the backup is made with {'pg_dump' if is_dump else 'globalstate backup'}")
-        until(f"a backup of {region.name}", lambda: self.attempt(self.back_up, is_dump), every=2)
+        until(f"a backup of {self.region.name}", lambda: self.attempt(self.back_up, is_dump), every=2)
         self.last(2, 6)
-        with administrator.lock, region.gate.closed():
-            with region.proxy.killed():
-                pass  # discards the requests that clients have abandoned
-            administrator.replicate(region, others)
-            with contextlib.ExitStack() as stack:
-                for node in region.nodes.values():
-                    stack.enter_context(node.killed())
-                    if erases or not is_dump:
-                        erase_data_directory(node)
-                until(f"a restore of {region.name}", lambda: self.attempt(self.load_backup, is_dump), every=2)
+        return is_dump
+
+    @contextlib.contextmanager
+    def restored(self, is_dump: bool) -> Iterator[None]:
+        """Replaces the database with the backup, and starts the processes after the block.
+
+        G1 protects a write only while some disk holds it. The caller has therefore closed the region's gate, and the
+        region's writes replicate first. With that procedure, the judges need no exemption for a restore.
+        """
+        region, erases = self.region, self.random.random() < 0.5
+        with region.proxy.killed():
+            pass  # discards the requests that clients have abandoned
+        self.injector.administrator.replicate(region, self.cluster.others(region))
+        with self.without_processes():
+            for node in region.nodes.values():
+                if erases or not is_dump:
+                    erase_data_directory(node)
+            until(f"a restore of {region.name}", lambda: self.attempt(self.load_backup, is_dump), every=2)
             self.log("the backup is restored")
-            for other in others:
-                administrator.replicate(other, [region])
+            yield
         shutil.rmtree(HOME / f"{region.name}-backup")
+
+    def query(self, statements: str) -> List[str]:
+        """Repeats one transaction in the region's database until it returns rows."""
+        return until(f"a result of {statements}", lambda: self.region.database.sql(
+            f"SET search_path = global_state; BEGIN; {statements}; COMMIT;", "region").split(), every=2)
+
+    def checkpointed_account(self) -> str:
+        """Every audit reads all accounts, and the trades build on them."""
+        return self.random.choice(self.query("SELECT id FROM aggregate_states WHERE type = 'account' ORDER BY id"))
+
+    def checkpoint_missing(self) -> None:
+        self.damage(self.checkpointed_account(), "DELETE FROM aggregate_states WHERE {rows}")
+
+    def checkpoint_altered(self) -> None:
+        self.damage(self.checkpointed_account(),
+                    f"UPDATE aggregate_states SET {self.random.choice(ALTERATIONS)} WHERE {{rows}}")
+
+    def checkpoint_outdated(self) -> None:
+        self.query("DROP TABLE IF EXISTS public.earlier; CREATE TABLE public.earlier AS "
+                   "SELECT * FROM aggregate_states WHERE type = 'account'; SELECT id FROM public.earlier")
+        changed = self.query("SELECT id FROM aggregate_states s JOIN public.earlier e USING (type, id) "
+                             "GROUP BY id HAVING max(s.version) > max(e.version) ORDER BY id")
+        self.damage(self.random.choice(changed), "DELETE FROM aggregate_states WHERE {rows}; "
+                    "INSERT INTO aggregate_states SELECT * FROM public.earlier WHERE {rows}")
+        self.query("DROP TABLE IF EXISTS public.earlier; SELECT 1")
+
+    def damage(self, account: str, statements: str) -> None:
+        """Changes the checkpoint rows of an account while no process runs. The region must repair its store."""
+        statements = statements.format(rows=f"type = 'account' AND id = '{account}'")
+        with self.without_processes():
+            self.log(f"{statements}: {len(self.query(statements + ' RETURNING id'))} rows")
+            until(f"globalstate verify reports account/{account}", lambda: self.is_reported(account), every=2)
+        until(f"{self.region.name} recovers", self.region.active)
+        until(f"a backup of {self.region.name} finds no damage", self.can_back_up, every=5)
+
+    def is_reported(self, account: str) -> bool:
+        try:
+            tool(PROGRAM, "verify", "--store", self.region.database.url())
+        except ToolFailed as error:
+            self.log(str(error).split("\nverifying:")[0])
+            return "FINDING" in str(error)
+        raise StoreDamaged(f"globalstate verify has missed the damage to account/{account} in {self.region.name}")
+
+    def can_back_up(self) -> bool:
+        self.back_up(is_dump=False)
+        shutil.rmtree(HOME / f"{self.region.name}-backup")
+        return True
 
     def attempt(self, step: Callable[[bool], None], is_dump: bool) -> bool:
         try:
@@ -188,7 +273,9 @@ KINDS: Dict[str, Callable[[Strike], None]] = {
     "clock-jump": Strike.clock_jump, "full-disk": Strike.full_disk, "restore": Strike.restore,
     "redis-kill": Strike.redis_kill, "database-kill": Strike.database_kill, "database-freeze": Strike.database_freeze,
     "failover-kill": Strike.database_kill, "failover-freeze": Strike.database_freeze,
-    "failover-switchover": Strike.database_switchover,
+    "failover-switchover": Strike.database_switchover, RESTORE_IN_SERVICE: Strike.restore_in_service,
+    "checkpoint-missing": Strike.checkpoint_missing, "checkpoint-outdated": Strike.checkpoint_outdated,
+    "checkpoint-altered": Strike.checkpoint_altered,
 }
 
 
@@ -211,6 +298,17 @@ class Injector:
         self.administrator, self.wanted = administrator, wanted
         self.over = threading.Event()
         self.injected: List[Injected] = []
+        self.overlap, self.alone = Gate(), threading.Lock()
+
+    @contextlib.contextmanager
+    def turn(self, kind: str) -> Iterator[None]:
+        """Faults overlap, except for the one that requires reachable peers."""
+        if kind == RESTORE_IN_SERVICE:
+            with self.alone, self.overlap.closed():
+                yield
+        else:
+            with self.overlap.held():
+                yield
 
     def log(self, text: str) -> None:
         moment = now()
@@ -237,10 +335,11 @@ class Injector:
             until(f"{region.name} recovers", prepare)
             if self.over.wait(pauses.uniform(1, 5)) and number > 0:
                 return
-            strike = until(f"{region.name} recovers", prepare)
-            self.load.rush(region)
-            time.sleep(pauses.uniform(0.3, 0.7) * RUSH_SECONDS)
-            self.injected.append(Injected(kind, region.name, now()))
-            strike.log(f"{kind} begins; {strike.active.name} is active, on {strike.primary.name}")
-            KINDS[kind](strike)
-            strike.log(f"{kind} ends")
+            with self.turn(kind):
+                strike = until(f"{region.name} recovers", prepare)
+                self.load.rush(region)
+                time.sleep(pauses.uniform(0.3, 0.7) * RUSH_SECONDS)
+                self.injected.append(Injected(kind, region.name, now()))
+                strike.log(f"{kind} begins; {strike.active.name} is active, on {strike.primary.name}")
+                KINDS[kind](strike)
+                strike.log(f"{kind} ends")

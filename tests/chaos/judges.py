@@ -171,8 +171,16 @@ def linearizable(facts: Facts) -> Verdict:
 
 
 def tokens_honored(facts: Facts) -> Verdict:
-    """A read with the causal token of a write includes that write, in any region and from any process."""
+    """A read with the causal token of a write includes that write, in any region and from any process.
+
+    A restored region needs no token for the writes that its peers had before it started.
+    """
     verdict = Verdict()
+    for read in facts.successful("read-marks"):
+        verdict.counts["first reads after a restore"] += 1
+        if read.result["value"] != read.arguments["marks"]:
+            verdict.check(False, f"{read.region} served a read at {read.start} before it had caught up: it had "
+                                 f"{read.result['value']} of {read.arguments['marks']}")
     for read in facts.successful("read-trail"):
         verdict.check((read.result["value"] or 0) >= read.arguments["step"],
                       f"{read.client} read step {read.result['value']} in {read.region} at {read.start}, "

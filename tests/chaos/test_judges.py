@@ -75,6 +75,13 @@ class Judges(unittest.TestCase):
         idle = [entry for entry in self.entries if not entry.write and entry.operation != "read-cell"]
         self.assertEqual([name for name in (CONSERVED, BOUNDS, SOLD, LINEAR) if judge(idle)[name].cases], [])
 
+    def test_a_restored_region_that_serves_too_early(self):
+        self.add(20, "read-marks", {"marks": ["us-1"]}, outcome=REJECTED, status=503, value=[])
+        read = self.add(21, "read-marks", {"marks": ["us-1"]}, value=["us-1"])
+        self.passes(TOKENS)
+        read["value"] = []
+        self.fails(TOKENS, "before it had caught up")
+
     def test_a_lost_write(self):
         del self.states["us"]["receipt/0"]["ada-1"]
         self.assertEqual(self.fails(ONCE, "ada-1 was lost").counts, {"lost": 1})

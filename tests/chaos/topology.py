@@ -23,6 +23,7 @@ SETTINGS = {
     "GS_STANDBY": "on",
     "GS_L1_BYTES": str(1 << 20),  # so small that states are evicted, and loaded from Redis and PostgreSQL
     "GS_CLOSE_AFTER": "10000",  # shortens the time after a restore in which homes are unavailable
+    "GS_START_WAIT": "60000",  # a restored region waits for peers that connect late, even on an overloaded machine
     "GS_HTTP_THREADS": "64",
     "GS_TRUST_FILE": str(HOME / "trust"),
     "JWT_SECRET_FILE": str(HOME / "jwt-secret"),
@@ -95,6 +96,11 @@ class Region:
         ready = [node for node in self.nodes.values() if responds(node, "/health/ready")]
         has_standby = all(responds(node, "/health/ready?standby=true") for node in self.nodes.values())
         return ready[0] if len(ready) == 1 and has_standby else None
+
+    def has_started(self) -> bool:
+        """Whether a process has opened the store. It need not be ready."""
+        return any(probe(machine.address, HTTP_PORT, "/health").body.get("role") == "active"
+                   for machine in self.machines)
 
 
 def responds(node: Service, path: str) -> bool:
