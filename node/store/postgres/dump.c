@@ -97,11 +97,19 @@ int gs_postgres_check_dump(const char *path, struct gs_problem *problem) {
     return error != 0 ? error : gs_pg_program_run(NULL, arguments, problem);
 }
 
+/* The active process's profile is omitted, because it would make the processes of another region or timeline unfit. */
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem) {
     char program[PATH_MAX];
-    char *const arguments[] = {program,      "--format=custom", "--schema=global_state",
-                               "--no-owner", "--no-privileges", "--no-password",
-                               "--file",     (char *)to,        NULL};
+    char *const arguments[] = {program,
+                               "--format=custom",
+                               "--schema=global_state",
+                               "--exclude-table-data=global_state.active_profile",
+                               "--no-owner",
+                               "--no-privileges",
+                               "--no-password",
+                               "--file",
+                               (char *)to,
+                               NULL};
     int server = 0;
     int error = read_server_version(url, &server, problem);
     const struct gs_pg_versions versions = {.oldest = server, .preferred = server, .newest = newest_client(server)};

@@ -16,7 +16,7 @@ import unittest
 
 from support.backups import reseal
 from support.builders import increment
-from support.cluster import Cluster
+from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
 
 PROGRAM = sys.argv.pop(1)
@@ -109,6 +109,17 @@ class OneVersion(Case):
         self.node.extra["GS_STANDBY"] = "on"
         timeline = json.loads(self.restore(backup, "--at", "2099-01-01T00:00:00Z", "--json"))["timeline"]
         self.assertEqual(json.loads(self.run_command("backup", self.new_path(), "--json"))["timeline"], timeline)
+
+    def test_standbys_start_from_the_backup_of_another_region(self):
+        self.cluster = self.enterContext(Cluster(PROGRAM, regions=("eu-west", "us-east"), start=False, GS_STANDBY="on"))
+        self.node = self.cluster["eu-west"]
+        self.url = self.node.extra["DATABASE_URL"] = self.server.create("original")
+        self.node.start(wait=False)
+        wait_for("the takeover", lambda: '"event":"active"' in self.node.log())
+        wait_for("the write", lambda: self.node.patch("player/ada", increment("/gold", 7)).status == 200)
+        backup = self.back_up()
+        self.node = self.cluster["us-east"]
+        self.restore(backup)
 
 
 class AllVersions(Case):
