@@ -69,7 +69,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
-          code!="redis_unavailable"} == 1
+          code!~"redis_unavailable|differs"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -310,14 +310,13 @@ groups:
             on disk
           runbook: "alerts.md#alerts"
       - alert: GlobalStateDiffers
-        expr: >-
-          sum by (job, shard) (increase(gs_verify_differing_total[1h])) > 0
-          unless sum by (job, shard) (increase(gs_verify_repaired_total[1h])) > 0
+        expr: gs_problem{code="differs"} == 1
         for: 10m
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ with $labels.shard }}Shard {{ . }}: {{ end }}Replicas differ, and no region has repaired its state
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}The states of {{ $labels.instance }} and
+            {{ $labels.peer }} differ, and the repair failed
           runbook: "runbook.md#replicas-differ"
       - alert: GlobalStateUnverified
         expr: gs_verify_age_seconds > 3600

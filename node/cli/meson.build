@@ -61,6 +61,7 @@ globalstate_exe = executable(
     'trace.c',
     'trust.c',
     'salvage.c',
+    'salvage_rejected.c',
     'verify.c',
   ) + [commit_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],

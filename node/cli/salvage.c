@@ -5,6 +5,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/cli/salvage_rejected.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/recovery/recovery.h"
 
@@ -15,6 +16,7 @@
 struct task {
     const char *url, *data_dir, *cluster;
     struct gs_trust trust;
+    struct gs_head rejected; /* its seq is 0 without --rejected */
     bool yes;
 };
 
@@ -98,7 +100,9 @@ static int run(struct task *task, const char *trust_file) {
         gs_trust_close(&task->trust);
         return gs_cli_fail("salvage", "%s", problem.detail);
     }
-    int status = salvage_store(task, store);
+    int status = task->rejected.seq > 0
+                     ? gs_salvage_rejected(store, task->url, task->data_dir, &task->trust, &task->rejected, task->yes)
+                     : salvage_store(task, store);
     store->methods->close(store);
     gs_trust_close(&task->trust);
     return status;
@@ -106,6 +110,7 @@ static int run(struct task *task, const char *trust_file) {
 
 int gs_cli_salvage(int argc, char **argv) {
     const char *trust_file = NULL;
+    const char *rejected = NULL;
     struct task task = {.cluster = "globalstate"};
     struct gs_option options[] = {
         {"store", &task.url, 1, 0, "store, in DATABASE_URL format (required)"},
@@ -113,16 +118,22 @@ int gs_cli_salvage(int argc, char **argv) {
         {"trust", &trust_file, 1, 0, "trust file (required)"},
         {"cluster", &task.cluster, 1, 0, "cluster name (default globalstate)"},
         {"yes", NULL, 1, 0, "truncate the log (default: only list the affected records)"},
+        {"rejected", &rejected, 1, 0, "the batch that peers reject; it and later writes are written again"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words;
-    int parsed = gs_options_parse("salvage", "--store URL --data-dir DIR --trust FILE [--cluster NAME] [--yes]", argc,
-                                  argv, options, NULL, 0, &words);
+    int parsed = gs_options_parse(
+        "salvage", "--store URL --data-dir DIR --trust FILE [--cluster NAME] [--rejected ORIGIN:SEQ] [--yes]", argc,
+        argv, options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
     if (task.url == NULL || task.data_dir == NULL || trust_file == NULL) {
         return gs_cli_usage("salvage", "--store, --data-dir and --trust are required");
+    }
+    if (rejected != NULL && !gs_rejected_parse(rejected, &task.rejected)) {
+        return gs_cli_usage("salvage",
+                            "--rejected must be ORIGIN:SEQ, the origin and firstSeq in a peer's GET /quarantine");
     }
     task.yes = options[4].count > 0;
     return run(&task, trust_file);

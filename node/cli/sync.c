@@ -121,7 +121,7 @@ int gs_cli_sync(int argc, char **argv) {
         [URL] = {"url", &url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         [TOKEN] = {"token-file", &token_file, 1, 0, "file containing a JWT"},
         [MODE] = {"mode", &mode, 1, 0,
-                  "delta (exchange events), verify (compare states; default) or full (also repair the log)"},
+                  "delta (exchange events), verify (compare and repair states; default) or full (also repair the log)"},
         [REGIONS] = {"regions", regions, NAMES_MAX, 0, "synchronize with these regions only"},
         [TYPES] = {"types", types, NAMES_MAX, 0, "with verify and full: only these aggregate types"},
         [DRY] = {"dry-run", NULL, 1, 0, "estimate the transfer without performing it"},

@@ -252,7 +252,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     gs_packing_step(core);
     error = error != 0 ? error : core->cells.packer.error;
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
-        !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted) {
+        !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted &&
+        !gs_lost_is_reloading(core)) {
         error = gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
         error = error != 0 ? error : gs_truncate_consider(core, update);
@@ -276,7 +277,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     gs_update_take_reader_changes(update, &core->rules.reader_changes);
     bool cuts = core->decisions.must_cut && !core->log.in_flight;
     bool set_aside = error == 0 && core->left_behind.must_set_aside && !core->log.in_flight && !cuts;
-    if (error != 0 || core->mode.must_reload || cuts || set_aside) {
+    bool rebuilds = gs_lost_is_reloading(core) && !core->log.in_flight;
+    if (error != 0 || core->mode.must_reload || cuts || set_aside || rebuilds) {
         gs_group_fail_all(core, error != 0 ? error : GS_ESTORE, update);
         update->has_commit = false;
         update->reload = true;

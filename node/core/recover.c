@@ -129,6 +129,9 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         return GS_ECORRUPT;
     }
     error = apply_recovered(core, origin, &record, &head);
+    if (error == GS_EOVERCLAIM && gs_batch_verify(&head, &core->config.keys.public_key) == 0) {
+        core->validation.invalid = (struct gs_head){.origin = head.origin, .seq = head.first_seq};
+    }
     return error == 0 || error == GS_ENOMEM || error == GS_ESTORE ? error : GS_ECORRUPT;
 }
 
@@ -138,6 +141,10 @@ int gs_core_recover(struct gs_core *core, struct gs_slice bytes) {
     error = error == 0 ? recover_record(core, bytes) : error;
     core->log.position += error == 0 ? 1 : 0;
     return error;
+}
+
+struct gs_head gs_core_invalid_batch(const struct gs_core *core) {
+    return core->validation.invalid;
 }
 
 /* The newest signature of each origin vouches for its whole chain. Where a relay had spoilt it, the newest anchor's

@@ -23,6 +23,10 @@ uint64_t gs_manifest_term(struct gs_slice type, struct gs_slice id, uint64_t ver
     return absorb(absorb(0, version, type), position, id);
 }
 
+uint64_t gs_census_term(struct gs_slice type, struct gs_slice id, uint64_t events) {
+    return (gs_manifest_term(type, id, 0, 0) | 1) * events;
+}
+
 int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum) {
     uint8_t manifest[MANIFEST_SIZE];
     struct gs_buffer both = {0};
@@ -66,12 +70,16 @@ void gs_manifest_check_state(struct gs_manifest_check *check, const struct gs_ke
     check->found_sum += gs_manifest_term(state->type, state->id, state->version, state->position);
 }
 
+bool gs_manifest_lacks_entries(const struct gs_manifest_check *check, enum gs_keep_journal journal) {
+    return check->has_manifest && check->journals[journal].next <= check->journals[journal].last;
+}
+
 const char *gs_manifest_check_end(const struct gs_manifest_check *check) {
     if (!check->has_manifest) {
         return NULL;
     }
     for (size_t i = 0; i < GS_KEEP_JOURNALS; i++) {
-        if (check->journals[i].next <= check->journals[i].last) {
+        if (gs_manifest_lacks_entries(check, (enum gs_keep_journal)i)) {
             return "checkpoint entries are missing";
         }
     }

@@ -11,6 +11,10 @@
 /* The manifest has the sum, modulo 2^64, of this hash over the newest state of every aggregate. */
 uint64_t gs_manifest_term(struct gs_slice type, struct gs_slice id, uint64_t version, uint64_t position);
 
+/* A *census* is the sum, modulo 2^64, of this term over all aggregates. The term is linear in the number of events, so
+ * the census of a log can also be summed event by event. */
+uint64_t gs_census_term(struct gs_slice type, struct gs_slice id, uint64_t events);
+
 /* Prepends the manifest to `keep->core`. The journals of `keep` must be filled in. 0 or GS_ENOMEM. */
 int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum);
 
@@ -30,6 +34,8 @@ void gs_manifest_check_entries(struct gs_manifest_check *check, enum gs_keep_jou
                                uint64_t last);
 /* Counts the newest state of an aggregate, in any order. */
 void gs_manifest_check_state(struct gs_manifest_check *check, const struct gs_keep_state *state);
+/* True if the manifest lists entries of the journal that were not counted. */
+bool gs_manifest_lacks_entries(const struct gs_manifest_check *check, enum gs_keep_journal journal);
 /* Returns NULL if the counted rows match the manifest, and otherwise a static message. */
 const char *gs_manifest_check_end(const struct gs_manifest_check *check);
 

@@ -109,6 +109,10 @@ struct gs_store_methods {
     int (*visit_kept)(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
     /* Forgets all that was kept: it was damaged, and the log has it all. GS_ESTORE, GS_EIO. */
     int (*forget_kept)(struct gs_store *store);
+    /* Optional. The census (node/model/manifest.h) of a complete log up to `*ret_position`, from the history index and
+     * without reading the log. It is wrong if the index is damaged, and may be wrong after a crash. `project` must not
+     * be running. GS_ESTORE, GS_EIO, GS_ECORRUPT. */
+    int (*read_census)(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum);
 
     /* Makes an empty store one whose log begins at `base`, with what is kept as of there or later: all of it, durable,
      * or nothing. Replay is then that of what the parts' checkpoint says. GS_EINVAL (the store is not empty, the base

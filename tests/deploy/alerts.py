@@ -100,9 +100,7 @@ CASES = {
     "GlobalStateRepaired": ([counter("gs_log_healed_total", 1, phase=100),
                              counter("gs_verify_repaired_total", 0, phase=100)],
                             "eu repaired corrupted data in memory or on disk", 100),
-    "GlobalStateDiffers": ([counter("gs_verify_repaired_total", 0, phase=100),
-                            counter("gs_verify_differing_total", 2, phase=100)],
-                           "Replicas differ, and no region has repaired its state", 100),
+    "GlobalStateDiffers": ([problem("differs", "us")], "The states of eu and us differ, and the repair failed"),
     "GlobalStateUnverified": ([gauge("gs_verify_age_seconds", 300, 3700)],
                               "eu has not compared its state with any peer for an hour"),
 }
@@ -138,8 +136,7 @@ FURTHER_CASES += [
     ("GlobalStateErrors", [counter("gs_http_requests_total", 60, ONE + ',status="5xx"'),
                            counter("gs_http_requests_total", 60000, ZERO + ',status="2xx"')], True),
     ("GlobalStateStoreAway", [gauge("gs_active", 0, 0, ZERO), gauge("gs_store_up", 0, 0, ONE)], True),
-    ("GlobalStateDiffers", [counter("gs_verify_repaired_total", 1, ZERO),
-                            counter("gs_verify_differing_total", 1, ONE)], True),
+    ("GlobalStateDiffers", [counter("gs_verify_repaired_total", 1), problem("differs", "us")], True),
     ("GlobalStateShardLabel", [gauge("gs_shards", 2, 2, ZERO)], False),
 ]
 

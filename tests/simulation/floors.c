@@ -27,6 +27,7 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_REMOVED] = {"removed", .percent = {10, 0, 0, 80, 15, 10, 0}},
     [SIM_CHECK_TRUNCATION] = {"truncation", .percent = {10, 0, 0, 80, 15, 10, 0}},
     [SIM_CHECK_CHECKPOINT] = {"checkpoint", .percent = {50, 45, 60, 75, 70, 30, 70}},
+    [SIM_CHECK_ROWS] = {"rows", .percent = {50, 45, 60, 75, 70, 30, 70}},
     [SIM_CHECK_SNAPSHOT] = {"snapshot", .percent = {0, 0, 0, 55, 0, 0, 0}},
     [SIM_CHECK_COLD] = {"cold", .percent = {0, 0, 0, 0, 0, 0, 8}},
     [SIM_CHECK_CLOSED] = {"closed", .percent = {55, 0, 80, 80, 80, 80, 80}},

@@ -1,5 +1,6 @@
 /* What nodes keep beside their logs, and whether a start from it is a start from the log. */
 #include "tests/simulation/checks.h"
+#include "tests/simulation/rows.h"
 
 #include "node/core/core.h"
 #include "node/core/replica.h"
@@ -134,8 +135,12 @@ static void restore(struct sim_world *world, const struct sim_node *node, struct
     }
 }
 
-static bool is_newest(const struct sim_disk *disk, const struct gs_keep_state *state, uint32_t keep) {
-    for (uint32_t i = keep + 1; i < disk->keep_count; i++) {
+static bool is_newest(const struct sim_disk *disk, const struct sim_row_damage *damage,
+                      const struct gs_keep_state *state, uint32_t keep) {
+    const bool is_damaged = damage->state != NULL && gs_slice_compare(state->type, damage->state->type) == 0 &&
+                            gs_slice_compare(state->id, damage->state->id) == 0;
+    const uint32_t end = is_damaged ? damage->first_lost : disk->keep_count;
+    for (uint32_t i = keep + 1; i < end; i++) {
         for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
             const struct gs_keep_state *other = &disk->keeps[i]->states[j];
             if (gs_slice_compare(state->type, other->type) == 0 && gs_slice_compare(state->id, other->id) == 0) {
@@ -143,14 +148,15 @@ static bool is_newest(const struct sim_disk *disk, const struct gs_keep_state *s
             }
         }
     }
-    return true;
+    return keep < end;
 }
 
-static void restore_entries(struct sim_world *world, const struct sim_node *node, struct gs_core *core, int journal) {
+static void restore_entries(struct sim_world *world, const struct sim_node *node, struct gs_core *core,
+                            const struct sim_row_damage *damage, int journal) {
     const struct sim_disk *disk = &node->disk;
     for (uint32_t i = 0; i < disk->keep_count; i++) {
         const struct gs_keep_entries *entries = &disk->keeps[i]->journals[journal];
-        if (entries->first <= entries->last &&
+        if (entries != damage->entries && entries->first <= entries->last &&
             entries->last >= disk->keeps[disk->keep_count - 1]->journals[journal].oldest) {
             restore(world, node, core,
                     (struct gs_core_event){
@@ -163,13 +169,9 @@ static void restore_entries(struct sim_world *world, const struct sim_node *node
     }
 }
 
-bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, struct gs_core *core, uint64_t *ret_low,
-                      bool states) {
+void sim_keep_restore_rows(struct sim_world *world, const struct sim_node *node, struct gs_core *core,
+                           const struct sim_row_damage *damage, bool states) {
     const struct sim_disk *disk = &node->disk;
-    *ret_low = 0;
-    if (disk->keep_count == 0) {
-        return false;
-    }
     const struct gs_keep *newest = disk->keeps[disk->keep_count - 1];
     if (disk->base.position > 0) {
         restore(world, node, core,
@@ -180,21 +182,31 @@ bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, stru
                                                .position = newest->position,
                                                .bytes = gs_slice_make(newest->core.bytes, newest->core.length)}});
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
-        restore_entries(world, node, core, i);
+        restore_entries(world, node, core, damage, i);
     }
     for (uint32_t i = 0; states && i < disk->keep_count; i++) {
         for (uint32_t j = 0; j < disk->keeps[i]->count; j++) {
-            if (is_newest(disk, &disk->keeps[i]->states[j], i)) {
+            if (is_newest(disk, damage, &disk->keeps[i]->states[j], i)) {
                 restore(world, node, core,
                         (struct gs_core_event){.restore = {.states = &disk->keeps[i]->states[j], .state_count = 1}});
             }
         }
     }
+}
+
+bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, struct gs_core *core, uint64_t *ret_low,
+                      bool states) {
+    const struct sim_disk *disk = &node->disk;
+    *ret_low = 0;
+    if (disk->keep_count == 0) {
+        return false;
+    }
+    sim_keep_restore_rows(world, node, core, &(struct sim_row_damage){0}, states);
     const char *mismatch = states ? gs_manifest_check_end(&core->keep.restored) : NULL;
-    if (mismatch != NULL) { /* also for a truncated log, where only `globalstate verify` uses the manifest */
+    if (mismatch != NULL) { /* also for a truncated log, where a start relies on the attested root */
         sim_fail(world, "keep: node %u: %s", node->index, mismatch);
     }
-    *ret_low = newest->low;
+    *ret_low = disk->keeps[disk->keep_count - 1]->low;
     return true;
 }
 

@@ -2,6 +2,7 @@
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/items.h"
+#include "tests/simulation/rows.h"
 #include "tests/simulation/standbys.h"
 #include "tests/simulation/verdicts.h"
 
@@ -147,6 +148,7 @@ void sim_node_start(struct sim_world *world, struct sim_node *node) {
         if (whole != NULL) {
             recover_log(world, node, whole, 0, true);
             sim_keep_check(world, node, core, whole);
+            sim_rows_check(world, node, whole);
             gs_core_free(whole);
         }
     }

@@ -121,6 +121,27 @@ static bool flip(struct sim_world *world, struct gs_cell *cell) {
     return done;
 }
 
+/* The aggregate loses the events in the second half of the log, as if it had been loaded from an outdated row. */
+static bool outdate(struct sim_world *world, const struct sim_node *node, struct gs_cell *cell) {
+    struct sim_event event = {0};
+    struct making making = {.event = &event, .aggregate = gs_aggregate_new(NULL)};
+    gs_buffer_append(&event.bytes, cell->entry.key.bytes, cell->entry.key.length);
+    for (uint32_t i = 0; i < node->disk.count / 2; i++) {
+        apply_record(world, &node->disk.records[i], &making);
+    }
+    gs_buffer_close(&event.bytes);
+    if (making.version == 0 || making.version == cell->version ||
+        gs_aggregate_exists(making.aggregate) != gs_aggregate_exists(cell->aggregate)) {
+        gs_aggregate_free(making.aggregate);
+        return false;
+    }
+    gs_aggregate_free(cell->aggregate);
+    cell->aggregate = making.aggregate;
+    cell->version = making.version;
+    cell->updated = making.updated;
+    return true;
+}
+
 /* Asks a node's jobs; the answer's text is the caller's. */
 static char *ask(struct sim_world *world, struct sim_node *node, const struct gs_sync_request *request,
                  struct gs_sync_result *ret_result) {
@@ -136,7 +157,7 @@ static char *ask(struct sim_world *world, struct sim_node *node, const struct gs
     *ret_result = command->result.sync;
     if (command->error != 0) {
         sim_fail(world, "verify: a sync job is answered with %s", gs_error_name(command->error));
-    } else {
+    } else if (!world->failed) {
         struct gs_buffer json = {0};
         gs_render_result(command, &json);
         gs_buffer_byte(&json, '\0');
@@ -172,6 +193,42 @@ static void expect(struct sim_world *world, const char *text, const char *part) 
     }
 }
 
+static void request_repair(struct sim_world *world, struct sim_node *asker, const struct sim_node *damaged,
+                           const struct gs_cell *cell, bool is_outdated) {
+    char name[64];
+    snprintf(name, sizeof name, "\"aggregateId\":\"%.*s\"", (int)gs_cell_id(cell).length,
+             (const char *)gs_cell_id(cell).bytes);
+    char *text = run(world, asker, sim_chance(&world->rng, 50) ? GS_SYNC_VERIFY : GS_SYNC_FULL);
+    expect(world, text, name);
+    expect(world, text, "\"aggregatesDiffering\":1");
+    expect(world, text, asker == damaged ? "\"fault\":\"local\"" : "\"fault\":\"remote\"");
+    expect(world, text, is_outdated ? "\"path\":\"" : "\"path\":\"/");
+    expect(world, text, "\"aggregatesRepaired\":1");
+    free(text);
+}
+
+static void await_periodic_repair(struct sim_world *world, const struct sim_node *damaged) {
+    const uint64_t until = world->now_ms + JOB_MS_MAX;
+    while (!world->failed && damaged->core->stats.verify_repaired == 0) {
+        sim_run_for(world, JOB_LOOK_EVERY_MS);
+        if (world->now_ms > until) {
+            sim_fail(world, "verify: no periodic comparison repairs node %u", damaged->index);
+        }
+    }
+}
+
+/* They could repair a state before a requested job does. */
+static void end_periodic_comparisons(struct sim_world *world) {
+    const uint64_t until = world->now_ms + GS_COMPARE_IDLE_MS;
+    for (uint32_t i = 0; i < world->plan.nodes; i++) {
+        struct gs_core *core = world->nodes[i].core;
+        core->config.verify_interval_ms = 0;
+        while (!world->failed && core->jobs.active > 0 && world->now_ms < until) {
+            sim_run_for(world, JOB_LOOK_EVERY_MS);
+        }
+    }
+}
+
 void sim_check_repair(struct sim_world *world) {
     struct sim_node *damaged = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
     struct sim_node *asker = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
@@ -179,14 +236,17 @@ void sim_check_repair(struct sim_world *world) {
     while (cell != NULL && sim_is_internal(gs_cell_type(cell))) {
         cell = (struct gs_cell *)gs_table_next(&damaged->core->cells.table, &cell->entry);
     }
-    char name[64];
     if (cell == NULL || !sim_all_linked(world)) {
         return;
+    }
+    if (sim_chance(&world->rng, 60)) {
+        end_periodic_comparisons(world);
     }
     char *text = run(world, asker, GS_SYNC_VERIFY);
     expect(world, text, "\"converged\":true");
     free(text);
-    if (world->failed || !flip(world, cell)) {
+    const bool is_outdated = !world->failed && sim_chance(&world->rng, 50) && outdate(world, damaged, cell);
+    if (world->failed || (!is_outdated && !flip(world, cell))) {
         return;
     }
     gs_cell_account(damaged->core, cell);                                        /* its size is not the damage, … */
@@ -195,19 +255,13 @@ void sim_check_repair(struct sim_world *world) {
     world->flipped = true;
     sim_judged(world, SIM_CHECK_REPAIR);
     damaged->core->digest.looked[0].changes = damaged->core->digest.changes; /* as if all had been written long ago */
+    damaged->core->digest.looked[1].changes = damaged->core->digest.changes;
     damaged->core->digest.scrubbed_mono_ms = 0;
-    snprintf(name, sizeof name, "\"aggregateId\":\"%.*s\"", (int)gs_cell_id(cell).length,
-             (const char *)gs_cell_id(cell).bytes);
-    text = run(world, asker, GS_SYNC_VERIFY);
-    expect(world, text, name);
-    expect(world, text, "\"aggregatesDiffering\":1");
-    expect(world, text, asker == damaged ? "\"fault\":\"local\"" : "\"fault\":\"remote\"");
-    expect(world, text, "\"path\":\"/");
-    expect(world, text, "\"aggregatesRepaired\":0");
-    free(text);
-    text = run(world, asker, GS_SYNC_FULL);
-    expect(world, text, "\"aggregatesRepaired\":1");
-    free(text);
+    if (damaged->core->config.verify_interval_ms > 0) {
+        await_periodic_repair(world, damaged);
+    } else {
+        request_repair(world, asker, damaged, cell, is_outdated);
+    }
     text = run(world, asker, GS_SYNC_VERIFY);
     expect(world, text, "\"status\":\"completed\"");
     expect(world, text, "\"converged\":true");

@@ -14,6 +14,7 @@
 #define GS_NODE_CORE_COLD_H
 
 #include "node/base/evict.h"
+#include "node/core/cold/lost.h"
 #include "node/model/command.h"
 #include "node/model/keep.h"
 
@@ -50,6 +51,7 @@ struct gs_cold {
     bool is_pressed;         /* there is no room, and what may not leave yet is to be kept soon */
     uint64_t again_mono_ms;  /* 0, or when to look again for who may leave */
     uint64_t retry_mono_ms;  /* 0, or when those who wait look again although nothing has come */
+    struct gs_lost lost;
 };
 
 /* True if nothing ever leaves: there is no way back. */

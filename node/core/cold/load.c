@@ -68,6 +68,7 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_cold_step(struct gs_core *core, struct gs_update *update) {
+    gs_lost_step(core, update);
     gs_cold_make_room(core);
     return core->cold.wanted_count > 0 ? hand_out(core, update) : 0;
 }
@@ -123,6 +124,7 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
     bool is_rebuilt = false;
     const struct gs_core_load load = describe(cell);
     int error = core->config.fetch(core->config.fetch_context, &load, &state, &is_rebuilt);
+    gs_lost_note(core, cell, error);
     error = error != 0 ? error : warm(core, cell, gs_slice_make(state.bytes, state.length), is_rebuilt, 3);
     core->stats.cold_fetched++;
     gs_buffer_close(&state);
@@ -295,6 +297,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
         }
         if (error != 0) {
             core->stats.cold_failed++;
+            gs_lost_note(core, cell, item->error);
             cell->unreadable = error != GS_ESTORE && error != GS_EOVERLOADED;
             fail_waits(core, cell, error, update);
             cold->retry_mono_ms = core->mono_ms + RETRY_MS;

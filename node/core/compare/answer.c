@@ -228,9 +228,7 @@ int gs_answer_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
         keep_state(c, slot->item, event->rebuilt.state);
     }
     if (slot->use == GS_REBUILD_MEND) {
-        enum gs_mended mended = event->rebuilt.error != 0
-                                    ? GS_MENDED_FAILED
-                                    : gs_mend(core, name, event->rebuilt.version, event->rebuilt.state, update);
+        enum gs_mended mended = gs_mend(core, slot, event, update);
         c->answer.mended[slot->item] = (uint8_t)mended;
         if (mended == GS_MENDED_BUSY && c->retries++ < GS_MEND_RETRIES) {
             return gs_compares_rebuild(core, c, GS_REBUILD_MEND, slot->item, name, update);

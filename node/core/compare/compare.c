@@ -189,6 +189,7 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
     int error = gs_update_rebuild(update, &rebuild);
+    slot->stored_group = core->log.stored_group;
     slot->number = error == 0 ? rebuild.number : 0;
     return error;
 }

@@ -88,7 +88,8 @@ enum gs_rebuild_use {
 struct gs_rebuild_slot {
     uint64_t number; /* 0: free */
     enum gs_rebuild_use use;
-    uint64_t comparison; /* its id */
+    uint64_t comparison;   /* its id */
+    uint64_t stored_group; /* when it was requested: the result has the events of all groups up to this one */
     uint32_t item;
     bool again, waits; /* damage_wait.c: it has failed once for damage; it waits for that to be healed */
     char name[GS_CORE_NAME_MAX + 1];
@@ -135,8 +136,8 @@ int gs_compares_rebuild(struct gs_core *core, struct gs_comparison *comparison, 
 const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const struct gs_comparison *comparison,
                                                 const struct gs_digest_leaf *leaf);
 
-/* mend.c: replaces what memory has of `name` by `state`, if it differs. */
-enum gs_mended gs_mend(struct gs_core *core, struct gs_slice name, uint64_t version, struct gs_slice state,
+/* mend.c: replaces the slot's aggregate with the result of its rebuild (GS_CORE_REBUILT), if they differ. */
+enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot, const struct gs_core_event *event,
                        struct gs_update *update);
 /* "type/id" as two parts; false if it is not that. */
 bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id);

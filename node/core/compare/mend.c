@@ -43,20 +43,24 @@ static int compare(const struct gs_core *core, const struct gs_cell *cell, const
     return error;
 }
 
-enum gs_mended gs_mend(struct gs_core *core, struct gs_slice name, uint64_t version, struct gs_slice state,
+enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot, const struct gs_core_event *event,
                        struct gs_update *update) {
+    const struct gs_slice name = gs_slice_make(slot->name, strlen(slot->name));
+    const struct gs_slice state = event->rebuilt.state;
+    const uint64_t version = event->rebuilt.version;
     struct gs_slice type, id;
     struct gs_aggregate *aggregate = NULL;
     struct gs_cell *cell = NULL;
     bool equal = false;
-    if (!gs_name_split(name, &type, &id)) {
+    if (event->rebuilt.error != 0 || !gs_name_split(name, &type, &id)) {
         return GS_MENDED_FAILED;
     }
     cell = gs_cell_find(core, type, id);
     if (cell != NULL && cell->erased) {
         return GS_MENDED_WAS_RIGHT;
     }
-    if (cell != NULL && (cell->version != version || cell->last_group > core->log.stored_group)) {
+    /* A state that lacks old events may also have new ones, so a lower version does not show that it has no more. */
+    if (cell != NULL && (cell->version > version || cell->last_group > slot->stored_group)) {
         return GS_MENDED_BUSY; /* what was read of the log is not all that memory has */
     }
     if (cell == NULL && version == 0) {
@@ -75,7 +79,10 @@ enum gs_mended gs_mend(struct gs_core *core, struct gs_slice name, uint64_t vers
         return GS_MENDED_WAS_RIGHT;
     }
     core->stats.verify_repaired++;
+    cell->updated = event->rebuilt.updated;
     int error = gs_cell_replace(core, cell, aggregate, version, update);
+    gs_keep_flush(core);
+    gs_held_revalidate(core);
     error = error != 0 ? error : gs_update_repaired(update, name);
     return error == 0 ? GS_MENDED_REPAIRED : GS_MENDED_FAILED;
 }

@@ -509,9 +509,7 @@ static int mended_ours(struct gs_core *core, struct gs_comparison *c, const stru
                        const struct gs_core_event *event, struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     struct gs_slice name = gs_slice_make(slot->name, strlen(slot->name));
-    enum gs_mended mended = event->rebuilt.error != 0
-                                ? GS_MENDED_FAILED
-                                : gs_mend(core, name, event->rebuilt.version, event->rebuilt.state, update);
+    enum gs_mended mended = gs_mend(core, slot, event, update);
     if (mended == GS_MENDED_BUSY && verify->retries++ < GS_MEND_RETRIES) {
         return gs_compares_rebuild(core, c, GS_REBUILD_MEND, slot->item, name, update);
     }

@@ -55,6 +55,7 @@ static int ask_again(struct gs_core *core, struct gs_update *update) {
 int gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     gs_jobs_scanned(core, event->healed.records, event->healed.left, event->healed.refused);
     core->damage.failed = event->healed.left > 0 || event->healed.refused;
+    gs_lost_scanned(core, !core->damage.failed && event->healed.records == 0);
     core->damage.failed_mono_ms = core->mono_ms;
     return core->damage.waiting > 0 ? ask_again(core, update) : 0;
 }

@@ -27,8 +27,8 @@ static int begin_compare(struct gs_core *core, const struct gs_job *job, struct 
     bool again = peer->stage == GS_SYNC_COMPARE;
     struct gs_verify *verify = again ? &peer->recheck : &peer->found;
     const bool exchanged = job->mode == GS_SYNC_DELTA || job->mode == GS_SYNC_BOOTSTRAP;
-    verify->drill = !exchanged && !again;
-    verify->mend = job->mode == GS_SYNC_FULL;
+    verify->drill = !exchanged && (!again || job->type_count > 0); /* the roots also cover other types */
+    verify->mend = !exchanged;
     verify->types = job->types;
     verify->type_count = job->type_count;
     peer->stage = again ? GS_SYNC_RECHECK : GS_SYNC_COMPARE;
@@ -159,6 +159,9 @@ static int compare(struct gs_core *core, const struct gs_job *job, struct gs_syn
                    const struct gs_peer_state *link, struct gs_update *update) {
     const struct gs_verify *verify = peer->stage == GS_SYNC_RECHECK ? &peer->recheck : &peer->found;
     if (verify->phase == GS_VERIFY_FAILED) {
+        if (verify->want_count + verify->missing_count > GS_VERIFY_DIFFERING_MAX) {
+            gs_divergence_set(&core->jobs.divergence, peer->region, true);
+        }
         return fail_peer(core, peer, verify->reason);
     }
     if (verify->phase != GS_VERIFY_DONE) {
@@ -168,8 +171,11 @@ static int compare(struct gs_core *core, const struct gs_job *job, struct gs_syn
     if (job->mode == GS_SYNC_BOOTSTRAP && peer->converged && core->base.position > 0) {
         memcpy(core->jobs.history_of, peer->region, sizeof core->jobs.history_of);
     }
-    if (peer->stage == GS_SYNC_COMPARE && !peer->converged && job->mode == GS_SYNC_FULL) {
+    if (peer->stage == GS_SYNC_COMPARE && !peer->converged && verify->mend) {
         return begin_compare(core, job, peer, link, update);
+    }
+    if (peer->converged ? verify->equal || job->type_count == 0 : peer->found.differing > 0) {
+        gs_divergence_set(&core->jobs.divergence, peer->region, !peer->converged);
     }
     if (peer->converged && !job->scheduled && count_missing(core, peer, link) > 0) {
         peer->converged = false;
@@ -241,8 +247,7 @@ static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job,
     case GS_SYNC_COMPARE:
         return before > 0                                                     ? 90 + 9 * found / 100
                : job->mode == GS_SYNC_DELTA || job->mode == GS_SYNC_BOOTSTRAP ? 70 + 29 * found / 100
-               : job->mode == GS_SYNC_FULL                                    ? 80 * found / 100
-                                                                              : found;
+                                                                              : 80 * found / 100;
     case GS_SYNC_BEHIND:
         return peer->behind.total > 0 ? (uint32_t)(99 * peer->behind.shown / peer->behind.total) : 0;
     case GS_SYNC_RECHECK:

@@ -286,7 +286,7 @@ static void settle(struct gs_core *core, struct gs_job *job) {
 static int close_job(struct gs_core *core, struct gs_job *job) {
     bool quiet = job->scheduled && job->status == GS_SYNC_COMPLETED;
     for (uint32_t i = 0; i < job->peer_count; i++) {
-        quiet = quiet && job->peers[i].converged;
+        quiet = quiet && job->peers[i].converged && job->peers[i].found.differing == 0;
     }
     job->quiet = quiet;
     gs_job_write(core, job, &job->json);

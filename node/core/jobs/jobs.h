@@ -18,6 +18,7 @@
 #ifndef GS_NODE_CORE_JOBS_H
 #define GS_NODE_CORE_JOBS_H
 
+#include "node/core/compare/divergence.h"
 #include "node/core/compare/verify.h"
 #include "node/core/snapshot/behind.h"
 #include "node/model/commands/sync.h"
@@ -110,6 +111,7 @@ struct gs_jobs {
     uint32_t count;
     uint32_t active; /* queued or running */
     uint64_t next_verify_mono_ms;
+    struct gs_divergence divergence;
     uint64_t rate;                           /* the least of those that run; 0: none has one */
     char history_of[GS_REGION_NAME_MAX + 1]; /* a bootstrap from there is over: what was before comes next; "" */
 };

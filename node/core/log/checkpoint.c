@@ -345,6 +345,24 @@ const char *gs_checkpoint_mismatch(const struct gs_core *core) {
     return core->base.position == 0 ? gs_manifest_check_end(&core->keep.restored) : NULL;
 }
 
+bool gs_checkpoint_lacks_keys(const struct gs_core *core) {
+    return gs_manifest_lacks_entries(&core->keep.restored, GS_KEEP_IDEMPOTENCY);
+}
+
+bool gs_checkpoint_is_verifiable(const struct gs_core *core) {
+    return core->keep.restored.has_manifest || core->base.attested;
+}
+
+uint64_t gs_checkpoint_census(const struct gs_core *core) {
+    uint64_t sum = 0;
+    for (const struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;
+         entry = gs_table_next(&core->cells.table, entry)) {
+        const struct gs_cell *cell = (const struct gs_cell *)entry;
+        sum += gs_census_term(gs_cell_type(cell), gs_cell_id(cell), cell->version);
+    }
+    return sum;
+}
+
 int gs_checkpoint_verify(struct gs_core *core) {
     if (gs_checkpoint_mismatch(core) != NULL) {
         return GS_ECORRUPT;

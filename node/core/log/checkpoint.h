@@ -16,8 +16,15 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
 int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *states, uint32_t count);
 
 /* Once all rows are read: a static message if they do not match the manifest, and otherwise NULL. A truncated log
- * cannot rebuild the checkpoint, so there the attested root alone decides whether the node starts. */
+ * cannot rebuild the checkpoint, so there the attested root alone decides whether the states are valid. */
 const char *gs_checkpoint_mismatch(const struct gs_core *core);
+/* Once all rows are read: true if idempotency keys are missing, which the attested root does not cover. */
+bool gs_checkpoint_lacks_keys(const struct gs_core *core);
+/* True if the checkpoint has a manifest or an attested root. Otherwise, a missing or outdated row can only be detected
+ * by comparing gs_checkpoint_census with the log. */
+bool gs_checkpoint_is_verifiable(const struct gs_core *core);
+/* The sum of gs_census_term over all aggregates. */
+uint64_t gs_checkpoint_census(const struct gs_core *core);
 /* Before each replayed record and after the last: checks the manifest, and the attested root if the replay is at the
  * checkpoint's position. GS_ECORRUPT, GS_ENOMEM. */
 int gs_checkpoint_verify(struct gs_core *core);

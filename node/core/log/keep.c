@@ -85,9 +85,9 @@ static struct gs_cell *first_behind(const struct gs_core *core) {
 
 static bool is_late(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    return first != NULL &&
-           (core->cold.is_pressed || core->keep.changes - first->warm->behind_changes >= behind_max(core) ||
-            core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+    return first != NULL && (core->cold.is_pressed || first->warm->behind_changes < core->keep.flush_changes ||
+                             core->keep.changes - first->warm->behind_changes >= behind_max(core) ||
+                             core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
 }
 
 /* How many states go into the next keep. */

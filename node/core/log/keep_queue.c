@@ -20,6 +20,10 @@ void gs_keep_touch(struct gs_core *core, struct gs_cell *cell) {
     core->keep.behind_newest = cell;
 }
 
+void gs_keep_flush(struct gs_core *core) {
+    core->keep.flush_changes = core->keep.changes + 1;
+}
+
 uint64_t gs_keep_slack(const struct gs_core *core) {
     const struct gs_keep_policy *policy = &core->config.keep;
     uint64_t slack = core->keep.rate * GS_KEEP_BUSY_SECONDS;

@@ -20,6 +20,7 @@ struct gs_keep_undo {
 struct gs_keeping {
     uint64_t checkpoint_position;  /* the log position of the checkpoint that the start loaded */
     uint64_t changes;              /* counts all changes applied to aggregates */
+    uint64_t flush_changes;        /* changes with a lower count are due at once */
     struct gs_cell *behind_oldest; /* the queue of cells that have changed since their checkpoint */
     struct gs_cell *behind_newest;
     struct gs_cell *far[GS_KEEP_STATES]; /* cells with many events since their checkpoint */
@@ -48,6 +49,8 @@ void gs_keep_policy_fill(struct gs_keep_policy *policy);
 uint64_t gs_keep_slack(const struct gs_core *core);
 /* An event was applied to the cell. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
+/* Makes checkpoints due until they include all changes so far. A repair needs this, because no replay repeats it. */
+void gs_keep_flush(struct gs_core *core);
 /* The cell is as the group that was just sealed leaves it: should it be kept for those who look back? */
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell);
 /* Adds a keep to the update if one is due and nothing is open. */

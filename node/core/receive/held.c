@@ -236,8 +236,15 @@ static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
            gs_closing_takes(core, &head) == GS_EENDED;
 }
 
+void gs_held_revalidate(struct gs_core *core) {
+    for (struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
+        held->must_revalidate = held->reason == GS_EOVERCLAIM || held->reason == GS_EOVERSPENT;
+    }
+}
+
 int gs_held_start(struct gs_core *core) {
     int error = 0;
+    gs_held_revalidate(core);
     for (struct gs_held **link = &core->quarantine.oldest; *link != NULL && error == 0;) {
         if ((*link)->reason == GS_EENDED && !has_ended(core, *link)) {
             error = gs_held_remove(core, link); /* whoever has the batch sends it again */

@@ -26,6 +26,7 @@ struct gs_held {
     int reason;            /* GS_E… */
     uint64_t held_ms;      /* wall clock, when it was first met */
     uint64_t rights_moves; /* of the core, when it was last tried */
+    bool must_revalidate;  /* the states that it was validated against may have been repaired since */
     size_t length;
     uint8_t record[];
 };
@@ -53,6 +54,9 @@ bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
 /* Applies what is due or released, forgets what is there already. */
 int gs_held_retry(struct gs_core *core);
 int gs_held_tick(struct gs_core *core, struct gs_update *update);
+/* States were repaired or rebuilt, so the next tick validates the batches again that were rejected because of a state.
+ */
+void gs_held_revalidate(struct gs_core *core);
 bool gs_held_releasable(int reason);
 /* True if it may be that a newer version can read the batch. */
 bool gs_held_is_unreadable(int reason);

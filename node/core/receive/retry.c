@@ -6,6 +6,8 @@
 #include "node/core/receive/remote.h"
 #include "node/core/replica.h"
 
+#include <string.h>
+
 /* True if the first waiting batch of an origin may be applied now. This is asked after every batch that is applied, and
  * to parse one is to hash it: so what was missing last time is looked at first. */
 static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
@@ -77,12 +79,30 @@ static bool is_due(const struct gs_core *core, const struct gs_held *held) {
 /* True if another attempt may end otherwise than the last one. */
 static bool is_worth_trying(const struct gs_core *core, const struct gs_held *held) {
     struct gs_batch_head head;
-    if (is_due(core, held) || held->reason == GS_ECLOSING ||
+    if (held->must_revalidate || is_due(core, held) || held->reason == GS_ECLOSING ||
         (held->reason == GS_EOVERSPENT && held->rights_moves != core->quarantine.rights_moves)) {
         return true;
     }
     return core->quarantine.look_at_releases && gs_held_releasable(held->reason) &&
            gs_held_read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
+}
+
+/* True if the batch is invalid, and its region continues as a later incarnation whose log does not have it. Only a
+ * vector with that incarnation is certain to be newer than the batch. */
+static bool is_withdrawn(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_held *held) {
+    const bool is_invalid = held->reason == GS_EOVERCLAIM;
+    const struct gs_peer_state *author = is_invalid ? gs_members_link(core, &origin->key) : NULL;
+    if (author == NULL || gs_vector_seq(&author->told, &held->origin) >= held->first_seq) {
+        return false;
+    }
+    for (uint32_t i = 0; i < author->told.count; i++) {
+        const struct gs_origin_state *other = gs_registry_find(core, &author->told.heads[i].origin);
+        if (other != NULL && memcmp(&other->key, &origin->key, sizeof other->key) == 0 &&
+            memcmp(other->incarnation.bytes, origin->incarnation.bytes, GS_INCARNATION_SIZE) > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 int gs_held_retry(struct gs_core *core) {
@@ -92,11 +112,13 @@ int gs_held_retry(struct gs_core *core) {
     while (*link != NULL) {
         struct gs_held *held = *link;
         struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
-        bool gone = origin == NULL || origin->forked || !gs_held_is_next(core, held);
+        bool gone =
+            origin == NULL || origin->forked || !gs_held_is_next(core, held) || is_withdrawn(core, origin, held);
         int error = gone ? 0 : GS_EBUSY;
         if (!gone && is_worth_trying(core, held)) {
             error = gs_remote_apply_held(core, origin, held);
             held->rights_moves = error == GS_EGAP ? held->rights_moves : core->quarantine.rights_moves;
+            held->must_revalidate = held->must_revalidate && error == GS_EGAP;
             waits = waits || error == GS_EGAP;
             moved = moved || error == 0;
         }

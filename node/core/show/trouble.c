@@ -16,7 +16,14 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PEER_MS = 10000, VERSIONS_MS = 3000, BEHIND_MS = 15000, UNCONFIRMED_MS = 3000, CATCH_UP_MS = 3000 };
+enum {
+    PEER_MS = 10000,
+    VERSIONS_MS = 3000,
+    BEHIND_MS = 15000,
+    UNCONFIRMED_MS = 3000,
+    CATCH_UP_MS = 3000,
+    REJECTED_MS = 3000
+};
 
 struct list {
     const struct gs_core *core;
@@ -199,6 +206,51 @@ static void add_held(struct list *list) {
     }
 }
 
+/* A peer's vector names the origins of which it accepts nothing, but not the reason. */
+static void add_rejected(struct list *list, const struct gs_trust_entry *peer) {
+    const struct gs_core *core = list->core;
+    const struct gs_peer_state *link = core->mode.retired ? NULL : gs_members_link(core, &peer->key);
+    for (uint32_t i = 0; link != NULL && i < link->spared_count; i++) {
+        const struct gs_origin_state *origin = gs_registry_find(core, &link->spared[i].origin);
+        const bool is_rejected =
+            origin != NULL && !link->spared[i].forked && strcmp(origin->region, core->origins.self->region) == 0 &&
+            gs_vector_seq(&link->told, &origin->origin) < gs_vector_seq(&core->log.stored, &origin->origin);
+        struct gs_trouble *trouble = is_rejected ? add(list, "rejected", peer->region) : NULL;
+        if (trouble != NULL) {
+            trouble->patience_ms = REJECTED_MS;
+            DETAIL(trouble, "%s rejects a write of this region, so no later write of this region is replicated to it",
+                   peer->region);
+            REMEDY(trouble,
+                   "keep this region's store, and read the reason in GET /quarantine of %s; see docs/runbook.md, "
+                   "\"Peers reject a region's writes\"",
+                   peer->region);
+        }
+    }
+}
+
+static void add_differs(struct list *list, const struct gs_trust_entry *peer) {
+    const bool differs = gs_divergence_has(&list->core->jobs.divergence, peer->region);
+    struct gs_trouble *trouble = differs ? add(list, "differs", peer->region) : NULL;
+    if (trouble != NULL) {
+        DETAIL(trouble,
+               "this region and %s have different states for the same events, and the last comparison could not repair "
+               "them",
+               peer->region);
+        REMEDY(trouble,
+               "run globalstate sync --mode full --watch in both regions; see docs/runbook.md, \"Replicas differ\"");
+    }
+}
+
+static void add_lost_state(struct list *list) {
+    struct gs_trouble *trouble = list->core->cold.lost.cell != NULL ? add(list, "state_lost", "") : NULL;
+    if (trouble != NULL) {
+        DETAIL(trouble, "a checkpointed state is missing or damaged, and its history cannot rebuild it: requests for "
+                        "that aggregate fail");
+        REMEDY(trouble, "the node rebuilds all states if its log is complete or another region is connected; see "
+                        "docs/runbook.md, \"A checkpoint is damaged\"");
+    }
+}
+
 static void add_forks(struct list *list) {
     for (uint32_t i = 0; i < list->core->origins.count; i++) {
         const struct gs_origin_state *origin = list->core->origins.list[i];
@@ -266,6 +318,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_clock_doubt(&list);
     add_unconfirmed(&list);
     add_held(&list);
+    add_lost_state(&list);
     add_forks(&list);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
@@ -274,6 +327,8 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
             memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) != 0) {
             add_peer(&list, entry);
             add_version(&list, entry);
+            add_rejected(&list, entry);
+            add_differs(&list, entry);
         }
     }
     return list.count;

@@ -9,9 +9,9 @@ import { hue } from "./regions.js";
 
 /** @type {Record<string, [string, string]>} */
 const MODES = {
-  verify: ["Verify", "Compares the digest of each region's state with that of this region. No data is changed."],
+  verify: ["Verify", "Compares the digest of each region's state with that of this region. A region rebuilds an incorrect state from its own signed log."],
   delta: ["Replicate now", "Exchanges missing events immediately, without waiting for the next anti-entropy round."],
-  full: ["Repair", "Verifies, then each region rebuilds the aggregates that do not match its own signed log."],
+  full: ["Repair", "Verifies, and also replaces damaged records of this region's log with copies from other regions."],
   bootstrap: ["Snapshot load", ""], history: ["History verification", ""],
 };
 

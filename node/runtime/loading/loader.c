@@ -116,6 +116,12 @@ static bool is_named(const struct gs_core_load *load) {
     return memcmp(load->hash, none, sizeof none) != 0;
 }
 
+static bool is_indexed(struct gs_history_reader *reader, uint64_t position) {
+    uint64_t last = 0;
+    uint64_t indexed = 0;
+    return reader->methods->extent(reader, &last, &indexed) == 0 && indexed >= position;
+}
+
 /* From the log, as of the version that is wanted; the index may have to catch up first. */
 static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *load, struct gs_buffer *ret_state) {
     const struct gs_past past = {.reader = reader};
@@ -127,7 +133,10 @@ static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *
         error = gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, ret_state);
     }
     gs_past_state_close(&state);
-    return error == GS_ENOTFOUND ? GS_ESTORE : error;
+    if (error == GS_ENOTFOUND) {
+        return is_indexed(reader, load->position) ? GS_ECORRUPT : GS_ESTORE;
+    }
+    return error;
 }
 
 /* Readers say GS_EIO of a store that is away, too. */
@@ -148,15 +157,14 @@ static int read_state(struct gs_history_reader *reader, const struct gs_core_loa
     if (error != 0 && error != GS_ENOTFOUND && error != GS_ECORRUPT) {
         return error;
     }
-    bool is_damaged = error == GS_ECORRUPT;
+    const char *fault = error == GS_ECORRUPT ? "damaged" : "missing";
     *ret_is_rebuilt = true;
     ret_state->length = 0;
     error = rebuild(reader, load, ret_state);
-    if (is_damaged && error == 0) {
+    if (error == 0) {
         gs_log(GS_LOG_WARNING, "damage_forgotten",
-               "the checkpointed state of %.*s/%.*s was damaged and has been rebuilt from the log",
-               (int)load->type.length, (const char *)load->type.bytes, (int)load->id.length,
-               (const char *)load->id.bytes);
+               "the checkpointed state of %.*s/%.*s was %s and has been rebuilt from the log", (int)load->type.length,
+               (const char *)load->type.bytes, (int)load->id.length, (const char *)load->id.bytes, fault);
     }
     return error;
 }

@@ -70,7 +70,12 @@ static void on_heal_finished(void *context, uint32_t healed, uint32_t left, bool
         char cause[GS_PROBLEM_DETAIL_MAX];
         memcpy(cause, node->damage, sizeof cause);
         node->damage[0] = '\0';
-        if (healed == 0 || left > 0) {
+        if (healed == 0 && left == 0 && node->needs_snapshot) {
+            node->evacuator = gs_evacuator_new(node->store, node->transport);
+        }
+        if (node->evacuator != NULL) {
+            gs_node_drop_links(node); /* a peer sends its vector when a link begins */
+        } else if (healed == 0 || left > 0) {
             gs_node_fail(node, cause);
         } else {
             gs_node_reload(node);
@@ -90,6 +95,11 @@ static bool has_new_link(struct gs_node *node) {
 
 void gs_node_look_after_log(struct gs_node *node) {
     if (node->store == NULL || node->stopping) {
+        return;
+    }
+    if (node->evacuator != NULL && gs_evacuator_is_done(node->evacuator)) {
+        node->set_aside = true;
+        gs_node_reload(node);
         return;
     }
     if (node->heal_refused) {

@@ -21,6 +21,7 @@
 #include "node/runtime/loop/node.h"
 #include "node/runtime/loop/troubles.h"
 #include "node/runtime/recovery/last_run.h"
+#include "node/runtime/repair/evacuator.h"
 #include "node/runtime/repair/healer.h"
 #include "node/runtime/repair/rebuilder.h"
 #include "node/runtime/snapshot/stager.h"
@@ -48,6 +49,9 @@ struct gs_node {
     struct gs_remover *remover;
     struct gs_healer *healer;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
+    bool needs_snapshot;                /* there is no core, and only a snapshot can replace the damaged checkpoint */
+    struct gs_evacuator *evacuator;     /* owned; replicates the log before that, once it is found intact; or NULL */
+    bool has_lost_state;                /* the last core ended because it could not load a state */
     struct gs_stager *stager;
     struct {
         struct gs_note_place notes; /* its connection is owned; NULL without GS_STANDBY, as is `files` */

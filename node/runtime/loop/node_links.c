@@ -21,10 +21,14 @@ static void on_peer_up(void *context, uint64_t link_id, const gs_public_key *key
 }
 
 static void on_message(void *context, uint64_t link_id, struct gs_slice message) {
-    if (!gs_node_may_link(context)) {
+    struct gs_node *node = context;
+    if (!gs_node_may_link(node)) {
         return;
     }
-    gs_healer_message(((struct gs_node *)context)->healer, link_id, message, gs_mono_ms());
+    if (node->evacuator != NULL && node->store != NULL && !node->stopping) {
+        gs_evacuator_message(node->evacuator, link_id, message);
+    }
+    gs_healer_message(node->healer, link_id, message, gs_mono_ms());
     gs_node_step(context,
                  &(struct gs_core_event){.type = GS_CORE_MESSAGE, .peer = {.peer = link_id, .message = message}});
 }
@@ -35,6 +39,9 @@ static void on_peer_down(void *context, uint64_t link_id, int error) {
         if (node->links[i] == link_id) {
             node->links[i] = node->links[--node->link_count];
         }
+    }
+    if (node->evacuator != NULL) {
+        gs_evacuator_link_down(node->evacuator, link_id);
     }
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_PEER_DOWN,
                                                .peer = {.peer = link_id, .replaced = error == GS_EBUSY}});

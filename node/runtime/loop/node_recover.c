@@ -1,6 +1,7 @@
 /* Opens the store and recovers a core from it: at startup, and whenever the current core must be replaced. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/cold/lost.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
@@ -48,19 +49,21 @@ static int cut_log(struct gs_node *node, struct gs_store **store, struct gs_prob
 /* Others cannot help a log that is so far behind (node/core/snapshot/left_behind.c). Without a copy of it, it stays. */
 static int set_log_aside(struct gs_node *node, struct gs_store **store, struct gs_problem *problem) {
     char where[GS_STORE_ASIDE_MAX] = "";
-    int error = (*store)->methods->set_aside == NULL ? GS_EUNSUPPORTED : 0;
-    error = error != 0 ? error : gs_note_place_put(&node->shared.notes, "self", (struct gs_slice){0});
-    error = error != 0 ? error : (*store)->methods->set_aside(*store, gs_wall_ms(), where);
+    const char *cause = node->needs_snapshot ? "the log cannot rebuild the damaged checkpoint"
+                                             : "no region's log still has the events that this region is missing";
+    int error = gs_set_log_aside(*store, &node->shared.notes, where);
     if (error == 0) {
+        memset(&node->damaged, 0, sizeof node->damaged); /* the damage went with the old store */
+        (void)gs_history_pool_met_damage(gs_gateway_history(node->gateway));
         gs_log(GS_LOG_WARNING, "left_behind",
-               "no region's log still has the events that this region is missing, and another region has all of this "
-               "region's events; the local log was moved to %s, and the node is loading a snapshot",
-               where);
+               "%s, and another region has all of this region's events; the local log was moved to %s, and the node is "
+               "loading a snapshot",
+               cause, where);
     } else {
         gs_log(GS_LOG_ERROR, "left_behind",
-               "no region's log still has the events that this region is missing, and the local log could not be moved "
-               "aside (%s); move the store aside and start the node with an empty store",
-               (*store)->trouble[0] != '\0' ? (*store)->trouble : gs_error_message(error));
+               "%s, and the local log could not be moved aside (%s); move the store aside and start the node with an "
+               "empty store",
+               cause, (*store)->trouble[0] != '\0' ? (*store)->trouble : gs_error_message(error));
         node->config.core.sets_log_aside = false;
     }
     node->set_aside = false;
@@ -88,6 +91,62 @@ static void tell_unwitnessed(struct gs_node *node) {
                node->config.witness_directory, node->unwitnessed);
         node->unwitnessed = NULL;
     }
+}
+
+static bool can_load_snapshot(const struct gs_node *node) {
+    const struct gs_core_config *config = &node->config.core;
+    const struct gs_trust_entry *self = gs_trust_find_key(config->trust, &config->keys.public_key);
+    for (uint32_t i = 0; self != NULL && config->sets_log_aside && i < config->trust->count; i++) {
+        if (!config->trust->entries[i].revoked && strcmp(config->trust->entries[i].region, self->region) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void log_invalid_batch(const struct gs_head *first) {
+    char origin[2 * GS_ORIGIN_SIZE + 1];
+    sodium_bin2hex(origin, sizeof origin, first->origin.bytes, GS_ORIGIN_SIZE);
+    gs_log(GS_LOG_ERROR, "rejected",
+           "the log has a write that was built on a damaged state; run globalstate salvage --rejected %s:%llu as "
+           "described in docs/runbook.md, \"Peers reject a region's writes\"",
+           origin, (unsigned long long)first->seq);
+}
+
+/* Recovers a core, and sets `needs_snapshot`. The caller frees the core, also after an error. */
+static int recover_core(struct gs_node *node, struct gs_store *store, const struct gs_core_config *config,
+                        struct gs_core **core, struct gs_problem *problem) {
+    struct gs_recovery_report report = {0};
+    const struct gs_recovery_notes notes = {
+        .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
+    /* With a complete log, a recovery does not read the bytes of the states, and would miss the damage. */
+    int error = node->has_lost_state && store->log_base.position == 0 ? store->methods->forget_kept(store) : 0;
+    if (error != 0) {
+        return gs_problem_set(problem, error, NULL, "cannot discard the checkpoint: %s", store->trouble);
+    }
+    node->has_lost_state = false;
+    error = gs_recover_core(store, config, &notes, core, &report, problem);
+    /* Without seeds, a region may be the last one, and must be able to start with the states that it has. */
+    node->needs_snapshot =
+        (report.lacks_states || (report.lacks_keys && node->config.seed_count > 0)) && can_load_snapshot(node);
+    if (error == 0 && node->needs_snapshot) {
+        return gs_problem_set(problem, GS_ECORRUPT, NULL, "idempotency keys are missing from the checkpoint");
+    }
+    if (report.invalid.seq > 0) {
+        log_invalid_batch(&report.invalid);
+        gs_problem_set(problem, error, NULL,
+                       "a write in the log does not fit its state; see the log event \"rejected\"");
+    }
+    if (report.lacks_keys) {
+        gs_log(GS_LOG_ERROR, "idempotency_lost",
+               "idempotency keys are missing from the checkpoint, and the log is truncated; a retry of those requests "
+               "is applied again");
+    }
+    if (error == 0 && report.damage[0] != '\0') {
+        gs_log(GS_LOG_WARNING, "damage_forgotten",
+               "%s; the checkpoint was discarded, and all states were rebuilt from the log", report.damage);
+    }
+    return error;
 }
 
 /* Opens the store and makes a core from it. */
@@ -119,12 +178,10 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
     randombytes_buf(config.seed, sizeof config.seed);
     config.now_ms = gs_wall_ms();
     gs_node_read_evidence(node, &witness, &config);
-    struct gs_recovery_report report = {0};
-    const struct gs_recovery_notes notes = {
-        .visit = gs_node_visit_notes, .remember = gs_node_remember, .context = node};
+    node->needs_snapshot = false;
     error = store->damaged ? gs_problem_set(problem, GS_ECORRUPT, NULL, "the newest record of an origin is damaged")
                            : gs_loader_attach(node->loader, store);
-    error = error != 0 ? error : gs_recover_core(store, &config, &notes, &core, &report, problem);
+    error = error != 0 ? error : recover_core(node, store, &config, &core, problem);
     /* The next checkpoint drops the keys that the recovery has written to files. */
     error = error != 0 ? error : gs_node_push_requests(node, problem);
     if (error != 0) {
@@ -134,7 +191,8 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         char shown[GS_STORE_URL_SHOWN_MAX];
         gs_store_url_shown(node->config.database_url, shown);
         gs_problem_set(problem, error, "DATABASE_URL", "cannot recover from %s: %s", shown, cause.detail);
-        if (error != GS_ECORRUPT || node->config.seed_count == 0 || store->methods->heal == NULL) {
+        if (error != GS_ECORRUPT || (node->config.seed_count == 0 && !node->needs_snapshot) ||
+            store->methods->heal == NULL) {
             gs_loader_detach(node->loader);
             store->methods->close(store);
             return error;
@@ -143,10 +201,6 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         snprintf(node->damage, sizeof node->damage, "%s", problem->detail);
     }
     tell_unwitnessed(node);
-    if (report.damage[0] != '\0') {
-        gs_log(GS_LOG_WARNING, "damage_forgotten",
-               "%s; the checkpoint was discarded, and all states were rebuilt from the log", report.damage);
-    }
     snprintf(node->store_name, sizeof node->store_name, "%s", store->methods->name);
     node->core = core;
     *ret_store = store;
@@ -187,8 +241,8 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
         gs_book_keeper_begin(node->books, node->core);
         gs_stager_load(node->stager, node->core);
     } else {
-        gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching the damaged records from other regions before starting",
-               node->damage);
+        gs_log(GS_LOG_ERROR, "log_damaged", "%s; fetching %s from other regions before starting", node->damage,
+               node->needs_snapshot ? "the data" : "the damaged records");
         node->reloading = true;
         gs_node_heal(node);
     }
@@ -275,6 +329,8 @@ static void on_store_closed_for_reload(void *context) {
     struct gs_node *node = context;
     node->store_closing = false;
     gs_healer_reset(node->healer);
+    gs_evacuator_free(node->evacuator);
+    node->evacuator = NULL;
     if (node->closing > 0) {
         gs_node_part_closed(node);
     } else if (!node->stopping && (node->installed || node->set_aside)) {
@@ -289,6 +345,7 @@ static const char *why_reload(const struct gs_node *node) {
     return node->has_cut ? (node->cut.found ? "a disk that was presumed lost is in use again, and the events that only "
                                               "it has are being written again"
                                             : "a fork resolution removes part of the log")
+           : node->has_lost_state || node->evacuator != NULL ? "the checkpoint is damaged"
            : node->set_aside    ? "the other regions no longer retain the events that this region is missing"
            : node->installed    ? "a snapshot was installed"
            : node->core == NULL ? "the log was repaired"
@@ -298,6 +355,7 @@ static const char *why_reload(const struct gs_node *node) {
 /* The one road back from a failed commit: forget everything, and recover as at a start. A node that stops only forgets:
  * what the failed core holds must not be used any more. */
 void gs_node_reload(struct gs_node *node) {
+    node->has_lost_state = node->core != NULL && gs_lost_is_reloading(node->core);
     if (!node->stopping) {
         gs_log(GS_LOG_WARNING, "reload", "%s; recovering from %s", why_reload(node),
                node->installed && node->successor != NULL ? "memory" : "the store");

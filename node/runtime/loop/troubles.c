@@ -42,7 +42,14 @@ static struct gs_trouble *add(struct looking *looking, const char *code, const c
 }
 
 static void add_store(struct looking *looking, const struct gs_node_status *status) {
-    if (!status->store_ok) {
+    if (looking->node->needs_snapshot) {
+        struct gs_trouble *trouble = add(looking, "state_lost", "");
+        trouble->unready = true;
+        DETAIL(trouble,
+               "the states cannot be recovered from the checkpoint and the truncated log: reads and writes fail");
+        REMEDY(trouble, "the node loads a snapshot once the connected regions have all of its events; if that does not "
+                        "happen, see docs/runbook.md, \"A checkpoint is damaged\"");
+    } else if (!status->store_ok) {
         struct gs_trouble *trouble = add(looking, "store_away", "");
         trouble->unready = true;
         DETAIL(trouble, "the store is not writable: reads continue, and writes are rejected");

@@ -1,5 +1,8 @@
 #include "node/runtime/recovery/cut_log.h"
 
+#include "node/base/clock.h"
+#include "node/core/snapshot/left_behind.h"
+
 #include <string.h>
 
 /* Well below GS_NOTES_BYTES_MAX, with the largest record behind it. */
@@ -21,6 +24,7 @@ struct cutting {
     uint32_t kept_count;
     struct pile piles[2]; /* others', ours */
     struct gs_cut_report *report;
+    char *aside; /* receives the name of a truncated log that is set aside; NULL: such a log is an error */
 };
 
 static int write_note(struct cutting *cutting, bool ours) {
@@ -90,6 +94,9 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
         cutting->after = position - 1;
         cutting->reaches = follows_point(cutting, record);
     }
+    if (!cutting->reaches) {
+        return GS_EUNSUPPORTED;
+    }
     if (fate != GS_CUT_KEEPS) {
         error = keep_decision(cutting, record);
         return error != 0 ? error : put_away(cutting, fate == GS_CUT_OURS, record);
@@ -99,16 +106,33 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
     return cutting->kept.failed;
 }
 
+int gs_set_log_aside(struct gs_store *store, const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]) {
+    int error = store->methods->set_aside == NULL ? GS_EUNSUPPORTED : 0;
+    error = error != 0 ? error : gs_note_place_put(notes, "self", (struct gs_slice){0});
+    error = error != 0 ? error : gs_note_place_put(notes, GS_NOTE_STALE, gs_slice_make("\1", 1));
+    return error != 0 ? error : store->methods->set_aside(store, gs_wall_ms(), ret_where);
+}
+
+static void close_cutting(struct cutting *cutting) {
+    gs_cut_close(&cutting->walk);
+    gs_buffer_close(&cutting->kept);
+    gs_buffer_close(&cutting->piles[0].records);
+    gs_buffer_close(&cutting->piles[1].records);
+}
+
 static int carry_out(struct cutting *cutting, struct gs_store *store) {
     int error = store->methods->replay(store, on_record, cutting);
     if (error != 0 || cutting->report->first == 0) {
         return error;
     }
-    if (!cutting->reaches || store->log_base.position > 0) {
+    if (store->log_base.position > 0 && cutting->aside == NULL) {
         return GS_EUNSUPPORTED;
     }
     error = write_note(cutting, false);
     error = error != 0 ? error : write_note(cutting, true);
+    if (error == 0 && store->log_base.position > 0) {
+        return gs_set_log_aside(store, cutting->notes, cutting->aside);
+    }
     error = error != 0 ? error : gs_note_place_put(cutting->notes, "self", (struct gs_slice){0});
     return error != 0
                ? error
@@ -126,10 +150,7 @@ int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const 
     }
     gs_cut_begin(&cutting.walk, cut, &config->keys.public_key, self->region);
     int error = carry_out(&cutting, store);
-    gs_cut_close(&cutting.walk);
-    gs_buffer_close(&cutting.kept);
-    gs_buffer_close(&cutting.piles[0].records);
-    gs_buffer_close(&cutting.piles[1].records);
+    close_cutting(&cutting);
     if (error == GS_EUNSUPPORTED) {
         return gs_problem_set(problem, error, NULL,
                               "the log begins after the point where the forked histories diverge; restart this region "
@@ -138,4 +159,57 @@ int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const 
     return error == 0
                ? 0
                : gs_problem_set(problem, error, NULL, "the log cannot be truncated: %s", gs_error_message(error));
+}
+
+struct withdrawal {
+    struct gs_cut_walk walk;
+    const struct gs_trust *trust;
+    const char *region; /* of the first batch */
+    struct gs_cut_report *report;
+};
+
+static int check_withdrawn(void *context, uint64_t position, struct gs_slice bytes) {
+    struct withdrawal *withdrawal = context;
+    const struct gs_cut *cut = &withdrawal->walk.cut;
+    enum gs_cut_fate fate = GS_CUT_KEEPS;
+    struct gs_record record;
+    struct gs_batch_head head;
+    int error = gs_cut_next(&withdrawal->walk, bytes, &fate);
+    if (error != 0 || fate == GS_CUT_KEEPS) {
+        return error;
+    }
+    error = gs_record_parse(bytes, &record);
+    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    const struct gs_trust_entry *author =
+        error == 0 ? gs_trust_find_origin(withdrawal->trust, &head.origin, &head.incarnation) : NULL;
+    if (author == NULL) {
+        return error != 0 ? error : GS_EUNTRUSTED;
+    }
+    withdrawal->report->ours++;
+    if (withdrawal->region != NULL) {
+        return strcmp(author->region, withdrawal->region) == 0 ? 0 : GS_EINVAL;
+    }
+    withdrawal->region = author->region;
+    withdrawal->report->first = position;
+    return head.first_seq == cut->seq + 1 ? 0 : GS_ENOTFOUND;
+}
+
+int gs_withdraw_batches(struct gs_store *store, const struct gs_note_place *notes, const struct gs_trust *trust,
+                        const struct gs_head *first, struct gs_cut_report *ret_report,
+                        char ret_where[GS_STORE_ASIDE_MAX]) {
+    const struct gs_cut cut = {.origin = first->origin, .seq = first->seq - 1, .found = true};
+    struct withdrawal withdrawal = {.walk = {.cut = cut}, .trust = trust, .report = ret_report};
+    *ret_report = (struct gs_cut_report){0};
+    int error = store->methods->replay(store, check_withdrawn, &withdrawal);
+    gs_cut_close(&withdrawal.walk);
+    error = error == 0 && ret_report->first <= store->log_base.position ? GS_ENOTFOUND : error;
+    if (error != 0 || notes == NULL) {
+        return error;
+    }
+    struct cutting cutting = {.walk = {.cut = cut}, .notes = notes, .report = ret_report};
+    cutting.aside = ret_where;
+    *ret_report = (struct gs_cut_report){0};
+    error = carry_out(&cutting, store);
+    close_cutting(&cutting);
+    return error;
 }

@@ -20,4 +20,16 @@ struct gs_cut_report {
 int gs_cut_log(struct gs_store *store, const struct gs_note_place *notes, const struct gs_cut *cut,
                const struct gs_core_config *config, struct gs_cut_report *ret_report, struct gs_problem *problem);
 
+/* Empties the store as gs_store_methods.set_aside does. The next core is a new incarnation, and accepts no writes until
+ * it has caught up with a peer. GS_EUNSUPPORTED if the engine cannot do that. */
+int gs_set_log_aside(struct gs_store *store, const struct gs_note_place *notes, char ret_where[GS_STORE_ASIDE_MAX]);
+
+/* Removes the batch that begins at `first`, and all batches that depend on it, so that the next core writes their
+ * events again. No peer may have applied them. A truncated log is set aside instead, and `ret_where` names the copy. If
+ * `notes` is NULL, the batches are only checked and counted. GS_ENOTFOUND if no batch begins there; GS_EINVAL if the
+ * log shows that another region has applied it; otherwise as gs_cut_log. */
+int gs_withdraw_batches(struct gs_store *store, const struct gs_note_place *notes, const struct gs_trust *trust,
+                        const struct gs_head *first, struct gs_cut_report *ret_report,
+                        char ret_where[GS_STORE_ASIDE_MAX]);
+
 #endif

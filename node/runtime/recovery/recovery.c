@@ -3,8 +3,10 @@
 #include "node/base/clock.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/recover.h"
 #include "node/core/snapshot/giving.h"
 #include "node/runtime/health/notify.h"
+#include "node/runtime/recovery/census.h"
 #include "node/runtime/recovery/gains_reader.h"
 #include "node/runtime/recovery/kept_reader.h"
 #include "node/runtime/snapshot/stage.h"
@@ -142,8 +144,8 @@ static int name_damage(const struct recovery *recovery, int error, struct gs_pro
 /* Where records are gone, the kept states are the only copy here. */
 static int name_loss(const struct gs_store *store, const struct gs_problem *damage, struct gs_problem *problem) {
     return gs_problem_set(problem, GS_ECORRUPT, NULL,
-                          "%s, and the log begins after record %llu. Move the store aside and start empty: the node "
-                          "loads a snapshot from another region (data that only this store had is lost)",
+                          "%s, and the log begins after record %llu, so only a snapshot from another region or a "
+                          "backup can repair the store",
                           damage->detail[0] != '\0' ? damage->detail : "the checkpointed states do not match the log",
                           (unsigned long long)store->log_base.position);
 }
@@ -151,6 +153,14 @@ static int name_loss(const struct gs_store *store, const struct gs_problem *dama
 /* Whether an error says that what was kept is of no use, rather than that nothing can be read. */
 static bool is_damage(int error) {
     return error == GS_ECORRUPT || error == GS_EVERSION || error == GS_EFORMAT || error == GS_ETOOBIG;
+}
+
+static int verify(struct recovery *recovery, struct gs_store *store) {
+    const int error = gs_checkpoint_verify(recovery->core);
+    if (error != 0 || !recovery->report->used_kept || gs_checkpoint_is_verifiable(recovery->core)) {
+        return error;
+    }
+    return gs_census_check(store, gs_checkpoint_census(recovery->core), beat, recovery);
 }
 
 static int recover_once(struct gs_store *store, const struct gs_core_config *config,
@@ -165,8 +175,9 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         ret_report->used_kept = kept == 0;
         error = kept == GS_ENOTFOUND ? 0 : kept;
         error = error == 0 ? replay(&recovery, store) : error;
-        error = error == 0 ? gs_checkpoint_verify(recovery.core) : error;
+        error = error == 0 ? verify(&recovery, store) : error;
         if (error != 0 && is_damage(error) && store->log_base.position > 0) {
+            ret_report->lacks_states = true;
             error = name_loss(store, &damage, problem);
         } else if (error != 0 && is_damage(error) && kept != GS_ENOTFOUND) {
             snprintf(ret_report->damage, sizeof ret_report->damage, "%s",
@@ -175,8 +186,11 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
             ret_report->records = 0;
             gs_core_free(recovery.core);
             error = begin(&recovery, notes, problem);
-            error = error == 0 ? store->methods->forget_kept(store) : error;
             error = error == 0 ? replay(&recovery, store) : error;
+            error = error == 0 ? store->methods->forget_kept(store) : error;
+        }
+        if (error == GS_ECORRUPT && !ret_report->lacks_states) {
+            ret_report->invalid = gs_core_invalid_batch(recovery.core);
         }
     }
     error = error == 0 ? gs_gains_read(store, recovery.core, beat, &recovery) : error;
@@ -184,6 +198,7 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         gs_core_free(recovery.core);
         return problem->code != 0 ? error : name_damage(&recovery, error, problem);
     }
+    ret_report->lacks_keys = gs_checkpoint_lacks_keys(recovery.core);
     ret_report->last_position = recovery.at > recovery.low ? recovery.at : recovery.low;
     *ret_core = recovery.core;
     return 0;

@@ -10,6 +10,9 @@
 struct gs_recovery_report {
     bool used_kept;         /* the start did not begin at the first record */
     char damage[240];       /* what of the kept states was damaged and is forgotten; empty: nothing */
+    bool lacks_states;      /* the recovery failed, and the log is truncated, so it cannot rebuild the states */
+    bool lacks_keys;        /* it succeeded without some idempotency keys, for the same reason */
+    struct gs_head invalid; /* after a failed replay of the whole log: gs_core_invalid_batch */
     uint64_t records;       /* replayed */
     uint64_t last_position; /* of the log */
 };

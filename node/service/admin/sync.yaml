@@ -37,9 +37,10 @@
 
       - `delta` exchanges missing events with each region immediately and then compares digests.
       - `verify` compares the digest trees of both regions for the events that both have. It reports each aggregate and
-        field that differs, and which region's state does not match its own history. It changes nothing.
-      - `full` runs `verify`, makes each region rebuild its incorrect aggregates from its own signed log, and compares
-        again. A repair never copies state from another region.
+        field that differs, and which region's state does not match its own history. Each region then rebuilds its
+        incorrect aggregates from its own signed log, and the job compares again. A repair never copies state from
+        another region.
+      - `full` runs `verify`, and also replaces damaged records of this region's log with copies from other regions.
 
       If a job with the same mode and scope is already running, the request returns that job. With `dryRun`, the job
       changes nothing and estimates the required work in `plan`.

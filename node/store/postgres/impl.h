@@ -39,7 +39,8 @@ enum {
 };
 
 struct gs_pg_checkpoint {
-    uint64_t low, position; /* as in gs_keep */
+    uint64_t low, position;             /* as in gs_keep */
+    uint8_t hash[GS_LOG_CHECKSUM_SIZE]; /* of the row; successive checkpoints may have equal positions */
 };
 
 struct gs_postgres {
@@ -53,6 +54,7 @@ struct gs_postgres {
     struct gs_chain chain;
     uint64_t next_position;
     struct gs_pg_checkpoint checkpoint; /* the last that this store wrote; zero if none, or if it was deleted */
+    struct gs_pg_checkpoint attempted;  /* the last that it sent, which may have committed without a response */
     struct gs_pg_witness witness;
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
@@ -166,6 +168,7 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
 int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
                     struct gs_problem *problem);
 int gs_postgres_forget_kept(struct gs_store *store);
+int gs_postgres_read_census(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum);
 /* The first row: version, position, updated, hash, state, a column named body, and, last, its pieces if it has any.
  * GS_ECORRUPT, GS_ENOMEM.
  */

@@ -4,6 +4,7 @@
  * A keep commits as durably as an append. The node outlives a crash or failover of the server, and its next keep builds
  * on this one: if this one were lost, the next start would skip the events of its states.
  */
+#include "node/model/manifest.h"
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/index/patch.h"
@@ -44,14 +45,19 @@ static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct 
     return error;
 }
 
-static int send_checkpoint(struct gs_pg_link *link, const struct gs_keep *keep) {
+static struct gs_pg_checkpoint identify(const struct gs_keep *keep) {
     const uint64_t numbers[] = {keep->low, keep->position};
+    struct gs_pg_checkpoint checkpoint = {.low = keep->low, .position = keep->position};
+    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, slice_of(&keep->core), checkpoint.hash);
+    return checkpoint;
+}
+
+static int send_checkpoint(struct gs_pg_link *link, const struct gs_keep *keep) {
+    const struct gs_pg_checkpoint checkpoint = identify(keep);
     struct gs_pg_parameters set = {.count = 0};
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, slice_of(&keep->core), hash);
     gs_pg_add_number(&set, keep->low);
     gs_pg_add_number(&set, keep->position);
-    gs_pg_add_bytes(&set, hash, sizeof hash);
+    gs_pg_add_bytes(&set, checkpoint.hash, sizeof checkpoint.hash);
     add_slice(&set, slice_of(&keep->core));
     return gs_pg_link_send(link, "checkpoint", &set);
 }
@@ -119,6 +125,7 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
     }
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0) {
+        postgres->attempted = identify(keep);
         error = gs_pg_send_keep(link, &store->log_base, keep);
         GS_FAILPOINT("keep.commit");
     }
@@ -126,14 +133,17 @@ int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep) {
         error = gs_pg_link_sync(link);
     }
     if (error == 0 && keep->core.length > 0) {
-        postgres->checkpoint = (struct gs_pg_checkpoint){.low = keep->low, .position = keep->position};
+        postgres->checkpoint = postgres->attempted;
     }
     return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
 }
 
 static int read_checkpoint(void *context, const PGresult *row) {
-    *(struct gs_pg_checkpoint *)context =
-        (struct gs_pg_checkpoint){.low = gs_pg_number(row, 0, 0), .position = gs_pg_number(row, 0, 1)};
+    struct gs_pg_checkpoint *found = context;
+    *found = (struct gs_pg_checkpoint){.low = gs_pg_number(row, 0, 0), .position = gs_pg_number(row, 0, 1)};
+    if (PQgetlength(row, 0, 2) == sizeof found->hash) {
+        memcpy(found->hash, PQgetvalue(row, 0, 2), sizeof found->hash);
+    }
     return 0;
 }
 
@@ -145,8 +155,10 @@ int gs_pg_check_checkpoint(struct gs_postgres *postgres) {
         return 0;
     }
     int error = gs_pg_each_row(&postgres->link, "kept_checkpoint", read_checkpoint, &found, &count);
-    if (error == 0 && (found.position < acknowledged->position ||
-                       (found.position == acknowledged->position && found.low < acknowledged->low))) {
+    if (error == 0 && memcmp(&found, &postgres->attempted, sizeof found) == 0) {
+        postgres->checkpoint = found;
+    }
+    if (error == 0 && found.position <= acknowledged->position && memcmp(&found, acknowledged, sizeof found) != 0) {
         (void)snprintf(postgres->link.trouble, sizeof postgres->link.trouble,
                        "the store went back: it has lost the checkpoint that it acknowledged at record %llu",
                        (unsigned long long)acknowledged->position);
@@ -385,4 +397,28 @@ int gs_postgres_forget_kept(struct gs_store *store) {
         error = gs_pg_link_command(&postgres->link, sql);
     }
     return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
+}
+
+struct census {
+    uint64_t position, sum;
+};
+
+static int add_to_census(void *context, const PGresult *row) {
+    struct census *census = context;
+    census->sum += gs_census_term(value_of(row, 0), value_of(row, 1), gs_pg_number(row, 0, 2));
+    census->position = gs_pg_number(row, 0, 3);
+    return 0;
+}
+
+int gs_postgres_read_census(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    struct census census = {0};
+    uint64_t count = 0;
+    if (gs_pg_connect(postgres, NULL) != 0 ||
+        gs_pg_each_row(&postgres->link, "census", add_to_census, &census, &count) != 0) {
+        return gs_pg_trouble(postgres, GS_ESTORE);
+    }
+    *ret_position = census.position;
+    *ret_sum = census.sum;
+    return 0;
 }

@@ -159,6 +159,7 @@ static const struct {
      "WITH lists AS (DELETE FROM event_versions WHERE position = ANY($1::bigint[])) "
      "DELETE FROM delta_log WHERE position = ANY($1::bigint[])",
      GS_PG_WRITER},
+    {"census", "SELECT type, id, version, position FROM aggregates, projection", GS_PG_WRITER},
     {"kept_checkpoint", "SELECT low, position, hash, core FROM checkpoints", GS_PG_WRITER | GS_PG_READER},
     {"kept_entries", "SELECT journal, last, first, hash, entries FROM kept_entries ORDER BY journal, last",
      GS_PG_WRITER | GS_PG_READER},

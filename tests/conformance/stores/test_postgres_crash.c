@@ -150,6 +150,28 @@ static void test_store_went_back(void **state) {
     assert_int_equal(append_next(fixture, &author), GS_EIO);
 }
 
+static int keep_at_first_record(struct store_fixture *fixture, uint8_t content) {
+    const struct gs_keep keep = {
+        .low = 1, .position = 1, .core = {.bytes = &content, .length = 1}, .journals = {{.first = 1}, {.first = 1}}};
+    return fixture->store->methods->keep(fixture->store, &keep);
+}
+
+/* Checkpoints have equal positions if one commit has changed more states than fit into a checkpoint. */
+static void test_lost_checkpoint_with_equal_positions(void **state) {
+    struct store_fixture *fixture = *state;
+    struct test_author author;
+    test_author_init(&author, 1);
+    assert_int_equal(append_next(fixture, &author), 0);
+    assert_int_equal(keep_at_first_record(fixture, 1), 0);
+    sql(fixture, "CREATE TABLE earlier AS SELECT * FROM global_state.checkpoints");
+    assert_int_equal(keep_at_first_record(fixture, 2), 0);
+    sql(fixture, END_SESSIONS);
+    assert_int_equal(append_next(fixture, &author), 0);
+    sql(fixture, "DELETE FROM global_state.checkpoints; INSERT INTO global_state.checkpoints SELECT * FROM earlier");
+    sql(fixture, END_SESSIONS);
+    assert_int_equal(append_next(fixture, &author), GS_EWENTBACK);
+}
+
 /* While this node's session was gone, another one took the store; also when it has left again after writing. */
 static void test_taken_over(void **state) {
     struct store_fixture *fixture = *state;
@@ -255,6 +277,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_session_ends_in_commit, setup, teardown),
         cmocka_unit_test_setup_teardown(test_refused_by_the_server, setup, teardown),
         cmocka_unit_test_setup_teardown(test_commit_found, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_lost_checkpoint_with_equal_positions, setup, teardown),
         cmocka_unit_test_setup_teardown(test_store_went_back, setup, teardown),
         cmocka_unit_test_setup_teardown(test_taken_over, setup, teardown),
         cmocka_unit_test_setup_teardown(test_kill_in_the_middle, setup, teardown),

@@ -89,6 +89,7 @@ class ReleasedData(unittest.TestCase):
                     "global_state.projection", "us-east") == [["t"]])
                 for node in cluster:
                     self.assertEqual(node.stop(signal.SIGTERM), 0)
+                    self.assertNotIn("the checkpoint was discarded", node.log())
                 self.check_store(cluster, cluster["us-east"], server.url("us-east"))
                 self.check_store(cluster, cluster["eu-west"],
                                  f"sqlite:{cluster['eu-west'].directory}/data/globalstate.db")

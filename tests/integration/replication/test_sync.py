@@ -196,45 +196,46 @@ class Sync(unittest.TestCase):
 
     def kept(self, node):
         database = sqlite3.connect(os.path.join(node.directory, "data", "globalstate.db"))
-        found = database.execute("SELECT max(version) FROM aggregate_states WHERE id = 'hot'").fetchone()[0]
+        found = database.execute("SELECT state FROM aggregate_states WHERE id = 'hot' ORDER BY version").fetchall()
         database.close()
-        return found
+        return found and b"wooden sword" in found[-1][0]
+
+    def damage(self, node):
+        wait_for("the correct state is in the checkpoint", lambda: self.kept(node))
+        node.stop()
+        self.edit_state(node)
+        node.start()
+        self.cluster.wait_linked()
+        self.cluster.wait_converged()  # vectors say that all is well
+        self.assertEqual(node.state("player/hot")["hand"], "golden sword")
 
     def test_edited_state_is_found_and_repaired(self):
         damaged, asker = self.cluster[US], self.cluster[EU]
         self.write(asker, 700)
         self.cluster.wait_converged()
-        wait_for("a state is kept", lambda: self.kept(damaged))
-        damaged.stop()
-        self.edit_state(damaged)
-        damaged.start()
-        self.cluster.wait_linked()
-        self.cluster.wait_converged()  # vectors say that all is well
-        self.assertEqual(damaged.state("player/hot")["hand"], "golden sword")
+        self.damage(damaged)
         found = self.sync(asker, mode="verify")
-        self.assertFalse(found["converged"], found)
+        self.assertTrue(found["converged"], found)
         peers = {peer["region"]: peer for peer in found["peers"]}
-        self.assertTrue(peers[AP]["converged"])
         difference, = peers[US]["differences"]
         self.assertEqual({name: difference[name] for name in ("aggregateType", "aggregateId", "fault", "repaired")},
-                         {"aggregateType": "player", "aggregateId": "hot", "fault": "remote", "repaired": False})
+                         {"aggregateType": "player", "aggregateId": "hot", "fault": "remote", "repaired": True})
         self.assertEqual(difference["fields"],
                          [{"path": "/hand", "local": "wooden sword", "remote": "golden sword"}])
-        own = self.sync(damaged, mode="verify", regions=[AP])  # the damaged one finds itself at fault
-        self.assertEqual(own["peers"][0]["differences"][0]["fault"], "local")
-        self.assertEqual(damaged.state("player/hot")["hand"], "golden sword")
-        out, _ = self.cli(asker, "--watch", status=1)
-        self.assertIn("NOT CONVERGED", out)
-        self.assertRegex(out, "/hand  local .wooden sword.  remote .golden sword.")
-        mended = self.sync(asker, mode="full")
-        self.assertTrue(mended["converged"], mended)
-        peers = {peer["region"]: peer for peer in mended["peers"]}
         self.assertEqual((peers[US]["aggregatesRepaired"], peers[AP]["aggregatesRepaired"]), (1, 0))
         self.assertEqual(damaged.state("player/hot")["hand"], "wooden sword")
         wait_for("the node's log says so", lambda: "player/hot in memory did not match the log" in damaged.log())
         audit = damaged.call("GET", "/audit?subject=globalstate").json["entries"]
         self.assertEqual([(e["action"], e["target"]) for e in audit], [("repair", "/state/player/hot")])
         self.assertEqual(damaged.status()["counters"]["aggregatesRepaired"], 1)
+        self.damage(damaged)
+        own = self.sync(damaged, mode="full", regions=[AP])  # the damaged one finds itself at fault
+        self.assertEqual(own["peers"][0]["differences"][0]["fault"], "local")
+        self.damage(damaged)
+        out, _ = self.cli(asker, "--watch", "--mode", "delta", status=1)
+        self.assertIn("NOT CONVERGED", out)
+        out, _ = self.cli(asker, "--watch", status=0)
+        self.assertRegex(out, "/hand  local .wooden sword.  remote .golden sword.")
 
     def test_lost_peer_and_restart(self):
         self.write(self.cluster[EU], 40)

@@ -1,0 +1,83 @@
+#include "node/cli/salvage_rejected.h"
+
+#include "node/base/system/terminal.h"
+#include "node/cli/command_line.h"
+#include "node/runtime/recovery/cut_log.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+bool gs_rejected_parse(const char *text, struct gs_head *ret_first) {
+    struct gs_head first = {0};
+    const char *end = NULL;
+    size_t length = 0;
+    if (sodium_hex2bin(first.origin.bytes, GS_ORIGIN_SIZE, text, strlen(text), NULL, &length, &end) != 0 ||
+        length != GS_ORIGIN_SIZE || *end != ':' || end[1 + strspn(end + 1, "0123456789")] != '\0') {
+        return false;
+    }
+    first.seq = strtoull(end + 1, NULL, 10);
+    if (first.seq > 0) {
+        *ret_first = first;
+    }
+    return first.seq > 0;
+}
+
+/* A region with standbys has its notes in the database. `*ret_shared` stays NULL for any other region. */
+static int open_shared(struct gs_store *store, const char *url, struct gs_shared **ret_shared) {
+    struct gs_store_witness witness;
+    bool is_shared = false;
+    const int error =
+        store->methods->read_witness != NULL ? store->methods->read_witness(store, &is_shared, &witness) : 0;
+    return error == 0 && is_shared ? gs_shared_open(url, GS_SHARED_WRITER, ret_shared) : error;
+}
+
+static int print_result(const struct gs_cut_report *report, bool is_truncated, const char *aside, bool yes) {
+    gs_print("%" PRIu64 " batches are affected; the first is record %" PRIu64 ".\n", report->ours, report->first);
+    if (!yes) {
+        gs_print("Nothing was changed. If no other region has applied the first batch, copy the store and run this "
+                 "command with --yes.\n");
+    } else {
+        gs_print("Done: the node will start as a new incarnation, and write their events again.\n");
+    }
+    if (is_truncated) {
+        gs_print("The log is truncated, so the node will replace it with a snapshot from another region.\n");
+    }
+    if (aside[0] != '\0') {
+        gs_print("The log was moved to %s.\n", aside);
+    }
+    return yes ? 0 : 1;
+}
+
+int gs_salvage_rejected(struct gs_store *store, const char *url, const char *data_dir, const struct gs_trust *trust,
+                        const struct gs_head *first, bool yes) {
+    char directory[PATH_MAX];
+    char aside[GS_STORE_ASIDE_MAX] = "";
+    struct gs_note_place notes = {.directory = directory};
+    struct gs_cut_report report = {0};
+    const bool is_truncated = store->log_base.position > 0;
+    if (is_truncated && trust->count < 2) {
+        return gs_cli_fail("salvage", "the log is truncated, and there is no other region to load a snapshot from");
+    }
+    const int length = snprintf(directory, sizeof directory, "%s/notes", data_dir);
+    int error = length < 0 || (size_t)length >= sizeof directory ? GS_ETOOBIG : open_shared(store, url, &notes.shared);
+    if (error == 0 && notes.shared == NULL && access(directory, W_OK) != 0) { /* the node would not find the events */
+        return gs_cli_fail("salvage", "%s is missing or not writable: --data-dir must be the node's GS_DATA_DIR",
+                           directory);
+    }
+    error = error != 0 ? error : gs_withdraw_batches(store, yes ? &notes : NULL, trust, first, &report, aside);
+    gs_shared_close(notes.shared);
+    if (error == GS_EINVAL) {
+        return gs_cli_fail("salvage", "another region has applied that batch, so its events must not be written again");
+    }
+    if (error != 0) {
+        return gs_cli_fail("salvage", "%s",
+                           error == GS_ENOTFOUND ? "no batch of the log begins with that origin and sequence number"
+                                                 : gs_error_message(error));
+    }
+    return print_result(&report, is_truncated, aside, yes);
+}

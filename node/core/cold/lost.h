@@ -1,0 +1,30 @@
+/* Handles an evicted state that is *lost*: its row is missing or damaged, and its history cannot rebuild it.
+ *
+ * The core first has the log scanned, because a repaired record may be all that the load needs. If the log is intact,
+ * the core requests a reload, whose recovery rebuilds all states from the log or from a peer. With a truncated log and
+ * no suitable peer, that recovery could not finish, so the core keeps serving the other aggregates. */
+#ifndef GS_NODE_CORE_COLD_LOST_H
+#define GS_NODE_CORE_COLD_LOST_H
+
+#include <stdbool.h>
+
+struct gs_cell;
+struct gs_core;
+struct gs_update;
+
+enum gs_lost_stage { GS_LOST_FOUND, GS_LOST_SCANNING, GS_LOST_CONFIRMED, GS_LOST_RELOADING };
+
+struct gs_lost {
+    const struct gs_cell *cell; /* borrowed; the first lost state, or NULL */
+    enum gs_lost_stage stage;
+};
+
+/* Reports the result of a load. Errors that do not indicate damage are ignored. */
+void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error);
+/* A scan of the log has ended. `is_intact`: it found no damaged record. */
+void gs_lost_scanned(struct gs_core *core, bool is_intact);
+void gs_lost_step(struct gs_core *core, struct gs_update *update);
+/* True if the core starts no more commits, and is replaced when none is in flight. */
+bool gs_lost_is_reloading(const struct gs_core *core);
+
+#endif

@@ -1,0 +1,274 @@
+"""Regions repair damaged derived state from their log or from a peer, and lose no acknowledged write.
+
+usage: test_repair.py GLOBALSTATE
+"""
+import contextlib
+import hashlib
+import os
+import sqlite3
+import struct
+import sys
+import unittest
+
+from support.cluster import Cluster, assert_equal_digests, wait_for
+from support.postgres import Postgres
+
+PROGRAM = sys.argv.pop(1)
+EU, US = "eu-west", "us-east"
+GAIN = {"op": "increment", "path": "/gold", "by": 1}
+LOSE_ADA = "DELETE FROM aggregate_states WHERE id = 'ada'"
+MANIFEST_BYTES = 42
+
+
+def get(node, path):
+    with contextlib.suppress(OSError, EOFError):
+        return node.call("GET", path).json
+    return {}
+
+
+def problems(node):
+    return {problem["code"] for problem in get(node, "/health").get("problems", [])}
+
+
+def gain(node, name, key):
+    response = node.patch("player/" + name, GAIN, headers={"Idempotency-Key": f"{name}-{key}"})
+    assert response.status in (200, 201), response
+
+
+def row_hash(person, head, body):
+    return hashlib.blake2b(head + b"\0" + body, digest_size=16, person=person).digest()
+
+
+class Repair(unittest.TestCase):
+    def begin(self, on_postgres=False, truncated=False, regions=(EU, US), **settings):
+        """ada and bob have 2 gold, and are not in the memory of eu-west. The table `earlier` has ada with 1 gold."""
+        self.server = None
+        if on_postgres:
+            self.server = Postgres()
+            self.addCleanup(self.server.close)
+        retention = "*=1s" if truncated else None
+        self.cluster = Cluster(PROGRAM, regions=regions, start=False, GS_RETENTION=retention)
+        self.addCleanup(self.cluster.close)
+        self.eu, self.us = self.cluster[EU], self.cluster.nodes.get(US)
+        self.data = os.path.join(self.eu.directory, "data")
+        self.url = self.server.create(EU) if on_postgres else f"sqlite:{self.data}/globalstate.db"
+        self.eu.extra.update(settings, DATABASE_URL=self.url)
+        self.cluster.start()
+        self.cluster.wait_linked()
+        for key in (1, 2):
+            gain(self.eu, "ada", key)
+            gain(self.eu, "bob", key)
+            last = self.checkpoint()
+            self.sql("CREATE TABLE IF NOT EXISTS earlier AS SELECT * FROM aggregate_states WHERE id = 'ada'")
+        if truncated and self.us:
+            self.cluster.wait_converged()
+            gain(self.us, "eve", 1)  # acknowledges the events of eu-west
+        if truncated:
+            wait_for("the truncation", lambda: not self.sql(f"SELECT 1 FROM delta_log WHERE position <= {last}"), 60)
+        self.restart()
+
+    def restart(self):
+        self.eu.stop()
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(self.data + "/notes/warm.note")
+        self.eu.start()
+
+    def checkpoint(self):
+        """A start checkpoints what it has replayed."""
+        last = self.sql("SELECT max(position) FROM delta_log")[0][0]
+        self.restart()
+        wait_for("the checkpoint", lambda: self.sql(f"SELECT 1 FROM checkpoints WHERE low >= {last}"), 90)
+        return last
+
+    def sql(self, text):
+        if self.server:
+            return self.server.query("SET search_path = global_state; " + text, EU)
+        with contextlib.closing(sqlite3.connect(self.data + "/globalstate.db", timeout=30)) as database, database:
+            return [database.execute(statement).fetchall() for statement in text.split(";")][-1]
+
+    def read_bytes(self, column, table):
+        expression = f"encode({column}, 'hex')" if self.server else f"hex({column})"
+        return bytes.fromhex(self.sql(f"SELECT {expression} FROM {table}")[0][0])
+
+    def literal(self, value):
+        return f"decode('{value.hex()}', 'hex')" if self.server else f"x'{value.hex()}'"
+
+    def remove_manifest(self):
+        """Leaves the checkpoint as release 0.3 wrote it."""
+        core = self.read_bytes("core", "checkpoints")
+        core = core[MANIFEST_BYTES:] if core[0] == 0xc4 else core
+        head = struct.pack(">QQ", *map(int, self.sql("SELECT low, position FROM checkpoints")[0]))
+        digest = row_hash(b"gs-keep-core-v1", head, core)
+        self.sql(f"UPDATE checkpoints SET core = {self.literal(core)}, hash = {self.literal(digest)}")
+
+    def forge_ada(self):
+        """Gives ada her earlier state under a valid hash, which no check of the row can detect."""
+        state, where = self.read_bytes("state", "earlier"), "WHERE id = 'ada' AND version = 2"
+        numbers = map(int, self.sql(f"SELECT version, position, updated FROM aggregate_states {where}")[0])
+        digest = row_hash(b"gs-state-row-v1", b"player/ada\0" + struct.pack(">QQQ", *numbers), state)
+        self.sql(f"UPDATE aggregate_states SET state = {self.literal(state)}, hash = {self.literal(digest)} {where}")
+
+    def wait_problem(self, node, code):
+        wait_for(lambda: f"{code}: {node.log()[-2000:]}", lambda: code in problems(node), 60)
+
+    def wait_gold(self, **gold):
+        def seen():
+            return [{name: get(node, "/state/player/" + name).get("state", {}).get("gold") for name in gold}
+                    for node in self.cluster]
+        wait_for(lambda: f"{gold}, not {seen()}: {self.eu.log()[-3000:]}",
+                 lambda: all(each == gold for each in seen()), 60)
+        wait_for(lambda: f"no problems: {[problems(node) for node in self.cluster]}",
+                 lambda: all(node.ready() and not problems(node) - {"disk_low"} for node in self.cluster), 60)
+
+    def assert_repaired(self, ada, bob):
+        """The region has all writes, recognizes a retry, and replicates a new write."""
+        self.wait_gold(ada=ada, bob=bob)
+        gain(self.eu, "ada", 1)
+        gain(self.eu, "ada", "last")
+        self.wait_gold(ada=ada + 1, bob=bob)
+        assert_equal_digests(*self.cluster)
+
+    def test_rows_are_damaged_while_the_node_runs(self):
+        self.begin()
+        self.sql("DELETE FROM aggregate_states WHERE type = 'player'; "
+                 "INSERT INTO aggregate_states SELECT * FROM earlier")
+        gain(self.eu, "ada", 3)
+        gain(self.us, "bob", 3)
+        self.assert_repaired(ada=3, bob=3)
+        self.assertEqual(self.eu.log().count("was missing and has been rebuilt"), 2)
+
+    def test_the_history_index_has_lost_the_aggregate_too(self):
+        self.begin(on_postgres=True)
+        wait_for("the index", lambda: self.sql("SELECT 1 FROM aggregates WHERE id = 'ada' AND version = 2"))
+        self.sql("DELETE FROM event_store; UPDATE aggregate_states SET state = 'x' WHERE id = 'ada'")
+        self.assert_repaired(ada=2, bob=2)
+        self.assertEqual(self.eu.log().count("the checkpoint is damaged; recovering"), 1)
+
+    def check_without_manifest(self, **options):
+        self.begin(regions=(EU,), **options)
+        outdated = LOSE_ADA + "; INSERT INTO aggregate_states SELECT * FROM earlier"
+        for discarded, damage in enumerate(("SELECT 1", LOSE_ADA, outdated)):
+            self.checkpoint()
+            self.eu.stop()
+            self.remove_manifest()
+            self.sql(damage)
+            if not discarded:  # a scan of the log would stumble over this
+                self.sql("UPDATE delta_log SET first_seq = first_seq + 1000 WHERE position = 1")
+            self.eu.start()
+            self.assertEqual(self.eu.state("player/ada"), {"gold": 2})
+            self.assertEqual(self.eu.log().count("the checkpoint was discarded"), discarded)
+            self.sql("UPDATE delta_log SET first_seq = 1 WHERE position = 1")
+
+    def test_checkpoint_without_manifest(self):
+        self.check_without_manifest()
+
+    def test_checkpoint_without_manifest_on_postgres(self):
+        self.check_without_manifest(on_postgres=True)
+
+    def check_truncated(self, damage, **options):
+        self.begin(truncated=True, **options)
+        self.us.stop()
+        gain(self.eu, "bob", 3)  # only the damaged store has this write
+        self.eu.stop()
+        self.sql(damage)
+        self.eu.start(wait=False)
+        self.wait_problem(self.eu, "state_lost")
+        self.assertFalse(self.eu.ready())
+        self.assertEqual(self.eu.patch("player/ada", GAIN).status, 503)
+        self.us.start(wait=False)
+        self.assert_repaired(ada=2, bob=3)
+        self.assertEqual(self.eu.log().count("the local log was moved to"), 1)
+
+    def test_truncated_log_and_lost_state(self):
+        self.check_truncated(LOSE_ADA)
+
+    def test_truncated_log_and_lost_idempotency_keys(self):
+        self.check_truncated("DELETE FROM kept_entries", on_postgres=True)
+
+    def test_a_single_region_reports_lost_idempotency_keys(self):
+        self.begin(truncated=True, regions=(EU,))
+        self.sql("DELETE FROM kept_entries")
+        self.restart()
+        wait_for("the report", lambda: "idempotency_lost" in self.eu.log())
+        self.wait_gold(ada=2, bob=2)
+
+    def test_truncated_log_and_a_state_lost_while_the_node_runs(self):
+        self.begin(truncated=True)
+        self.us.stop()
+        self.sql(LOSE_ADA)
+        self.assertGreaterEqual(self.eu.patch("player/ada", GAIN).status, 500)
+        self.wait_problem(self.eu, "state_lost")
+        gain(self.eu, "bob", 3)
+        self.us.start(wait=False)
+        self.assert_repaired(ada=2, bob=3)
+
+    def test_periodic_comparison_repairs_and_releases_a_peers_write(self):
+        self.begin()
+        self.cluster.wait_converged()
+        self.forge_ada()
+        self.restart()
+        self.us.write("player/ada", {"op": "unset", "path": "/gold"}, GAIN)
+        self.wait_problem(self.eu, "held")
+        self.eu.extra["GS_VERIFY_INTERVAL"] = "1000"
+        self.restart()
+        self.wait_gold(ada=1)
+        self.assertEqual(self.eu.metric("gs_verify_repaired_total"), 1)
+
+    def test_an_unrepaired_difference_is_a_health_condition(self):
+        self.begin(on_postgres=True, GS_VERIFY_INTERVAL="1000")
+        wait_for("the index", lambda: self.sql("SELECT 1 FROM aggregates WHERE id = 'ada' AND version = 2"))
+        self.eu.stop()
+        self.forge_ada()
+        self.sql("CREATE TABLE saved AS SELECT * FROM event_store; DELETE FROM event_store")
+        self.eu.start()
+        self.wait_problem(self.eu, "differs")
+        self.sql("INSERT INTO event_store SELECT * FROM saved")
+        self.wait_gold(ada=2)
+        forged = self.read_bytes("state", "earlier")
+        wait_for("the checkpoint, before the 30 s after which any change gets one",
+                 lambda: self.read_bytes("state", "aggregate_states WHERE id = 'ada'") != forged, 15)
+        self.eu.extra["GS_VERIFY_INTERVAL"] = None
+        self.restart()
+        self.assertEqual(self.eu.state("player/ada"), {"gold": 2})
+
+    def write_on_a_wrong_state(self, **options):
+        self.begin(**options)
+        self.forge_ada()
+        gain(self.eu, "ada", 3)
+        gain(self.eu, "bob", 3)
+        gain(self.us, "bob", 4)
+        self.wait_problem(self.eu, "rejected")
+        held, = get(self.us, "/quarantine")["items"]
+        self.assertEqual(held["reason"], "claims")
+        self.eu.stop()
+        return f"{held['origin']}:{held['firstSeq']}"
+
+    def run_salvage(self, *arguments):
+        done = self.cluster.run("salvage", "--store", self.url, "--data-dir", self.data, "--trust",
+                                self.cluster.trust_file, "--rejected", *arguments)
+        return f"{done.returncode} {done.stdout} {done.stderr}"
+
+    def salvage(self, batch):
+        self.assertRegex(self.run_salvage(batch + "x", "--yes"), "^2 .*ORIGIN:SEQ")
+        self.assertRegex(self.run_salvage(batch + "000", "--yes"), "^1 .*no batch")
+        self.assertRegex(self.run_salvage(batch), "(?s)^1 .*Nothing was changed")
+        self.assertRegex(self.run_salvage(batch, "--yes"), "(?s)^0 .*Done")
+        self.eu.start()
+        self.assert_repaired(ada=3, bob=4)
+        self.assertEqual(get(self.us, "/quarantine")["items"], [])
+
+    def test_rejected_writes_are_written_again(self):
+        batch = self.write_on_a_wrong_state()
+        self.assertRegex(self.run_salvage(batch.split(":")[0] + ":1", "--yes"), "^1 .*another region has applied")
+        self.sql("DELETE FROM checkpoints")
+        self.eu.start(wait=False)
+        self.assertNotEqual(self.eu.wait(), 0)
+        self.assertIn(f"salvage --rejected {batch} ", self.eu.log())
+        self.salvage(batch)
+
+    def test_rejected_writes_with_a_truncated_log_and_standbys(self):
+        self.salvage(self.write_on_a_wrong_state(truncated=True, on_postgres=True, GS_STANDBY="on"))
+
+
+if __name__ == "__main__":
+    unittest.main()
