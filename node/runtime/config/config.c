@@ -605,7 +605,7 @@ static bool has_distorted_variable(const char *name) {
 }
 
 /* Values are never trimmed: a secret, path or cluster name with a stray character works as long as it stays the same.
- * An identity provider's claims cannot match such a value, so there it is an error. */
+ * An identity provider's issuer and audience cannot match such a value, so there it is an error. */
 static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                                   struct gs_problem *problem) {
     const bool has_provider = optional(values, JWKS_URL) != NULL || optional(values, JWKS_FILE) != NULL;
@@ -614,12 +614,8 @@ static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_s
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
     }
     for (int i = 0; i < SETTING_COUNT; i++) {
-        if (!is_given(values, (enum setting)i) && has_distorted_variable(settings[i].name)) {
-            return gs_problem_set(problem, GS_EINVAL, settings[i].name,
-                                  "the variable's name contains a byte-order mark or a space");
-        }
         const char *stray = values[i] != NULL ? gs_stray_describe(gs_slice_make(values[i], strlen(values[i]))) : NULL;
-        if (stray != NULL && has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE || i == JWKS_SCOPE_PREFIX)) {
+        if (stray != NULL && has_provider && (i == JWKS_ISSUER || i == JWKS_AUDIENCE)) {
             return gs_problem_set(problem, GS_EINVAL, settings[i].name, "the value %s, so no token would match it",
                                   stray);
         }
@@ -630,6 +626,11 @@ static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_s
 
 void gs_serve_config_warn(const struct gs_serve_config *config) {
     for (int i = 0; i < SETTING_COUNT; i++) {
+        if (has_distorted_variable(settings[i].name)) {
+            gs_log(GS_LOG_WARNING, "stray_characters",
+                   "the node ignores a variable %s, because its name contains a byte-order mark or a space",
+                   settings[i].name);
+        }
         if (config->suspicions[i] != NULL) {
             gs_log(GS_LOG_WARNING, "stray_characters", "the value of %s %s; the node uses it unchanged",
                    settings[i].name, config->suspicions[i]);

@@ -89,7 +89,7 @@ struct gs_serve_config {
 /* Reads the environment and the arguments after `serve`. 0; GS_EINVAL with the setting in `problem->field`; 1 if
  * `--help` was asked for and printed. Calls gs_log_identify, even if it fails. */
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem);
-/* Logs the settings whose values are accepted but probably have stray characters. */
+/* Logs the settings whose names or accepted values probably have stray characters. */
 void gs_serve_config_warn(const struct gs_serve_config *config);
 /* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */
 int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);

@@ -167,17 +167,23 @@ class Encodings(unittest.TestCase):
             self.assertRegex(done.stderr, r"a.json is not valid JSON: .* \(line 3, column 9\)")
 
     def test_stray_characters_in_settings(self):
-        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game", "GS_JWKS_SCOPE_PREFIX": "gs:"}
+        claims = {"GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game"}
         settings = {**self.node.environment(), "JWT_JWKS_FILE": "keys", **claims}
         for name, value in claims.items():
             for form, reason in (("{}\r", "carriage return"), ("{} ", "space"), ('"{}"', "quotes"), ("'{}'", "quotes")):
                 done = self.cluster.run("serve", **{**settings, name: form.format(value)})
                 self.assertEqual(done.returncode, 2)
                 self.assertRegex(done.stderr, f"{name}: .*{reason}")
-        for name in (MARK + "DATABASE_URL", "DATABASE_URL "):
-            done = self.cluster.run("serve", **{**settings, name: "x"})
-            self.assertIn("DATABASE_URL: the variable's name", done.stderr)
         self.assertNotIn("stray_characters", self.node.log())
+
+    def test_stray_characters_that_leave_a_working_node_are_only_reported(self):
+        settings = {MARK + "GS_HTTP_LOG": "x", "REDIS_URL ": "x", "GS_JWKS_SCOPE_PREFIX": '""',
+                    "JWT_JWKS_URL": f"{self.url}/keys", "GS_JWKS_ISSUER": "issuer", "GS_JWKS_AUDIENCE": "game"}
+        with Cluster(PROGRAM, ("eu-west",), **settings) as other:
+            node = other["eu-west"]
+            self.assertEqual(node.call("GET", "/cluster").status, 200)
+            for words in ("ignores a variable GS_HTTP_LOG", "ignores a variable REDIS_URL", "SCOPE_PREFIX is enclosed"):
+                self.assertRegex(node.log(), "stray_characters.*" + words)
 
     def test_a_secret_with_stray_characters_keeps_working(self):
         secret = SECRET + " "
