@@ -87,6 +87,7 @@ store_lib = static_library(
     'postgres/aside.c',
     'postgres/base.c',
     'postgres/books.c',
+    'postgres/clear.c',
     'postgres/client_programs.c',
     'postgres/copy.c',
     'postgres/cut.c',

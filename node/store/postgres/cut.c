@@ -8,12 +8,13 @@
 static int forget_after(struct gs_postgres *postgres, uint64_t after) {
     char sql[400];
     (void)snprintf(sql, sizeof sql,
-                   "DELETE FROM delta_log WHERE position > %" PRIu64 "; TRUNCATE event_store, event_versions, "
-                   "aggregates, origins, checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses; "
+                   "DELETE FROM delta_log WHERE position > %" PRIu64 "; "
                    "UPDATE projection SET position = 0; DELETE FROM notes WHERE name = 'self'; " GS_PG_WITNESS_REVOKE,
                    after);
     postgres->checkpoint = (struct gs_pg_checkpoint){0};
-    return gs_pg_link_command(&postgres->link, sql);
+    int error = gs_pg_clear_tables(&postgres->link,
+                                   "event_store, event_versions, aggregates, origins, " GS_PG_CHECKPOINT_TABLES);
+    return error != 0 ? error : gs_pg_link_command(&postgres->link, sql);
 }
 
 static int append_kept(struct gs_postgres *postgres, uint64_t after, struct gs_slice kept, uint32_t count) {

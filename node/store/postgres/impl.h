@@ -84,6 +84,10 @@ int gs_pg_lease_raise(struct gs_postgres *postgres);
 /* Nobody else has it: a session of ours that does not end yet holds the lock, or whoever does has written nothing. */
 bool gs_pg_lease_is_own(struct gs_postgres *postgres);
 
+/* postgres/clear.c: removes all rows of `tables`, a list with commas, or none of them. GS_ESTORE, GS_EIO. */
+int gs_pg_clear_tables(struct gs_pg_link *link, const char *tables);
+#define GS_PG_CHECKPOINT_TABLES "checkpoints, kept_entries, state_piece_uses, state_pieces, aggregate_states"
+
 /* postgres/migrate.c: applies all pending migrations or none. GS_EINVAL (a schema of another program), GS_EVERSION
  * (newer), GS_ESTORE (also if a lock is in the way), GS_EIO. After an error, the caller closes the link. */
 int gs_pg_migrate(struct gs_pg_link *link);

@@ -384,17 +384,11 @@ int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, con
 }
 
 int gs_postgres_forget_kept(struct gs_store *store) {
-    /* TRUNCATE is faster and does not read damaged pages, but it cannot run beside a dump. */
-    static const char sql[] =
-        "DO $$ BEGIN SET LOCAL lock_timeout = 2000; "
-        "TRUNCATE checkpoints, kept_entries, aggregate_states, state_pieces, state_piece_uses; "
-        "EXCEPTION WHEN lock_not_available THEN DELETE FROM checkpoints; DELETE FROM kept_entries; "
-        "DELETE FROM state_piece_uses; DELETE FROM state_pieces; DELETE FROM aggregate_states; END $$";
     struct gs_postgres *postgres = gs_postgres_of(store);
     int error = gs_pg_connect(postgres, NULL);
     if (error == 0) {
         postgres->checkpoint = (struct gs_pg_checkpoint){0};
-        error = gs_pg_link_command(&postgres->link, sql);
+        error = gs_pg_clear_tables(&postgres->link, GS_PG_CHECKPOINT_TABLES);
     }
     return error != 0 ? gs_pg_trouble(postgres, GS_ESTORE) : 0;
 }

@@ -225,6 +225,45 @@ static void test_long_log_cut(void **state) {
     assert_int_equal(expected_log_replay(&fixture->log, fixture->store, 1), 0);
 }
 
+static void expect_answer(struct gs_pg_link *link, const char *query, const char *expected) {
+    PGresult *result = NULL;
+    assert_int_equal(gs_pg_link_query(link, query, &result), 0);
+    assert_string_equal(PQgetvalue(result, 0, 0), expected);
+    PQclear(result);
+}
+
+static void test_log_is_shortened_during_a_dump(void **state) {
+    static const char count[] = "SELECT count(*) FROM global_state.origins";
+    struct store_fixture *fixture = *state;
+    struct gs_store *store = fixture->store;
+    struct gs_pg_link *writer = &gs_postgres_of(store)->link;
+    struct gs_pg_link dump = {0};
+    struct test_author author;
+    char where[GS_STORE_ASIDE_MAX] = "";
+    bool more = false;
+    test_author_init(&author, 1);
+    for (int i = 0; i < 3; i++) {
+        store_fixture_append(fixture, &author, 2, 0);
+    }
+    assert_int_equal(store->methods->project(store, 100, &more), 0);
+    assert_int_equal(gs_pg_link_open(&dump, fixture->url, "dump"), 0);
+    assert_int_equal(gs_pg_link_command(&dump, "BEGIN ISOLATION LEVEL REPEATABLE READ"), 0);
+    expect_answer(&dump, count, "1");
+    assert_int_equal(store->methods->cut(store, 1, (struct gs_slice){0}, 0), 0);
+    expect_answer(writer, count, "0");
+    assert_int_equal(store->methods->set_aside(store, 5, where), 0);
+    expect_answer(writer, "SELECT count(*) FROM delta_log", "0");
+    expect_answer(&dump, count, "1");
+    gs_pg_link_close(&dump);
+}
+
+static void test_large_checkpoint_is_discarded(void **state) {
+    struct store_fixture *fixture = *state;
+    make_slow(fixture);
+    sql(fixture, "CREATE TRIGGER slow BEFORE TRUNCATE ON global_state.checkpoints EXECUTE FUNCTION doze_on()");
+    assert_int_equal(fixture->store->methods->forget_kept(fixture->store), 0);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_settings_that_lose_writes, setup, teardown),
@@ -236,6 +275,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_patience, setup, teardown),
         cmocka_unit_test_setup_teardown(test_long_log_put_aside, setup, teardown),
         cmocka_unit_test_setup_teardown(test_long_log_cut, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_log_is_shortened_during_a_dump, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_large_checkpoint_is_discarded, setup, teardown),
         cmocka_unit_test(test_nobody_there),
         cmocka_unit_test(test_shown_url),
     };

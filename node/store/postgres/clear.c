@@ -1,0 +1,27 @@
+/* Empties tables without waiting for a dump. */
+#include "node/store/postgres/impl.h"
+
+#include <stdio.h>
+
+/* TRUNCATE is faster and does not read damaged pages, but it cannot run beside a reader. The lock before DELETE still
+ * waits for writers, whose uncommitted rows would otherwise survive. */
+int gs_pg_clear_tables(struct gs_pg_link *link, const char *tables) {
+    char sql[1024];
+    const int length =
+        snprintf(sql, sizeof sql,
+                 "DO $$ DECLARE tables text := '%s'; one text; BEGIN SET LOCAL lock_timeout = 2000; "
+                 "EXECUTE 'TRUNCATE ' || tables; SET LOCAL lock_timeout = %d; "
+                 "EXCEPTION WHEN lock_not_available OR deadlock_detected THEN "
+                 "EXECUTE 'LOCK ' || tables || ' IN EXCLUSIVE MODE'; "
+                 "FOREACH one IN ARRAY string_to_array(tables, ',') LOOP EXECUTE 'DELETE FROM ' || one; END LOOP; "
+                 "END $$",
+                 tables, GS_PG_LOCK_MS);
+    if (length >= (int)sizeof sql) {
+        return GS_EINVAL;
+    }
+    const int wait_ms = link->wait_ms;
+    link->wait_ms = -1; /* tables of any size */
+    const int error = gs_pg_link_command(link, sql);
+    link->wait_ms = wait_ms;
+    return error;
+}
