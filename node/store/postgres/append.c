@@ -126,6 +126,7 @@ int gs_postgres_append(struct gs_store *store, struct gs_slice records, uint32_t
     if (error != 0) {
         return error == GS_ENOMEM ? GS_ESTORE : error;
     }
+    gs_pg_lease_watch(postgres);
     for (int attempt = 0; attempt < 2; attempt++) {
         bool there = false;
         error = gs_pg_connect(postgres, &there);

@@ -59,6 +59,7 @@ struct gs_postgres {
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
     bool probe_refused;               /* the probe met a final error, and does not reconnect again */
+    bool expires_when_idle;           /* see gs_pg_lease_watch */
 };
 
 struct gs_postgres *gs_postgres_of(struct gs_store *store);
@@ -81,6 +82,9 @@ void gs_pg_name_process(char ret_name[GS_PG_HOLDER_MAX]);
  * GS_EIO. Before the schema exists there is nothing to be raised: two calls. */
 int gs_pg_lease_lock(struct gs_postgres *postgres);
 int gs_pg_lease_raise(struct gs_postgres *postgres);
+/* Appends and probes call this. After gs_postgres_expire_idle_locks, the server then ends the session if it falls
+ * silent. It must not do so earlier, because a recovery leaves the session idle for any length of time. */
+void gs_pg_lease_watch(struct gs_postgres *postgres);
 /* Nobody else has it: a session of ours that does not end yet holds the lock, or whoever does has written nothing. */
 bool gs_pg_lease_is_own(struct gs_postgres *postgres);
 

@@ -74,13 +74,22 @@ static int limit_idle_time(struct gs_pg_link *link) {
                                     "WHERE name IN ('idle_in_transaction_session_timeout', 'idle_session_timeout')");
 }
 
+void gs_pg_lease_watch(struct gs_postgres *postgres) {
+    if (idle_locks_expire && !postgres->expires_when_idle) {
+        postgres->expires_when_idle = true;
+        if (postgres->link.conn != NULL && limit_idle_time(&postgres->link) != 0) {
+            gs_pg_link_close(&postgres->link); /* the next session sets the limit when it takes the lock */
+        }
+    }
+}
+
 int gs_pg_lease_lock(struct gs_postgres *postgres) {
     static const struct timespec pause = {.tv_nsec = 100 * 1000 * 1000};
     for (int waited_ms = 0;; waited_ms += 100) {
         char locked[8] = "";
         int error = query_text(&postgres->link, "SELECT pg_try_advisory_lock(" LOCK_KEYS ")", locked, sizeof locked);
         if (error != 0 || strcmp(locked, "t") == 0) {
-            return error == 0 && idle_locks_expire ? limit_idle_time(&postgres->link) : error;
+            return error == 0 && postgres->expires_when_idle ? limit_idle_time(&postgres->link) : error;
         }
         if (waited_ms >= GS_PG_LEASE_WAIT_MS) {
             return name_holder(&postgres->link);

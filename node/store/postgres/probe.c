@@ -28,6 +28,7 @@ static int ask(struct gs_pg_link *link) {
 
 int gs_postgres_probe(struct gs_store *store) {
     struct gs_postgres *postgres = gs_postgres_of(store);
+    gs_pg_lease_watch(postgres);
     int error = postgres->link.conn != NULL ? ask(&postgres->link) : 0;
     if (error == 0 && postgres->link.conn != NULL) {
         error = gs_pg_witness_renew(postgres);

@@ -1,4 +1,5 @@
 /* What a PostgreSQL database must be before a node uses it, and what the engine makes of damage and strangers. */
+#include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 #include "store_fixture.h"
 
@@ -264,6 +265,29 @@ static void test_large_checkpoint_is_discarded(void **state) {
     assert_int_equal(fixture->store->methods->forget_kept(fixture->store), 0);
 }
 
+static void test_idle_lock_expires_only_after_recovery(void **state) {
+    static const char show[] = "SHOW idle_in_transaction_session_timeout";
+    struct store_fixture *fixture = *state;
+    struct test_author author;
+    test_author_init(&author, 1);
+    gs_postgres_expire_idle_locks();
+    for (int appends = 0; appends < 2; appends++) {
+        store_fixture_close(fixture);
+        store_fixture_open(fixture);
+        struct gs_pg_link *link = &gs_postgres_of(fixture->store)->link;
+        expect_answer(link, show, "0");
+        if (appends) {
+            store_fixture_append(fixture, &author, 2, 0);
+        } else {
+            assert_int_equal(gs_postgres_probe(fixture->store), 0);
+        }
+        expect_answer(link, show, "25s");
+        gs_pg_link_close(link);
+        assert_int_equal(gs_postgres_probe(fixture->store), 0);
+        expect_answer(link, show, "25s");
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_settings_that_lose_writes, setup, teardown),
@@ -277,6 +301,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_long_log_cut, setup, teardown),
         cmocka_unit_test_setup_teardown(test_log_is_shortened_during_a_dump, setup, teardown),
         cmocka_unit_test_setup_teardown(test_large_checkpoint_is_discarded, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_idle_lock_expires_only_after_recovery, setup, teardown),
         cmocka_unit_test(test_nobody_there),
         cmocka_unit_test(test_shown_url),
     };
