@@ -129,6 +129,9 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
 static int guard_and_handle(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     int error = gs_shard_guard(request, fault);
     error = error != 0 ? error : gs_route_check_erased(request, fault);
+    if (error == 0 && (request->route->scopes & WRITES) != 0) {
+        error = gs_readiness_check_write(request, fault);
+    }
     return error != 0 ? error : request->route->handle(request, response, fault);
 }
 

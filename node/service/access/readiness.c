@@ -15,6 +15,14 @@ int gs_readiness_check(const struct gs_request *request, struct gs_fault *fault)
         "this region is fetching missed events or a snapshot from its peers: use another region, or retry later");
 }
 
+int gs_readiness_check_write(const struct gs_request *request, struct gs_fault *fault) {
+    if (!gs_signal_is_closed(gs_news_signal(gs_gateway_news(request->service->gateway)))) {
+        return 0;
+    }
+    return gs_problem_set(&fault->problem, GS_EBUSY, NULL,
+                          "the node is stopping and did not apply this request: use another region, or retry later");
+}
+
 static int await_catch_up(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_gateway *gateway = request->service->gateway;
     struct gs_signal *signal = gs_news_signal(gs_gateway_news(gateway));

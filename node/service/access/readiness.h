@@ -16,7 +16,11 @@ int gs_readiness_admit(struct gs_request *request, gs_step_fn next);
 /* For a request that cannot wait: 0 or GS_EBUSY. */
 int gs_readiness_check(const struct gs_request *request, struct gs_fault *fault);
 
-/* True for a rejection by this module. It precedes authentication, and is not audited. */
+/* For a write whose handler has not begun: GS_EBUSY if the node is stopping, or 0. Unlike GS_ESHUTDOWN, that error
+ * tells clients that the write was not applied. */
+int gs_readiness_check_write(const struct gs_request *request, struct gs_fault *fault);
+
+/* True for a rejection during a catch-up. It precedes authentication, and is not audited. */
 bool gs_readiness_is_rejection(const struct gs_request *request, const struct gs_fault *fault);
 
 #endif

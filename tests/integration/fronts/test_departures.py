@@ -150,10 +150,11 @@ class Departures(unittest.TestCase):
             self.assertEqual(waiting.read().status, 200)
             self.assertTrue(idle.closed())
             writer.send(body.encode())
-            self.assertEqual(writer.read().json["code"], "shutting_down")
+            self.assertEqual(writer.read().json["code"], "starting")
         finally:
             self.assertEqual(self.node.wait(), 0)
             self.node.start()
+        self.assertEqual(self.node.call("GET", "/state/late/ada").status, 404)
 
 
 if __name__ == "__main__":

@@ -326,9 +326,11 @@ class Shutdown(Case):
         self.assertEqual((closed.exception.code, self.node.wait()), (1001, 0))
         self.assertIn(0, [response["id"] for response in responses])
         writes = [response for response in responses if response["id"] % 2 == 1]
-        self.assertLessEqual({response["body"].get("code") for response in writes}, {None, "shutting_down"})
+        codes = [response["body"].get("code") for response in writes]
+        self.assertLessEqual(set(codes), {None, "shutting_down", "starting"})
         self.node.start()
-        self.assertIn(self.node.state("last/a")["n"], range(statuses(writes).count(200), len(writes) + 1))
+        self.assertIn(self.node.state("last/a")["n"],
+                      range(statuses(writes).count(200), len(writes) - codes.count("starting") + 1))
 
 
 class ThreeRegions(Case):
