@@ -16,4 +16,7 @@ extern const size_t gs_sqlite_migration_count;
 extern const struct gs_migration gs_postgresql_migrations[];
 extern const size_t gs_postgresql_migration_count;
 
+/* The `field` of gs_store_open's problem if another session's lock has blocked a migration. The error is GS_ESTORE. */
+#define GS_MIGRATION_BLOCKED "migration"
+
 #endif

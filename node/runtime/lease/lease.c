@@ -39,6 +39,7 @@ struct gs_lease {
     pthread_cond_t wake;
     struct gs_lease_status status;
     struct gs_fitness fitness; /* only the thread writes it */
+    struct gs_trouble blocked; /* from gs_lease_report_blocked; zero before that */
     uint64_t unfit_since_ms;   /* wall clock */
     uint64_t read_ms;
     bool is_leaving, is_closing;
@@ -68,7 +69,7 @@ static void set_role(struct gs_lease *lease, enum gs_role role) {
 /* With the lock held. */
 static void publish(struct gs_lease *lease) {
     lease->valid_until_ms = gs_lease_valid_until_ms(&lease->policy);
-    set_role(lease, lease->policy.is_invited ? GS_ROLE_SUCCESSOR : GS_ROLE_STANDBY);
+    set_role(lease, lease->policy.is_invited && !lease->blocked.unready ? GS_ROLE_SUCCESSOR : GS_ROLE_STANDBY);
     if (lease->changed != NULL) {
         lease->changed(lease->context);
     }
@@ -374,7 +375,8 @@ void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_sta
     pthread_mutex_lock(&lease->lock);
     *ret_status = lease->status;
     ret_status->role = lease->role;
-    ret_status->is_eligible = lease->status.is_eligible && lease->fitness.level == GS_LEASE_FIT;
+    ret_status->is_eligible =
+        lease->status.is_eligible && lease->fitness.level == GS_LEASE_FIT && !lease->blocked.unready;
     ret_status->is_connected = lease->status.is_connected && gs_mono_ms() - lease->read_ms < READ_STALE_MS;
     ret_status->is_valid = gs_lease_is_valid(lease);
     pthread_mutex_unlock(&lease->lock);
@@ -384,8 +386,11 @@ void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_sta
 
 bool gs_lease_get_trouble(struct gs_lease *lease, struct gs_trouble *ret_trouble) {
     pthread_mutex_lock(&lease->lock);
-    const bool is_unfit = lease->role != GS_ROLE_ACTIVE && lease->fitness.level != GS_LEASE_FIT;
-    if (is_unfit) {
+    const bool is_unfit =
+        lease->role != GS_ROLE_ACTIVE && (lease->fitness.level != GS_LEASE_FIT || lease->blocked.unready);
+    if (is_unfit && lease->blocked.unready) {
+        *ret_trouble = lease->blocked;
+    } else if (is_unfit) {
         *ret_trouble = (struct gs_trouble){.code = "standby_unfit", .unready = true, .since_ms = lease->unfit_since_ms};
         memcpy(ret_trouble->detail, lease->fitness.reason, sizeof ret_trouble->detail);
         (void)snprintf(ret_trouble->remedy, sizeof ret_trouble->remedy, "%s", lease->fitness.remedy);
@@ -412,6 +417,20 @@ void gs_lease_beat(struct gs_lease *lease) {
 
 void gs_lease_exempt(struct gs_lease *lease, uint64_t ms) {
     lease->responsive_until_ms = ms == GS_LEASE_RECOVERY ? ms : gs_mono_ms() + ms;
+}
+
+void gs_lease_report_blocked(struct gs_lease *lease, const char *cause) {
+    pthread_mutex_lock(&lease->lock);
+    if (!lease->blocked.unready) {
+        lease->blocked = (struct gs_trouble){
+            .code = "standby_unfit",
+            .unready = true,
+            .since_ms = gs_wall_ms(),
+            .remedy = "remove the cause; this process holds the lease and keeps trying to open the store"};
+    }
+    (void)snprintf(lease->blocked.detail, sizeof lease->blocked.detail, "%s", cause);
+    set_role(lease, GS_ROLE_STANDBY);
+    pthread_mutex_unlock(&lease->lock);
 }
 
 void gs_lease_confirm_profile(struct gs_lease *lease) {

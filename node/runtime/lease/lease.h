@@ -68,6 +68,9 @@ void gs_lease_beat(struct gs_lease *lease);
 #define GS_LEASE_RECOVERY UINT64_MAX
 void gs_lease_exempt(struct gs_lease *lease, uint64_t ms);
 
+/* The holder cannot open the store because of `cause`, which is copied. Until it is active, it reports itself as an
+ * unfit standby, and holds no requests. */
+void gs_lease_report_blocked(struct gs_lease *lease, const char *cause);
 /* The process has read the log with its profile, so standbys are compared with that profile from now on. */
 void gs_lease_confirm_profile(struct gs_lease *lease);
 /* The process has recovered from the store and serves requests. */

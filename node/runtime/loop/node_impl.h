@@ -107,10 +107,11 @@ struct gs_node {
     struct gs_store *opened; /* … and has: it is recovered from next */
     bool stopping;
     struct {
-        uv_async_t changed;  /* by the thread of the lease; `data` is NULL without GS_STANDBY */
-        bool is_taking_over; /* the process has obtained the lease */
-        uint64_t opened_ms;  /* when it first recovered from the store; 0: not yet */
-        bool is_linked;      /* the transport is not paused */
+        uv_async_t changed;   /* by the thread of the lease; `data` is NULL without GS_STANDBY */
+        bool is_taking_over;  /* the process has obtained the lease */
+        uint64_t takeover_ms; /* when it did so */
+        uint64_t opened_ms;   /* when it first recovered from the store; 0: not yet */
+        bool is_linked;       /* the transport is not paused */
     } standby;
     uint64_t links[GS_CORE_PEERS_MAX]; /* that are up */
     uint32_t link_count;
@@ -210,7 +211,8 @@ int gs_node_stand_by(struct gs_node *node, struct gs_problem *problem);
 void gs_node_leave_lease(struct gs_node *node, uv_close_cb closed);
 /* gs_node_start_store, during which the lease is renewed although the loop is blocked. */
 int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem);
-/* Fails the node, and returns true, if `error` occurred during a takeover and would also end an ordinary start. */
+/* Fails the node, and returns true, if `error` occurred during a takeover and would also end an ordinary start,
+ * or if a standby can avoid a blocked migration. Reports other lasting failures of a takeover to the lease. */
 bool gs_node_gives_up_takeover(struct gs_node *node, int error, const struct gs_problem *problem);
 /* Whether the node may exchange messages with peers now. Pauses or resumes the transport accordingly. */
 bool gs_node_may_link(struct gs_node *node);

@@ -6,11 +6,16 @@
 #include "node/runtime/health/notify.h"
 #include "node/runtime/lease/lease.h"
 #include "node/runtime/loop/node_impl.h"
+#include "node/store/migration.h"
+
+#include <string.h>
 
 enum {
     START_WAIT_MS = 5000,   /* a successor holds requests for this long while its core waits for other regions */
     STOP_EXEMPT_MS = 10000, /* a node that stops renews its lease for this long without beats */
     EXCUSED_MS = 10000,     /* after a hand-over, in which no delay counts as overload */
+    FAILING_MS = 10000,     /* a takeover that has failed for this long is reported */
+    BLOCKED_MS = 4000,      /* the same for a blocked migration; by then, the standbys that also need it are unfit */
 };
 
 bool gs_node_may_link(struct gs_node *node) {
@@ -55,6 +60,7 @@ static void on_lease_changed(uv_async_t *async) {
     }
     if (lease.is_valid && !node->standby.is_taking_over && !node->stopping) {
         node->standby.is_taking_over = true;
+        node->standby.takeover_ms = gs_mono_ms();
         /* A takeover does not end a drain. A process that found the lease taken but never renewed is a restart after a
          * crash, unless it was started before the drain. */
         if (lease.has_stood_by || lease.takeovers == 0) {
@@ -110,8 +116,17 @@ int gs_node_recover_with_lease(struct gs_node *node, struct gs_problem *problem)
 }
 
 bool gs_node_gives_up_takeover(struct gs_node *node, int error, const struct gs_problem *problem) {
-    bool gives_up =
-        node->config.lease != NULL && node->standby.opened_ms == 0 && error != GS_ESTORE && error != GS_EBUSY;
+    if (node->config.lease == NULL || node->standby.opened_ms != 0) {
+        return false;
+    }
+    const bool is_blocked = strcmp(problem->field, GS_MIGRATION_BLOCKED) == 0;
+    bool gives_up = error != GS_ESTORE && error != GS_EBUSY;
+    if (!gives_up && gs_mono_ms() - node->standby.takeover_ms >= (is_blocked ? BLOCKED_MS : FAILING_MS)) {
+        struct gs_lease_status lease;
+        gs_lease_report_blocked(node->config.lease, problem->detail);
+        gs_lease_get_status(node->config.lease, &lease);
+        gives_up = is_blocked && lease.is_connected && lease.standbys > 0; /* an older program needs no migration */
+    }
     if (gives_up) {
         gs_node_fail(node, problem->detail);
     }

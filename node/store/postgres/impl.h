@@ -59,6 +59,7 @@ struct gs_postgres {
     struct gs_pg_projector projector; /* of the thread that calls `project` */
     bool failed;                      /* somebody else writes: nothing is written any more */
     bool probe_refused;               /* the probe met a final error, and does not reconnect again */
+    bool is_migration_blocked;        /* by a lock, at the last attempt */
     bool expires_when_idle;           /* see gs_pg_lease_watch */
 };
 
@@ -93,7 +94,8 @@ int gs_pg_clear_tables(struct gs_pg_link *link, const char *tables);
 #define GS_PG_CHECKPOINT_TABLES "checkpoints, kept_entries, state_piece_uses, state_pieces, aggregate_states"
 
 /* postgres/migrate.c: applies all pending migrations or none. GS_EINVAL (a schema of another program), GS_EVERSION
- * (newer), GS_ESTORE (also if a lock is in the way), GS_EIO. After an error, the caller closes the link. */
+ * (newer), GS_ESTORE (with the link still open if a lock is in the way), GS_EIO. After an error, the caller closes the
+ * link. */
 int gs_pg_migrate(struct gs_pg_link *link);
 /* The same errors without any change, except that a newer schema is accepted. */
 int gs_pg_schema_check(struct gs_pg_link *link);

@@ -1,4 +1,5 @@
 #include "node/store/engines.h"
+#include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/shard.h"
 
@@ -57,6 +58,7 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     }
     if (error == 0) {
         error = gs_pg_migrate(&postgres->link);
+        postgres->is_migration_blocked = error == GS_ESTORE && postgres->link.conn != NULL;
     }
     if (error == 0) {
         error = gs_pg_lease_raise(postgres);
@@ -184,7 +186,8 @@ int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_pro
     int error = gs_pg_connect(postgres, NULL);
     if (error != 0) {
         (void)gs_pg_trouble(postgres, error);
-        gs_problem_set(problem, error, NULL, "PostgreSQL: %s", postgres->base.trouble);
+        gs_problem_set(problem, error, postgres->is_migration_blocked ? GS_MIGRATION_BLOCKED : NULL, "PostgreSQL: %s",
+                       postgres->base.trouble);
         postgres_close(&postgres->base);
         return error;
     }

@@ -164,6 +164,34 @@ class Upgrade(unittest.TestCase):
         first.is_upgraded = True
         standbys.start_standby(first)
 
+    def test_a_dump_that_begins_during_the_hand_over(self):
+        server = self.enterContext(Postgres())
+        gate = self.enterContext(standbys.Gate(server.port))
+        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
+                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
+        old = standbys.start_active(cluster[REGIONS[0]])
+        standbys.write(old, "one")
+        version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
+        if version == len(list(ROOT.glob("sql/postgresql/*.sql"))):
+            self.skipTest("this version adds no migration")
+        new = standbys.add_process(old, "new", DATABASE_URL=server.url(port=gate.port))
+        new.is_upgraded = True
+        for old_returns in (True, False):
+            standbys.start_standby(new)
+            standbys.wait_standby_count(old, 1)
+            gate.hold(lambda _, data: b"INSERT INTO schema_migrations" in data)
+            self.assertEqual(old.stop(), 0)
+            wait_for("the migration", lambda: gate.held)
+            with server.dump_locks() as pid:
+                gate.hold(None)
+                standbys.wait_unfit(new, f"the locks of session {pid} ")
+                self.assertEqual(standbys.readiness(new), (503, "standby"))
+                if old_returns:
+                    old.start(wait=False)
+                    self.assertEqual(new.wait(60), 1)
+                    standbys.write(standbys.wait_active(old), "two")
+        self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
+
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
         cluster[REGIONS[0]].upgrade()
