@@ -1,4 +1,5 @@
 #include "node/store/migration.h"
+#include "node/store/postgres/fence.h"
 #include "node/store/postgres/impl.h"
 
 #include <stdio.h>
@@ -85,14 +86,14 @@ static int run_migration(struct gs_pg_link *link, const struct gs_migration *mig
     return error;
 }
 
-/* GS_EBUSY if a long transaction of another program has locked one of the tables. The server hides the age of another
- * role's transactions. Autovacuum, which has no role, yields to a migration. */
+/* GS_EBUSY if a long transaction that a takeover would not terminate has locked one of the tables. The server hides the
+ * age of another role's transactions. Autovacuum, which has no role, yields to a migration. */
 static int find_blocker(struct gs_pg_link *link) {
     static const char sql[] =
         "SELECT pid, application_name FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class c ON c.oid = "
         "relation "
         "WHERE granted AND datname = current_database() AND relnamespace = to_regnamespace('global_state') "
-        "AND usesysid IS NOT NULL AND application_name NOT LIKE 'globalstate %' "
+        "AND usesysid IS NOT NULL AND application_name NOT LIKE 'globalstate %" GS_PG_FENCE_MARK "%' "
         "AND coalesce(xact_start < now() - interval '1 s', true) ORDER BY xact_start LIMIT 1";
     PGresult *result = NULL;
     int error = gs_pg_link_query(link, sql, &result);

@@ -54,6 +54,13 @@ class DatabaseLocks(unittest.TestCase):
             self.assert_old(server)
         write(node, "one")
 
+    def test_a_migration_names_the_session_that_verifies_a_backup(self):
+        node, server = self.node, self.postgres(old_schema("postgresql"))
+        reader = "SET application_name = 'globalstate history'; LOCK aggregate_states IN ACCESS SHARE MODE"
+        with server.transaction(reader) as pid:
+            node.start(wait=False)
+            wait_for("the blocking session in the log", lambda: f"the locks of session {pid} " in node.log())
+
     def test_a_failed_migration_changes_nothing_in_postgres(self):
         server = self.postgres(old_schema("postgresql") + CONFLICT)
         self.assert_start_fails()
