@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/history/past.h"
+#include "node/store/outage.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -276,6 +277,24 @@ static struct job *take_late(struct gs_loader *loader, struct job *jobs) {
     return in_time.first;
 }
 
+static void on_timer(uv_timer_t *timer);
+
+/* In an outage, the reader gives up before SILENT_MS. That opens the breaker too, and the first of the answered jobs
+ * becomes the probe. Returns the jobs to free. */
+static struct job *open_breaker_in_outage(struct gs_loader *loader, struct job *jobs) {
+    if (jobs == NULL || jobs->error != GS_ESTORE || jobs->store != loader->store || loader->silent ||
+        loader->probe != NULL || !gs_outage_is_detected()) {
+        return jobs;
+    }
+    struct job *rest = jobs->next;
+    jobs->next = NULL;
+    jobs->given_up = true;
+    loader->probe = jobs;
+    loader->silent = true;
+    (void)uv_timer_start(&loader->timer, on_timer, LOOK_MS, LOOK_MS);
+    return rest;
+}
+
 static void deliver(struct gs_loader *loader, struct job *jobs) {
     struct gs_core_loaded items[ROUND_MAX];
     for (struct job *job = jobs; job != NULL && job->store == loader->store;) { /* the core may give up in between */
@@ -291,7 +310,7 @@ static void deliver(struct gs_loader *loader, struct job *jobs) {
         }
         loader->loaded(loader->context, items, filled);
     }
-    free_jobs(jobs);
+    free_jobs(open_breaker_in_outage(loader, jobs));
 }
 
 static void close_redis(struct gs_loader *loader);
