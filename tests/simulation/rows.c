@@ -37,6 +37,15 @@ static bool recovers(struct sim_world *world, const struct sim_node *node, struc
            (gs_checkpoint_is_verifiable(core) || gs_checkpoint_census(core) == gs_checkpoint_census(whole));
 }
 
+/* The one difference that a start from a truncated log accepts; gs_checkpoint_mismatch has the reason. */
+static void ignore_erased_version(struct gs_core *core, const struct gs_core *whole, const struct gs_keep_state *row) {
+    struct gs_cell *cell = row != NULL && core->base.position > 0 ? gs_cell_find(core, row->type, row->id) : NULL;
+    const struct gs_cell *intact = cell != NULL ? gs_cell_find(whole, row->type, row->id) : NULL;
+    if (intact != NULL && intact->erased && cell->erased) {
+        cell->version = intact->version;
+    }
+}
+
 void sim_rows_check(struct sim_world *world, const struct sim_node *node, const struct gs_core *whole) {
     const struct sim_rng rng = world->rng;
     const struct sim_row_damage damage = choose_damage(world, &node->disk);
@@ -45,6 +54,7 @@ void sim_rows_check(struct sim_world *world, const struct sim_node *node, const 
         sim_judged(world, SIM_CHECK_ROWS);
         sim_keep_restore_rows(world, node, core, &damage, true);
         if (recovers(world, node, core, whole)) {
+            ignore_erased_version(core, whole, damage.state);
             sim_keep_check(world, node, core, whole);
         }
     }

@@ -16,7 +16,9 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
 int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *states, uint32_t count);
 
 /* Once all rows are read: a static message if they do not match the manifest, and otherwise NULL. A truncated log
- * cannot rebuild the checkpoint, so there the attested root alone decides whether the states are valid. */
+ * cannot rebuild the checkpoint, so there the attested root alone decides whether the states are valid. The root
+ * does not cover the version of an erased aggregate, whose state is final. Correcting only that number would not
+ * justify a snapshot, which costs the region its history. */
 const char *gs_checkpoint_mismatch(const struct gs_core *core);
 /* Once all rows are read: true if idempotency keys are missing, which the attested root does not cover. */
 bool gs_checkpoint_lacks_keys(const struct gs_core *core);
