@@ -78,7 +78,7 @@ static const struct module modules[] = {
     {.tick = gs_forks_tick, .close = gs_fork_search_close},
     {.tick = gs_decisions_tick, .close = gs_decisions_close},
     {.tick = gs_erasures_tick, .close = gs_erasures_close},
-    {.tick = gs_import_tick, .close = gs_import_close},
+    {.tick = gs_import_tick, .deadline = gs_import_deadline, .close = gs_import_close},
     {.deadline = gs_jobs_deadline, .close = gs_jobs_close},
     {.deadline = gs_members_deadline, .close = gs_members_close},
     {.tick = gs_scrub_tick, .deadline = gs_scrub_deadline},

@@ -161,7 +161,8 @@ struct gs_import {
     uint64_t retry_mono_ms; /* refused ones are tried again */
     uint64_t done;          /* events written again, ever */
     uint32_t refused;
-    uint32_t untried; /* items that are neither done nor refused */
+    uint32_t untried;      /* items that are neither done nor refused */
+    uint32_t tried_prefix; /* no item before this index is untried */
 };
 
 struct gs_forks {

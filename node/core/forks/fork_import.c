@@ -489,7 +489,7 @@ static bool is_for_others(const struct gs_core *core, const struct gs_import_ite
 static uint32_t find_next(const struct gs_core *core, bool again) {
     const struct gs_import *import = &core->import;
     const struct gs_import_item *other = NULL; /* the last one that is for others: the next are often like it */
-    uint32_t next = 0;
+    uint32_t next = again ? 0 : import->tried_prefix;
     for (; next < import->item_count; next++) {
         const struct gs_import_item *item = &import->items[next];
         if (item->done || item->error == GS_EHOME || (item->error != 0 && !again) ||
@@ -546,15 +546,35 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
     return gs_write_command(core, command, update);
 }
 
+bool gs_import_may_write(const struct gs_core *core) {
+    return !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
+           !core->decisions.must_cut && core->backlog.count == 0 && core->stats.started &&
+           (!core->mode.catching_up || core->catch_up.is_importing) && !core->left_behind.is_stale &&
+           !gs_decisions_pending(core) && !gs_drain_is_on(core);
+}
+
+bool gs_import_has_work(const struct gs_core *core) {
+    return core->import.untried > 0 && find_next(core, false) < core->import.item_count;
+}
+
+uint64_t gs_import_deadline(const struct gs_core *core) {
+    bool is_due = core->catch_up.is_importing && core->import.count == 0 && gs_import_may_write(core);
+    return is_due ? core->mono_ms : UINT64_MAX;
+}
+
+static void skip_tried(struct gs_import *import) {
+    while (import->tried_prefix < import->item_count &&
+           (import->items[import->tried_prefix].done || import->items[import->tried_prefix].error != 0)) {
+        import->tried_prefix++;
+    }
+}
+
 int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = &core->import;
-    bool quiet = !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
-                 !core->decisions.must_cut && core->backlog.count == 0 && core->stats.started &&
-                 !core->mode.catching_up && !core->left_behind.is_stale && !gs_decisions_pending(core) &&
-                 !gs_drain_is_on(core);
-    if (!quiet || import->count > 0 || import->note_count == 0) {
+    if (!gs_import_may_write(core) || import->count > 0 || import->note_count == 0) {
         return 0;
     }
+    skip_tried(import);
     bool again = import->refused > 0 && core->mono_ms >= import->retry_mono_ms;
     uint32_t next = find_next(core, false);
     if (next == import->item_count && again) {

@@ -10,6 +10,12 @@ struct gs_update;
 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 int gs_import_tick(struct gs_core *core, struct gs_update *update);
+/* While readiness waits for the import, each batch follows the previous one at once. */
+uint64_t gs_import_deadline(const struct gs_core *core);
+/* True if the node's condition allows it to import events now. */
+bool gs_import_may_write(const struct gs_core *core);
+/* True if this node has yet to finish its first attempt at an event, and does not leave that event to its author. */
+bool gs_import_has_work(const struct gs_core *core);
 /* True if the command, which has at least one write, repeats a request whose events this node is about to write again.
  * The node must not decide that request a second time: it could refuse what it then writes. */
 bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command);

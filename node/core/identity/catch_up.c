@@ -1,5 +1,6 @@
 #include "node/core/identity/catch_up.h"
 
+#include "node/core/forks/fork_import.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
@@ -17,6 +18,7 @@ enum {
     STEP_GAP_MS = 250,           /* after a longer gap between two steps, this process was late, and not its peers */
     WITNESSED_CONNECT_MS = 1500, /* a long start_wait_ms is meant for starts that need the response of every member */
     RECONNECT_MS = 3000,         /* for a peer whose link broke during the transfer */
+    IMPORT_BLOCKED_MS = 1000,    /* for an import that cannot write, which may last as long as a peer is down */
     LONG_ROUND_MS = 2000
 };
 
@@ -68,8 +70,8 @@ static int raise_target(struct gs_core *core, const struct gs_vector *vector) {
 int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
     struct gs_catch_up *catch_up = &core->catch_up;
     bool is_empty = core->origins.applied.count == 0 && core->log.writer.count == 0;
-    if (!core->mode.catching_up && is_empty && peer->told.count > 0 &&
-        (catch_up->heard_count == 0 || core->bootstrap.active)) {
+    bool is_fetching = core->mode.catching_up && !catch_up->is_importing;
+    if (!is_fetching && is_empty && peer->told.count > 0 && (catch_up->heard_count == 0 || core->bootstrap.active)) {
         gs_catch_up_begin(core);
     }
     if (was_heard(catch_up, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
@@ -195,6 +197,25 @@ static int begin_round(struct gs_core *core, uint64_t *ret_events) {
     return 0;
 }
 
+/* Ends the catch-up when the import is complete or has stalled. */
+static void await_import(struct gs_core *core) {
+    struct gs_catch_up *catch_up = &core->catch_up;
+    if (!catch_up->is_importing || core->import.untried != catch_up->progress_mark || core->mode.store_away) {
+        catch_up->progress_mark = core->import.untried;
+        catch_up->progress_ms = catch_up->elapsed_ms;
+    }
+    catch_up->is_importing = true;
+    bool is_running = core->import.count > 0 || gs_import_may_write(core);
+    uint64_t limit_ms = is_running ? core->config.catch_up_timeout_ms : IMPORT_BLOCKED_MS;
+    if (gs_import_has_work(core) && catch_up->elapsed_ms - catch_up->progress_ms < limit_ms) {
+        core->stats.catch_up.missing_events = core->import.untried;
+        return;
+    }
+    core->stats.catch_up.missing_events = 0;
+    core->mode.catching_up = catch_up->is_importing = false;
+    gs_catch_up_close(core);
+}
+
 int gs_catch_up_step(struct gs_core *core) {
     struct gs_catch_up *catch_up = &core->catch_up;
     struct gs_catch_up_stats *stats = &core->stats.catch_up;
@@ -203,6 +224,10 @@ int gs_catch_up_step(struct gs_core *core) {
     }
     catch_up->elapsed_ms += lesser(core->mono_ms - catch_up->step_mono_ms, STEP_GAP_MS);
     catch_up->step_mono_ms = core->mono_ms;
+    if (catch_up->is_importing) {
+        await_import(core);
+        return 0;
+    }
     const struct missing missing = find_missing(core);
     bool is_stalled = has_stalled(core, &missing);
     stats->missing_events = missing.events;
@@ -218,8 +243,7 @@ int gs_catch_up_step(struct gs_core *core) {
         }
     }
     *stats = (struct gs_catch_up_stats){.abandoned_events = missing.events};
-    core->mode.catching_up = false;
-    gs_catch_up_close(core);
+    await_import(core);
     return 0;
 }
 

@@ -4,6 +4,9 @@
  * the writes of clients, and the background tasks that decide on the basis of state write nothing. Replication runs in
  * both directions, so regions that start together never wait for each other. No new message is involved.
  *
+ * The node then imports the events that a fork resolution or a salvage took out of its log (forks/fork_import.h). They
+ * become new events, so they would overwrite whatever a client had written before them.
+ *
  * Every wait is bounded:
  *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
  *   - Events of a quarantined, forked or untrusted origin do not count, nor do the events that depend on them.
@@ -34,6 +37,7 @@ struct gs_catch_up {
     uint64_t progress_mark;
     uint64_t round_ms;     /* when the target last advanced */
     uint64_t round_events; /* the most events that were missing since then */
+    bool is_importing;     /* the transfer has ended, and only the import remains */
 };
 
 /* Begins the catch-up, unless config.catch_up_timeout_ms is 0. */

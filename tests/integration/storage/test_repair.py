@@ -237,6 +237,8 @@ class Repair(unittest.TestCase):
         gain(self.eu, "ada", 3)
         gain(self.eu, "bob", 3)
         gain(self.us, "bob", 4)
+        for level in range(1, 41):
+            self.eu.write("player/cy", {"op": "set", "path": "/level", "value": level})
         self.wait_problem(self.eu, "rejected")
         held, = get(self.us, "/quarantine")["items"]
         self.assertEqual(held["reason"], "claims")
@@ -254,6 +256,7 @@ class Repair(unittest.TestCase):
         self.assertRegex(self.run_salvage(batch), "(?s)^1 .*Nothing was changed")
         self.assertRegex(self.run_salvage(batch, "--yes"), "(?s)^0 .*Done")
         self.eu.start()
+        self.assertEqual(self.eu.state("player/cy"), {"level": 40})  # a later import would overwrite new writes
         self.assert_repaired(ada=3, bob=4)
         self.assertEqual(get(self.us, "/quarantine")["items"], [])
 
