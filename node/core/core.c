@@ -161,7 +161,7 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_LEAVE:
         gs_indexes_fail_all(core, GS_ESHUTDOWN, update);
         gs_cold_fail_all(core, GS_ESHUTDOWN, update); /* nobody loads for them any more */
-        return gs_members_leave(core, update);
+        return gs_absent_save(core, update) != 0 ? GS_ENOMEM : gs_members_leave(core, update);
     case GS_CORE_TRUNCATED:
         return gs_truncate_done(core, event->truncated.error, event->truncated.result);
     case GS_CORE_LOADED:

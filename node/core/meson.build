@@ -56,6 +56,7 @@ core_lib = static_library(
     'home/told.c',
     'home/transfer.c',
     'home/turns.c',
+    'identity/absent.c',
     'identity/catch_up.c',
     'identity/incarnation.c',
     'identity/instances.c',

@@ -187,6 +187,9 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     if (strcmp(name, GS_NOTE_UNCONFIRMED) == 0) {
         gs_confirm_recover(core, bytes);
     }
+    if (strcmp(name, GS_NOTE_ABSENT) == 0) {
+        gs_absent_recover(core, bytes);
+    }
     if (strcmp(name, GS_NOTE_STALE) == 0) {
         core->left_behind.is_stale = core->left_behind.rejoin.active = true;
     }

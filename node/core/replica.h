@@ -18,6 +18,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
+#include "node/core/identity/absent.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/instances.h"
@@ -70,6 +71,7 @@ struct gs_core {
     /* identity/, origins/, closing/, drain/ */
     struct gs_start start;
     struct gs_catch_up catch_up;
+    struct gs_absent absent;
     struct gs_own_incarnation incarnation;
     struct gs_instances instances;
     struct gs_registry origins;

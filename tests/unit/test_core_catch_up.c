@@ -95,6 +95,35 @@ static void test_a_member_has_a_limited_time_to_connect(void **state) {
     ASSERT_READY(fixture, 0);
 }
 
+/* All peers connect, and are silent for `silent_ms`. The node then stops for `stopped_ms`. */
+static void restart_after_silence(struct core_fixture *fixture, uint64_t silent_ms, uint64_t stopped_ms) {
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_link(fixture, i, NULL, 0);
+        core_step(fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = i + 1}});
+    }
+    pass(fixture, silent_ms);
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_LEAVE});
+    assert_true(gs_core_get_numbered(fixture->core, &fixture->config.numbered));
+    fixture->config.numbered.right_step_ms = (int64_t)(fixture->now_ms - fixture->mono_ms);
+    fixture->now_ms += stopped_ms;
+    fixture->mono_ms += stopped_ms;
+    core_restart(fixture);
+    pass(fixture, TICK_MS);
+}
+
+static void test_only_a_short_stop_skips_members_that_were_unreachable(void **state) {
+    struct core_fixture *fixture = *state;
+    restart_after_silence(fixture, 4000, 1000);
+    ASSERT_READY(fixture, 0);
+    restart_after_silence(fixture, 1000, 1000);
+    ASSERT_WAITS(fixture, 0);
+    restart_after_silence(fixture, 4000, 10000);
+    ASSERT_WAITS(fixture, 0);
+    fixture->config.has_numbered = false; /* the store may be a restored copy */
+    restart_after_silence(fixture, 4000, 1000);
+    assert_int_equal(core_stats(fixture).catch_up.awaited_peers, CORE_AUTHORS);
+}
+
 static void test_a_pause_of_this_process_uses_up_no_time_limit(void **state) {
     struct core_fixture *fixture = *state;
     core_tick(fixture, TIMEOUT_MS);
@@ -222,6 +251,7 @@ int main(void) {
         RESTARTED(test_the_events_of_every_peer_must_be_stored),
         RESTARTED(test_a_client_write_is_rejected),
         RESTARTED(test_a_member_has_a_limited_time_to_connect),
+        RESTARTED(test_only_a_short_stop_skips_members_that_were_unreachable),
         RESTARTED(test_a_pause_of_this_process_uses_up_no_time_limit),
         RESTARTED(test_only_a_transfer_without_progress_is_abandoned),
         RESTARTED(test_a_peer_may_reconnect),

@@ -17,6 +17,7 @@ enum {
     POLL_MS = 100,
     STEP_GAP_MS = 250,           /* after a longer gap between two steps, this process was late, and not its peers */
     WITNESSED_CONNECT_MS = 1500, /* a long start_wait_ms is meant for starts that need the response of every member */
+    ABSENT_CONNECT_MS = 100,     /* lets a nearby member connect if the restart has made it reachable */
     RECONNECT_MS = 3000,         /* for a peer whose link broke during the transfer */
     IMPORT_BLOCKED_MS = 1000,    /* for an import that cannot write, which may last as long as a peer is down */
     LONG_ROUND_MS = 2000
@@ -144,6 +145,7 @@ static uint32_t count_awaited(struct gs_core *core) {
     bool may_connect = catch_up->elapsed_ms < limit_ms;
     uint32_t linked = 0;
     uint32_t unlinked = 0;
+    uint32_t absent = 0;
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *member = &core->config.trust->entries[i];
         if (!gs_stable_counts(core, member) || was_heard(catch_up, &member->key)) {
@@ -155,9 +157,11 @@ static uint32_t count_awaited(struct gs_core *core) {
         }
         linked += link != NULL ? 1 : 0;
         unlinked += link == NULL ? 1 : 0;
+        absent +=
+            link == NULL && catch_up->elapsed_ms >= ABSENT_CONNECT_MS && gs_absent_has(core, &member->key) ? 1 : 0;
     }
     return (catch_up->elapsed_ms < catch_up->linked_ms + limit_ms ? linked : 0) +
-           (may_connect && unlinked > catch_up->unreachable ? unlinked : 0);
+           (may_connect && unlinked > catch_up->unreachable ? unlinked - absent : 0);
 }
 
 /* True while the transfer waits for this node: for its store, for the check of its start, or for a snapshot. */

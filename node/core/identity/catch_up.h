@@ -9,6 +9,7 @@
  *
  * Every wait is bounded:
  *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
+ *   - A member that was unreachable when the node stopped moments ago (absent.h) has almost no time.
  *   - Events of a quarantined, forked or untrusted origin do not count, nor do the events that depend on them.
  *   - The catch-up is abandoned after config.catch_up_timeout_ms without progress.
  *   - After a long transfer, the target advances to what the peers have by then, but only if that at least halves the
