@@ -24,6 +24,7 @@ static void check_members(struct sim_world *world, const struct sim_node *node) 
     const struct gs_core_config *config = &node->core->config;
     for (uint32_t i = 0; i < config->trust->count; i++) {
         if (!node->catch_up.has_reported[i] && gs_stable_counts(node->core, &config->trust->entries[i]) &&
+            !gs_absent_has(node->core, &config->trust->entries[i].key) &&
             world->now_ms < node->catch_up.start_ms + config->start_wait_ms) {
             sim_fail(world, "current: node %u is ready without waiting for %s", node->index,
                      config->trust->entries[i].region);

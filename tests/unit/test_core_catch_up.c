@@ -1,4 +1,5 @@
 /* When a core that has started counts as caught up. */
+#include "node/core/snapshot/left_behind.h"
 #include "tests/unit/core_fixture.h"
 
 enum { TIMEOUT_MS = 10000, CONNECT_MS = 1000, TICK_MS = 100 };
@@ -244,6 +245,21 @@ static void test_nothing_expires_during_the_catch_up(void **state) {
     assert_int_equal(fixture->disk_count, records + 1);
 }
 
+static void test_a_node_that_has_set_its_log_aside_waits_for_a_peer(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_head head = head_at(fixture, 0, 2);
+    fixture->config.catch_up_timeout_ms = TIMEOUT_MS;
+    fixture->notes[0] = (struct gs_core_note){.name = GS_NOTE_STALE};
+    gs_buffer_byte(&fixture->notes[0].bytes, 1);
+    core_restart(fixture);
+    pass(fixture, 60000);
+    ASSERT_WAITS(fixture, 0);
+    core_link(fixture, 0, &head, 1);
+    ASSERT_WAITS(fixture, 2);
+    deliver(fixture, 2);
+    ASSERT_READY(fixture, 0);
+}
+
 #define RESTARTED(test) cmocka_unit_test_setup_teardown(test, open_restarted, core_teardown)
 
 int main(void) {
@@ -261,6 +277,8 @@ int main(void) {
         RESTARTED(test_forked_events_do_not_count),
         RESTARTED(test_untrusted_events_do_not_count),
         RESTARTED(test_nothing_expires_during_the_catch_up),
+        cmocka_unit_test_setup_teardown(test_a_node_that_has_set_its_log_aside_waits_for_a_peer, core_setup,
+                                        core_teardown),
         cmocka_unit_test_setup_teardown(test_an_empty_node_catches_up_with_a_late_first_peer, core_setup,
                                         core_teardown),
     };

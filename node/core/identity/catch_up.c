@@ -240,6 +240,9 @@ int gs_catch_up_step(struct gs_core *core) {
     if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled)) {
         return 0;
     }
+    if (core->left_behind.rejoin.active && core->log.stored.count == 0) {
+        return 0; /* the log was set aside, and nothing has replaced it yet */
+    }
     if (missing.events == 0 && catch_up->elapsed_ms - catch_up->round_ms >= LONG_ROUND_MS) {
         int error = begin_round(core, &stats->missing_events);
         if (error != 0 || stats->missing_events > 0) {

@@ -7,7 +7,7 @@
  * The node then imports the events that a fork resolution or a salvage took out of its log (forks/fork_import.h). They
  * become new events, so they would overwrite whatever a client had written before them.
  *
- * Every wait is bounded:
+ * A node that has set its log aside waits until a peer connects. Every other wait is bounded:
  *   - A member has config.start_wait_ms to connect, and no time once the attempts to dial it have failed.
  *   - A member that was unreachable when the node stopped moments ago (absent.h) has almost no time.
  *   - Events of a quarantined, forked or untrusted origin do not count, nor do the events that depend on them.

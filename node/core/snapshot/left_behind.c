@@ -90,10 +90,13 @@ static bool is_superseded(struct gs_core *core) {
 }
 
 /* A write before the region has caught up would prevent the snapshot, or repeat a request whose key was in the old log.
- * After LEFT_BEHIND_MS without progress the region stops waiting: its peers are unreachable, or cannot help. */
+ * After LEFT_BEHIND_MS without progress the region stops waiting: its peers are unreachable, or cannot help. An empty
+ * region has nothing to serve, so it waits until a peer connects. */
 static bool is_rejoining(struct gs_core *core) {
     struct gs_rejoin *rejoin = &core->left_behind.rejoin;
-    if (rejoin->progress_mono_ms == 0 || rejoin->position != core->log.position || core->bootstrap.active) {
+    bool awaits_peer = core->mode.catching_up && core->log.stored.count == 0 && core->peers.count == 0;
+    if (awaits_peer || rejoin->progress_mono_ms == 0 || rejoin->position != core->log.position ||
+        core->bootstrap.active) {
         rejoin->position = core->log.position;
         rejoin->progress_mono_ms = core->mono_ms;
     }
