@@ -2,8 +2,8 @@
 from typing import Any, Iterator, Optional
 
 from schemas import Schema
-from state import ABSENT, EXPIRY, Entry, Path, lookup
-from model import UNSET
+from state import ABSENT, EXPIRY, Entry, Path, State, lookup
+from model import TYPES, UNSET
 from values import is_number
 
 Document = Optional[dict[str, Any]]
@@ -53,6 +53,15 @@ def violations(schema: Schema, before: Document, after: Document) -> set[tuple[s
         return set()
     return {(rule, path) for pattern, field in schema.fields.items() for path in paths_of(pattern, before, after)
             for rule in broken_by(field, lookup(before, path), lookup(after, path), before is None)}
+
+
+def merged_violations(schema: Schema, before: State, after: State) -> set[tuple[str, Path]]:
+    """A write to a field from before the schema can bring back the old type after a concurrent removal."""
+    mistyped = {path for pattern, field in schema.fields.items() for path in paths_of(pattern, after.document)
+                if after.shown(path) not in (None, TYPES[field["type"]], before.shown(path))}
+    return {("type", path) for path in mistyped} | {
+        (rule, path) for rule, path in violations(schema, before.document, after.document)
+        if path not in mistyped or rule in ("immutable", "transitions")}
 
 
 def unnamed_fields(schema: Schema, records: list[Entry]) -> set[tuple[str, Path]]:

@@ -53,8 +53,7 @@ def breaches(world: World, separated: list[Event]) -> list[Verdict]:
             if schema.ttl or all(other in event.saw and other not in compensated for other in earlier):
                 continue
             kept = [other for other in earlier if other not in compensated]
-            broken = rules.violations(schema, world.state_of(key, kept).document,
-                                      world.state_of(key, [*kept, event]).document)
+            broken = rules.merged_violations(schema, world.state_of(key, kept), world.state_of(key, [*kept, event]))
             if broken:
                 found.append(Verdict(event, key, broken, schema))
     return found
