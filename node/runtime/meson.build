@@ -73,6 +73,7 @@ runtime_lib = static_library(
     'repair/evacuator.c',
     'repair/healer.c',
     'repair/rebuilder.c',
+    'repair/sweeper.c',
     'snapshot/stage.c',
     'snapshot/stager.c',
   ),

@@ -148,6 +148,8 @@ struct gs_store_methods {
     int (*scrub)(struct gs_store *store);
     /* NULL if the engine writes nothing to a disk. Then its readers have no `removed_version`. */
     const struct gs_removal_methods *removal;
+    /* NULL if the engine writes nothing to a disk. See state_sweep.h. */
+    const struct gs_state_sweep_methods *state_sweep;
 
     /* NULL (both): the engine cannot. Visits up to `rows_max` rows after position `after`, those that are there,
      * whatever they hold; `ret_last` is the position of the last one visited (`after`: there are no more). The

@@ -570,6 +570,11 @@ int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_bu
         error = read_state(reader, load, ret_state, ret_is_rebuilt);
         reader->methods->end(reader);
     }
+    if (error == 0 && *ret_is_rebuilt) {
+        pthread_mutex_lock(&loader->lock);
+        loader->stats.rebuilt++;
+        pthread_mutex_unlock(&loader->lock);
+    }
     return told(error);
 }
 

@@ -24,6 +24,7 @@
 #include "node/runtime/repair/evacuator.h"
 #include "node/runtime/repair/healer.h"
 #include "node/runtime/repair/rebuilder.h"
+#include "node/runtime/repair/sweeper.h"
 #include "node/runtime/snapshot/stager.h"
 #include "node/store/thread/store_thread.h"
 
@@ -48,6 +49,7 @@ struct gs_node {
     struct gs_rewriter rewriter;
     struct gs_remover *remover;
     struct gs_healer *healer;
+    struct gs_sweeper sweeper;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
     bool needs_snapshot;                /* there is no core, and only a snapshot can replace the damaged checkpoint */
     struct gs_evacuator *evacuator;     /* owned; replicates the log before that, once it is found intact; or NULL */

@@ -42,6 +42,7 @@ static void finish(struct gs_node *node) {
     gs_gateway_free(node->gateway);
     gs_wake_end(&node->wake);
     gs_healer_free(node->healer);
+    gs_sweeper_close(&node->sweeper);
     gs_evacuator_free(node->evacuator);
     gs_stager_free(node->stager);
     gs_last_run_free(node->last_run);

@@ -66,4 +66,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     gs_gateway_set_status(node->gateway, &status);
     gs_node_follow_status(node, &status);
     gs_node_look_after_log(node);
+    if (status.store_ok && node->store != NULL && node->core != NULL && !node->stopping) {
+        gs_sweeper_tick(&node->sweeper, node->store, status.loads.rebuilt);
+    }
 }

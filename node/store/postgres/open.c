@@ -142,6 +142,7 @@ static const struct gs_store_methods postgres_methods = {
     .sweep_pieces = gs_postgres_sweep_pieces,
     .visit_kept = gs_postgres_visit_kept,
     .forget_kept = gs_postgres_forget_kept,
+    .state_sweep = &gs_postgres_state_sweep,
     .read_census = gs_postgres_read_census,
     .install = gs_postgres_install,
     .rewrite = gs_postgres_rewrite,

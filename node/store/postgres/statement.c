@@ -114,6 +114,13 @@ static const struct {
      "DELETE FROM aggregate_states s USING unnest($1::text[], $2::text[], $3::bigint[]) AS n(type, id, version) "
      "WHERE s.type = n.type AND s.id = n.id AND s.version = n.version",
      GS_PG_WRITER},
+    {"state_keys",
+     "SELECT type, id, version FROM aggregate_states WHERE (type, id, version) >= ($1::text, $2::text, $3::bigint) "
+     "ORDER BY type, id, version LIMIT $4::bigint",
+     GS_PG_WRITER},
+    {"older_state", GS_PG_WITH_PIECES(GS_PG_STATE), GS_PG_WRITER},
+    {"drop_state", "DELETE FROM aggregate_states WHERE type = $1::text AND id = $2::text AND version = $3::bigint",
+     GS_PG_WRITER},
     /* One that is there is written only if it is damaged. */
     {"add_piece",
      "WITH use AS (INSERT INTO state_piece_uses VALUES ($1::text, $2::text, $3::bigint, $4::bytea, false) "

@@ -246,6 +246,9 @@ int gs_sqlite_replace(struct gs_sqlite *sqlite, uint64_t position, struct gs_sli
 /* Writes the record and the checksum of a row. SQLITE_OK or an SQLite error. */
 int gs_sqlite_update_row(sqlite3 *db, const struct gs_log_row *row);
 
+/* sqlite/state_sweep.c */
+extern const struct gs_state_sweep_methods gs_sqlite_state_sweep;
+
 /* sqlite/removal.c */
 /* Runs a statement whose parameters are the type, the id and the version. SQLITE_OK or an SQLite error. */
 int gs_sqlite_run_on_state(sqlite3 *db, const char *sql, const struct gs_erased_state *state);

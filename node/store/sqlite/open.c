@@ -52,6 +52,7 @@ static const struct gs_store_methods sqlite_methods = {
     .sweep_pieces = gs_sqlite_sweep_pieces,
     .visit_kept = gs_sqlite_visit_kept,
     .forget_kept = gs_sqlite_forget_kept,
+    .state_sweep = &gs_sqlite_state_sweep,
     .read_census = gs_sqlite_read_census,
     .install = gs_sqlite_install,
     .truncate = gs_sqlite_truncate,

@@ -7,6 +7,7 @@ import hashlib
 import os
 import sqlite3
 import struct
+import subprocess
 import sys
 import unittest
 
@@ -143,6 +144,34 @@ class Repair(unittest.TestCase):
         self.sql("DELETE FROM event_store; UPDATE aggregate_states SET state = 'x' WHERE id = 'ada'")
         self.assert_repaired(ada=2, bob=2)
         self.assertEqual(self.eu.log().count("the checkpoint is damaged; recovering"), 1)
+
+    def check_older_rows(self, **options):
+        """bob's damaged row lies beyond the first page of the sweep, and ada's older row is intact."""
+        self.begin(regions=(EU,), **options)
+        for number in range(300):
+            gain(self.eu, f"b{number}", 1)
+        self.checkpoint()
+        self.eu.stop()
+        self.sql("INSERT INTO aggregate_states SELECT * FROM earlier; UPDATE earlier SET id = 'bob'; "
+                 "INSERT INTO aggregate_states SELECT * FROM earlier")
+        self.assertIn("player/bob at version 1: its hash does not match", self.verify())
+        self.eu.start()
+        wait_for("the sweep", lambda: "has been deleted" in self.eu.log(), 60)
+        self.assertEqual(self.eu.call("GET", "/state/player/bob?atVersion=1").json["state"], {"gold": 1})
+        self.eu.stop()
+        rows = self.sql("SELECT id || version FROM aggregate_states WHERE id IN ('ada', 'bob') ORDER BY 1")
+        self.assertEqual([row[0] for row in rows], ["ada1", "ada2", "bob2"])
+        self.assertIn("all is well", self.verify())
+
+    def verify(self):
+        command = [PROGRAM, "verify", "--store", self.url]
+        return subprocess.run(command, capture_output=True, text=True, check=False).stdout
+
+    def test_damaged_older_row(self):
+        self.check_older_rows()
+
+    def test_damaged_older_row_on_postgres(self):
+        self.check_older_rows(on_postgres=True)
 
     def check_without_manifest(self, **options):
         self.begin(regions=(EU,), **options)

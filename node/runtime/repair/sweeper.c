@@ -1,0 +1,99 @@
+#include "node/runtime/repair/sweeper.h"
+
+#include "node/base/clock.h"
+#include "node/base/system/log.h"
+
+enum {
+    FIRST_PASS_MS = 5000,
+    PASS_INTERVAL_MS = 24 * 3600 * 1000,
+    REPEAT_MS = GS_KEEP_BEHIND_MS * 3 / 2, /* by then, a checkpoint has superseded the damaged row */
+    RETRY_MS = 60000,
+    STEP_STATES = 16, /* commits wait for a step */
+    STEP_BYTES = 256 * 1024
+};
+
+struct page {
+    struct gs_arena names;
+    struct gs_state_key keys[GS_STATE_PAGE_KEYS];
+    uint32_t count;
+};
+
+static int add_key(void *context, const struct gs_state_key *key) {
+    struct page *page = context;
+    struct gs_state_key *copy = &page->keys[page->count++];
+    *copy = *key;
+    copy->type.bytes = gs_arena_copy(&page->names, key->type.bytes, key->type.length);
+    copy->id.bytes = gs_arena_copy(&page->names, key->id.bytes, key->id.length);
+    return copy->type.bytes != NULL && copy->id.bytes != NULL ? 0 : GS_ENOMEM;
+}
+
+static int check_state(struct gs_store *store, const struct gs_state_key *key, size_t *bytes) {
+    bool dropped = false;
+    int error = store->methods->state_sweep->drop_if_damaged(store, key, bytes, &dropped);
+    if (dropped) {
+        gs_log(GS_LOG_WARNING, "damage_forgotten",
+               "an older checkpointed state of %.*s/%.*s (version %llu) was damaged and has been deleted",
+               (int)key->type.length, (const char *)key->type.bytes, (int)key->id.length, (const char *)key->id.bytes,
+               (unsigned long long)key->version);
+    }
+    return error;
+}
+
+/* Runs on the store's thread. The last key of a page begins the next page, which shows whether it has a successor. */
+static int step(struct gs_store *store, void *context) {
+    struct gs_sweeper *sweeper = context;
+    const struct gs_state_sweep_methods *methods = store->methods->state_sweep;
+    struct page page = {.count = 0};
+    uint32_t at = 0;
+    size_t bytes = 0;
+    int error = methods != NULL ? methods->list(store, &sweeper->next, add_key, &page) : 0;
+    for (uint32_t checked = 0; error == 0 && at + 1 < page.count && checked < STEP_STATES && bytes < STEP_BYTES; at++) {
+        const struct gs_state_key *key = &page.keys[at];
+        if (gs_slice_compare(key->id, key[1].id) == 0 && gs_slice_compare(key->type, key[1].type) == 0) {
+            error = check_state(store, key, &bytes);
+            checked++;
+        }
+    }
+    sweeper->has_more = error != 0 || page.count == GS_STATE_PAGE_KEYS || at + 1 < page.count;
+    if (error != 0) {
+        gs_arena_close(&page.names);
+        return error;
+    }
+    gs_arena_close(&sweeper->names);
+    sweeper->names = page.names;
+    sweeper->next = sweeper->has_more ? page.keys[at] : (struct gs_state_key){0};
+    return 0;
+}
+
+static void on_step_done(void *context, int error) {
+    struct gs_sweeper *sweeper = context;
+    const uint64_t pause_ms = sweeper->has_more ? 0 : PASS_INTERVAL_MS;
+    sweeper->is_working = false;
+    sweeper->due_mono_ms = gs_mono_ms() + (error != 0 ? RETRY_MS : pause_ms);
+}
+
+void gs_sweeper_tick(struct gs_sweeper *sweeper, struct gs_store_thread *store, uint64_t rebuilt) {
+    const uint64_t now_ms = gs_mono_ms();
+    if (sweeper->is_working) {
+        return;
+    }
+    if (sweeper->due_mono_ms == 0) {
+        sweeper->due_mono_ms = now_ms + FIRST_PASS_MS;
+    }
+    if (sweeper->repeat_mono_ms == 0 && rebuilt != sweeper->rebuilt) {
+        sweeper->rebuilt = rebuilt;
+        sweeper->repeat_mono_ms = now_ms + REPEAT_MS;
+    }
+    if (!sweeper->has_more && sweeper->repeat_mono_ms != 0 && now_ms >= sweeper->repeat_mono_ms) {
+        sweeper->repeat_mono_ms = 0;
+        sweeper->due_mono_ms = now_ms;
+    }
+    if (now_ms >= sweeper->due_mono_ms) {
+        sweeper->is_working = gs_store_thread_call(store, step, on_step_done, sweeper) == 0;
+    }
+}
+
+void gs_sweeper_close(struct gs_sweeper *sweeper) {
+    gs_arena_close(&sweeper->names);
+    *sweeper = (struct gs_sweeper){0};
+}

@@ -1,0 +1,66 @@
+/* Implements node/store/state_sweep.h. */
+#include "node/store/state_sweep.h"
+#include "node/store/sqlite/impl.h"
+
+/* Returns the result of the first step. The caller finalizes `*ret_statement` in any case. */
+static int query(sqlite3 *db, const char *sql, const struct gs_state_key *key, sqlite3_stmt **ret_statement) {
+    int result = sqlite3_prepare_v2(db, sql, -1, ret_statement, NULL);
+    const struct gs_slice names[] = {key->type, key->id};
+    for (int i = 0; i < 2 && result == SQLITE_OK; i++) {
+        const char *text = names[i].length > 0 ? (const char *)names[i].bytes : "";
+        result = sqlite3_bind_text(*ret_statement, i + 1, text, (int)names[i].length, SQLITE_STATIC);
+    }
+    result = result == SQLITE_OK ? sqlite3_bind_int64(*ret_statement, 3, (int64_t)key->version) : result;
+    return result == SQLITE_OK ? sqlite3_step(*ret_statement) : result;
+}
+
+static int list(struct gs_store *store, const struct gs_state_key *from, gs_state_key_fn visit, void *context) {
+    static const char sql[] =
+        "SELECT type, id, version FROM aggregate_states WHERE (type, id, version) >= (?1, ?2, ?3) "
+        "ORDER BY type, id, version";
+    sqlite3_stmt *rows = NULL;
+    int result = query(gs_sqlite_of(store)->db, sql, from, &rows);
+    int error = 0;
+    for (int i = 0; error == 0 && result == SQLITE_ROW && i < GS_STATE_PAGE_KEYS; i++) {
+        const unsigned char *type = sqlite3_column_text(rows, 0);
+        const unsigned char *id = sqlite3_column_text(rows, 1);
+        error =
+            visit(context, &(struct gs_state_key){.type = gs_slice_make(type, (size_t)sqlite3_column_bytes(rows, 0)),
+                                                  .id = gs_slice_make(id, (size_t)sqlite3_column_bytes(rows, 1)),
+                                                  .version = (uint64_t)sqlite3_column_int64(rows, 2)});
+        result = sqlite3_step(rows);
+    }
+    (void)sqlite3_finalize(rows); /* repeats the error of the step */
+    return result == SQLITE_ROW || result == SQLITE_DONE ? error : gs_sqlite_error(result);
+}
+
+static int drop(struct gs_sqlite *sqlite, const void *key) {
+    sqlite3_stmt *statement = NULL;
+    int result = query(sqlite->db, sqlite3_sql(sqlite->statements[GS_SQLITE_STATE_DROP]), key, &statement);
+    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    return result == SQLITE_DONE ? SQLITE_OK : result;
+}
+
+static int drop_if_damaged(struct gs_store *store, const struct gs_state_key *key, size_t *bytes, bool *ret_dropped) {
+    static const char sql[] = "SELECT version, position, updated, hash, state FROM aggregate_states WHERE type = ?1 "
+                              "AND id = ?2 AND version = ?3";
+    struct gs_sqlite *sqlite = gs_sqlite_of(store);
+    struct gs_kept_state kept = {0};
+    sqlite3_stmt *row = NULL;
+    int result = query(sqlite->db, sql, key, &row);
+    int error = result == SQLITE_DONE ? 0 : gs_sqlite_error(result);
+    if (result == SQLITE_ROW) {
+        error = gs_sqlite_state_load(row, key->type, key->id, &kept);
+    }
+    /* A write to damaged pages would stop the node. */
+    const bool is_damaged =
+        result == SQLITE_ROW && error == GS_ECORRUPT && (sqlite3_errcode(sqlite->db) & 0xff) != SQLITE_CORRUPT;
+    (void)sqlite3_finalize(row); /* repeats the error of the step */
+    *bytes += kept.state.length;
+    gs_buffer_close(&kept.state);
+    error = is_damaged ? gs_sqlite_write_behind(sqlite, drop, key) : error;
+    *ret_dropped = is_damaged && error == 0;
+    return error;
+}
+
+const struct gs_state_sweep_methods gs_sqlite_state_sweep = {.list = list, .drop_if_damaged = drop_if_damaged};
