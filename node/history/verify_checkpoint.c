@@ -37,8 +37,8 @@ static bool wants_no_bytes(void *context, struct gs_slice type, struct gs_slice 
     return false;
 }
 
-static void check_kept(struct gs_history_reader *reader, const struct gs_log_span *span,
-                       struct checkpoint *checkpoint) {
+/* Returns the errors that say nothing about the checkpoint. */
+static int check_kept(struct gs_history_reader *reader, const struct gs_log_span *span, struct checkpoint *checkpoint) {
     const struct gs_kept_visitor visitor = {.context = checkpoint,
                                             .checkpoint = on_checkpoint,
                                             .entries = on_entries,
@@ -47,6 +47,9 @@ static void check_kept(struct gs_history_reader *reader, const struct gs_log_spa
     struct gs_problem *problem = &checkpoint->damage;
     const bool is_truncated = span->base > 0;
     int error = reader->methods->visit_kept(reader, span, &visitor, problem);
+    if (error == GS_ESTORE || error == GS_EIO || error == GS_ENOMEM) {
+        return error;
+    }
     const char *mismatch = error == 0 ? gs_manifest_check_end(&checkpoint->manifest) : NULL;
     if (mismatch != NULL) {
         gs_problem_set(problem, GS_ECORRUPT, NULL, "%s", mismatch);
@@ -54,6 +57,7 @@ static void check_kept(struct gs_history_reader *reader, const struct gs_log_spa
         gs_problem_set(problem, error, NULL, "cannot read %s: %s",
                        is_truncated ? "the state at the base of the log" : "the checkpoint", gs_error_message(error));
     }
+    return 0;
 }
 
 int gs_verify_checkpoint(struct gs_history_reader *reader, struct gs_verify_report *report, uint64_t *ret_low) {
@@ -64,7 +68,7 @@ int gs_verify_checkpoint(struct gs_history_reader *reader, struct gs_verify_repo
     error = error != 0 ? error : reader->methods->extent(reader, &last, &indexed);
     error = error != 0 ? error : reader->methods->base(reader, &base);
     if (error == 0 && reader->methods->visit_kept != NULL) {
-        check_kept(reader, &(struct gs_log_span){.base = base.position, .last = last}, &checkpoint);
+        error = check_kept(reader, &(struct gs_log_span){.base = base.position, .last = last}, &checkpoint);
     }
     reader->methods->end(reader);
     gs_base_close(&base);
