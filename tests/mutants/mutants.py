@@ -358,6 +358,9 @@ def main():
     parser.add_argument("--fits", action="store_true", help="only say which fit no more; builds nothing")
     options = parser.parse_args()
     mutants = [Mutant(path) for path in sorted(HERE.rglob("*.mutant"))]
+    for name in options.names:
+        if not any(mutant.name.startswith(name) for mutant in mutants):
+            parser.error(f"no mutant's name begins with {name}; a name includes its folder, as --list shows")
     if options.names:
         mutants = [mutant for mutant in mutants if mutant.name.startswith(tuple(options.names))]
     if options.part < 1:
