@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import os
 import sys
-import time
 
 from support.builders import increment
 from support.cluster import REGIONS, Cluster, wait_for
@@ -16,7 +15,6 @@ EU, US, AP = REGIONS
 
 
 def gain(node: TimedNode, aggregate: str, amount: int) -> None:
-    time.sleep(0.002)  # later than the previous write
     answer = node.patch(aggregate, increment("/n", amount))
     assert answer.status == 200, answer
 
@@ -30,7 +28,11 @@ def write_old_breach(cluster: Cluster) -> None:
     assert cluster[EU].call("PUT", "/schema/purse", schema).status == 200
     cluster.wait_converged()
     cluster.network.cut_all()
+    # A node that still has a link would compare its new time with the peer's old one, and refuse writes.
+    wait_for("no links", lambda: all(peer["reach"] != "direct" for node in cluster for peer in node.status()["peers"]))
     gain(cluster[EU], "purse/x", 6)
+    # Under libfaketime, each process starts with a lag of its own, so a short pause would not order the writes.
+    cluster[US].set_clock(-7100)
     gain(cluster[US], "purse/x", 8)
     gain(cluster[US], "purse/x", -7)
 
