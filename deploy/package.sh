@@ -74,9 +74,7 @@ fill() { # TREE
     install -D -m 640 "$data/globalstate.env" "$tree/etc/globalstate/globalstate.env"
     install -d "$tree/usr/share/man/man1" "$tree/usr/share/doc/globalstate"
     "$root/deploy/package/man.sh" "$binary" "$version" | gzip -9n >"$tree/usr/share/man/man1/globalstate.1.gz"
-    cp "$root"/docs/{operations,runbook,alerts,configuration,upgrading,high-availability,postgresql,shards}.md \
-        "$root"/deploy/{prometheus/*.yml,grafana/globalstate.json,haproxy.cfg,patroni.yml} \
-        "$root"/deploy/router.{sh,awk,cfg} "$root/CHANGELOG.md" "$tree/usr/share/doc/globalstate/"
+    "$data/manual.py" "$tree/usr/share/doc/globalstate"
     printf 'globalstate (%s) stable; urgency=medium\n\n  * %s\n\n -- %s  %s\n' "$version" \
         "See CHANGELOG.md and upgrading.md in this directory." \
         "$maintainer" "$(date -R -r "$binary")" | gzip -9n >"$tree/usr/share/doc/globalstate/changelog.gz"

@@ -179,6 +179,11 @@ for file in lib/systemd/system/globalstate.service etc/globalstate/globalstate.e
     usr/share/doc/globalstate/{changelog.gz,alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"
 done
+manual=$home/files/usr/share/doc/globalstate
+links=$(grep -ohP '\]\(\K[^)#: ]+(?=[)#])' "$manual"/*.md | sort -u)
+for file in $links; do
+    [[ -s $manual/$file ]] || fail "the manual links to $file, which the package lacks"
+done
 rm -r "$home/files"
 if ((EUID != 0)); then
     echo "SKIPPED: the package was built but not installed, because creating its user needs root"
