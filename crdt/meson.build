@@ -81,6 +81,7 @@ crdt_lib = static_library(
     'schema/read.c',
     'schema/rename_check.c',
     'schema/schema.c',
+    'schema/sizes.c',
     'types/board.c',
     'types/board_entries.c',
     'types/bounded_counter.c',

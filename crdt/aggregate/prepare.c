@@ -8,6 +8,7 @@
 
 #include <globalstate/json.h>
 #include <globalstate/once.h>
+#include <globalstate/traits.h>
 
 #include <stdio.h>
 
@@ -199,6 +200,17 @@ static uint32_t find_keep(const struct gs_preparing *preparing, const struct gs_
     return declared && declared->keep > 0 && (op->keep == 0 || declared->keep < op->keep) ? declared->keep : op->keep;
 }
 
+/* A field that is declared as an integer stores 3.0 as 3, because typed readers reject the float. */
+static int normalize_integer(const struct gs_preparing *preparing, int type, struct gs_change *change) {
+    if (change->kind != GS_OP_WRITE && gs_value_kind(change->value) != GS_KIND_DOUBLE) {
+        return 0;
+    }
+    const struct gs_schema_field *declared = gs_schema_find(preparing->stamp->schema, &change->path);
+    return declared && declared->value == GS_SCHEMA_INTEGER && gs_type_has(type, GS_TRAIT_VALUE_RULE)
+               ? gs_whole_normalize(change->value, preparing->arena, &change->value)
+               : 0;
+}
+
 int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_op *op, int kind,
                                const struct gs_field *field) {
     const struct gs_kind_info *info = gs_kind_find(kind);
@@ -218,6 +230,9 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
         return refuse_field(preparing, op, result, ops, store);
     }
     if ((info->traits & GS_KIND_PRESENT) && supersede_presence(preparing, field, &change) != 0) {
+        return GS_ENOMEM;
+    }
+    if ((info->parts & GS_PART_VALUE) && normalize_integer(preparing, (int)info->type, &change) != 0) {
         return GS_ENOMEM;
     }
     result = result > 0 ? result : resolve_drawing(preparing, op, field, &change);

@@ -158,9 +158,10 @@ static int read_path(const struct gs_asked *asked, struct gs_path *ret_path) {
 static int read_value(const struct gs_asked *asked, const struct gs_kind_info *info, struct gs_op *op) {
     char place[32];
     struct gs_slice value = gs_asked_member(asked, info->member);
-    if (!info->fits || info->fits(value)) {
+    int error = info->traits & GS_KIND_WHOLE ? gs_asked_settle(asked, value, &value) : 0;
+    if (error != 0 || !info->fits || info->fits(value)) {
         op->value = value;
-        return info->traits & GS_KIND_WHOLE ? gs_asked_settle(asked, value, &op->value) : 0;
+        return error;
     }
     snprintf(place, sizeof(place), "/%s", info->member);
     return gs_asked_refuse(asked, GS_ETYPE, place, info->misfit ? info->misfit : "this op does not accept this value");

@@ -89,6 +89,33 @@ int gs_whole_settle(struct gs_slice value, struct gs_arena *arena, struct gs_sli
     return bytes ? 0 : GS_ENOMEM;
 }
 
+int gs_whole_normalize(struct gs_slice value, struct gs_arena *arena, struct gs_slice *ret_value) {
+    struct gs_buffer out = {.memory = arena->memory};
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    reader.nodes_left = UINT32_MAX;
+    while (reader.error == 0 && reader.at != reader.end) {
+        const enum gs_kind kind = gs_peek_kind(&reader);
+        if (kind == GS_KIND_MAP) {
+            gs_write_map(&out, gs_read_map(&reader, UINT32_MAX));
+        } else if (kind == GS_KIND_ARRAY) {
+            gs_write_array(&out, gs_read_array(&reader, UINT32_MAX));
+        } else {
+            const struct gs_slice scalar = gs_skip_value(&reader);
+            int64_t integer = 0;
+            if (gs_whole_read(scalar, &integer)) {
+                gs_write_int(&out, integer);
+            } else {
+                gs_buffer_append(&out, scalar.bytes, scalar.length);
+            }
+        }
+    }
+    const uint8_t *bytes = out.failed ? NULL : gs_arena_copy(arena, out.bytes, out.length);
+    *ret_value = bytes ? gs_slice_make(bytes, out.length) : *ret_value;
+    gs_buffer_close(&out);
+    return bytes ? 0 : GS_ENOMEM;
+}
+
 bool gs_value_same(struct gs_slice a, struct gs_slice b) {
     struct gs_reader x;
     struct gs_reader y;

@@ -3,6 +3,7 @@
 #define GS_CRDT_NUMBER_H
 
 #include <globalstate/codec.h>
+#include <globalstate/whole.h>
 
 /* False for the empty slice, all of them. A scalar is no array and no map; a number is an integer or a float. */
 bool gs_is_scalar(struct gs_slice value);
@@ -15,14 +16,9 @@ bool gs_text_read(struct gs_slice value, struct gs_slice *ret_text);
 int gs_value_wrap(struct gs_slice value, struct gs_arena *arena, struct gs_slice *ret_array);
 /* Order of two numbers as numbers: 1 equals 1.0, and no integer is rounded on the way. */
 int gs_number_compare(struct gs_slice a, struct gs_slice b);
-/* The integer that `value` encodes; false if it is something else. */
+/* The integer that `value` encodes; false if it is something else. For a client's input, use gs_whole_read. */
 bool gs_integer_read(struct gs_slice value, int64_t *ret_integer);
-/* The same for a whole number in any spelling: 5.0 and 5e0 are floats, and 5. For what people send: in states and
- * deltas an integer is encoded as one. */
-bool gs_whole_read(struct gs_slice value, int64_t *ret_integer);
 /* `value`, or, if it is a whole number written as a float, the integer, in `arena`. 0 or GS_ENOMEM. */
 int gs_whole_settle(struct gs_slice value, struct gs_arena *arena, struct gs_slice *ret_value);
-/* True if two values differ in nothing but the spelling of numbers, at any depth: [1, 2.0] and [1.0, 2]. */
-bool gs_value_same(struct gs_slice a, struct gs_slice b);
 
 #endif

@@ -5,6 +5,7 @@
 #include "crdt/encoding/number.h"
 #include "crdt/encoding/utf8.h"
 #include "crdt/packed/members.h"
+#include "crdt/schema/sizes.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/fields.h>
@@ -22,11 +23,14 @@ enum { SHOWN_MAX = 60 };
 struct item {
     const struct gs_schema_field *rule;
     struct gs_path path;
+    const struct gs_change *change; /* NULL if the field is validated for another reason */
 };
 
 struct judging {
     const struct gs_schema *schema;
     const struct gs_aggregate *aggregate;
+    const struct gs_delta *delta;
+    bool is_accepted;           /* gs_schema_judge_accepted */
     struct gs_preview *preview; /* NULL: a state is judged as it is */
     gs_gained_fn gained;
     void *context;
@@ -78,16 +82,6 @@ static void show(struct gs_slice value, char ret_text[SHOWN_MAX + 4]) {
     snprintf(ret_text, SHOWN_MAX + 4, "%.*s%s", json.failed ? 1 : (int)length, json.failed ? "?" : (char *)json.bytes,
              length < json.length ? "…" : "");
     gs_buffer_close(&json);
-}
-
-static uint32_t count_characters(struct gs_slice value) {
-    struct gs_slice text = {0};
-    uint32_t count = 0;
-    (void)gs_text_read(value, &text);
-    for (size_t i = 0; i < text.length; i++) {
-        count += (text.bytes[i] & 0xc0) != 0x80;
-    }
-    return count;
 }
 
 static uint32_t count_elements(struct gs_slice value) {
@@ -162,8 +156,8 @@ static int judge_extent(const struct item *item, const struct sides *sides, stru
     const struct gs_schema_field *rule = item->rule;
     int error = 0;
     if (rule->max_length > 0) {
-        uint32_t length = count_characters(sides->after);
-        if (length > rule->max_length && length > count_characters(sides->before)) {
+        uint32_t length = gs_size_count_characters(sides->after);
+        if (length > rule->max_length && length > gs_size_count_characters(sides->before)) {
             error = violate(violations, "maxLength", &item->path, "has %u characters; the maximum is %u",
                             (unsigned)length, (unsigned)rule->max_length);
         }
@@ -176,6 +170,88 @@ static int judge_extent(const struct item *item, const struct sides *sides, stru
         }
     }
     return error;
+}
+
+static int order(const void *a, const void *b) {
+    const struct item *x = a;
+    const struct item *y = b;
+    uint32_t depth = x->path.depth < y->path.depth ? x->path.depth : y->path.depth;
+    for (uint32_t i = 0; i < depth; i++) {
+        int compared = gs_slice_compare(x->path.names[i], y->path.names[i]);
+        if (compared != 0) {
+            return compared;
+        }
+    }
+    return x->path.depth < y->path.depth ? -1 : x->path.depth > y->path.depth;
+}
+
+static int compare_changes(const void *a, const void *b) {
+    const struct gs_change *x = *(const struct gs_change *const *)a;
+    const struct gs_change *y = *(const struct gs_change *const *)b;
+    return (x > y) - (x < y);
+}
+
+/* `first` is the first of the sorted items of its field. */
+static int list_changes(const struct judging *judging, const struct item *first, struct gs_sized_field *field) {
+    const size_t size = sizeof(const struct gs_change *);
+    const struct item *end = first + 1;
+    while (end < judging->items + judging->count && order(first, end) == 0) {
+        end++;
+    }
+    const struct gs_change **changes = gs_arena_alloc(judging->violations->arena, (size_t)(end - first) * size);
+    if (!changes) {
+        return GS_ENOMEM;
+    }
+    for (const struct item *item = first; item < end; item++) {
+        if (item->change) {
+            changes[field->change_count++] = item->change;
+        }
+    }
+    qsort(changes, field->change_count, size, compare_changes);
+    field->changes = changes;
+    return 0;
+}
+
+static int judge_size(const struct gs_sized_field *field, enum gs_size_limit limit, struct gs_violations *violations) {
+    const bool has_elements = gs_type_has(field->type, GS_TRAIT_ELEMENTS);
+    size_t size = 0;
+    int error = gs_size_find_violation(field, limit, &size);
+    if (error != 0 || size == 0) {
+        return error;
+    }
+    if (limit == GS_SIZE_STRINGS_ONLY) {
+        return violate(violations, "maxLength", field->path, "%sis not a string",
+                       has_elements ? "has an element that " : "");
+    }
+    const bool in_bytes = limit == GS_SIZE_BYTES;
+    return violate(violations, in_bytes ? "maxBytes" : "maxLength", field->path, "has %s%zu %s; the maximum is %u",
+                   has_elements ? "an element of " : "", size, in_bytes ? "bytes" : "characters",
+                   (unsigned)(in_bytes ? field->rule->max_bytes : field->rule->max_length));
+}
+
+/* `maxBytes`, and `maxLength` for everything except the string in a register, which judge_extent measures. */
+static int judge_sizes(const struct judging *judging, const struct item *item, const struct sides *sides) {
+    const struct gs_schema_field *rule = item->rule;
+    struct gs_violations *violations = judging->violations;
+    const bool has_values =
+        !judging->is_accepted && gs_type_has(sides->type_after, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS);
+    const bool in_characters = rule->max_length > 0 && has_values && gs_value_kind(sides->after) != GS_KIND_STR;
+    const bool in_bytes = rule->max_bytes > 0 && (has_values || sides->type_after == GS_TYPE_MAP);
+    const uint32_t count = violations->count;
+    struct gs_sized_field field = {.rule = rule,
+                                   .path = &item->path,
+                                   .type = sides->type_after,
+                                   .aggregate = judging->aggregate,
+                                   .delta = judging->delta,
+                                   .preview = judging->preview};
+    int error = in_characters || in_bytes ? list_changes(judging, item, &field) : 0;
+    if (error == 0 && in_characters && rule->value == GS_SCHEMA_ANY) {
+        error = judge_size(&field, GS_SIZE_STRINGS_ONLY, violations);
+    }
+    if (error == 0 && in_characters && violations->count == count) {
+        error = judge_size(&field, GS_SIZE_CHARACTERS, violations);
+    }
+    return error == 0 && in_bytes ? judge_size(&field, GS_SIZE_BYTES, violations) : error;
 }
 
 static bool is_listed(struct gs_slice texts, struct gs_slice wanted) {
@@ -264,6 +340,10 @@ static int judge_sides(const struct judging *judging, const struct item *item, c
     if (error == 0 && rule->transitions.length > 0 && judging->preview) {
         error = judge_step(item, sides, violations);
     }
+    if (error == 0 && sides->type_after == 0 && gs_type_has((int)rule->type, GS_TRAIT_ELEMENTS)) {
+        /* Listeners receive an element even if the same delta removes it again. */
+        return judge_sizes(judging, item, &(struct sides){.type_after = (int)rule->type});
+    }
     if (error != 0 || sides->type_after == 0) {
         return error;
     }
@@ -283,6 +363,9 @@ static int judge_sides(const struct judging *judging, const struct item *item, c
     }
     error = judge_limits(item, sides, violations);
     error = error != 0 ? error : judge_extent(item, sides, violations);
+    if (error == 0 && (rule->max_length > 0 || rule->max_bytes > 0)) {
+        error = judge_sizes(judging, item, sides);
+    }
     return error != 0 || rule->gain_seconds == 0 ? error : judge_gain(judging, item, sides);
 }
 
@@ -290,7 +373,7 @@ static int judge_sides(const struct judging *judging, const struct item *item, c
 static bool looks_at_value(const struct gs_schema_field *rule) {
     return rule->value != GS_SCHEMA_ANY || rule->required || rule->immutable || rule->max_length > 0 ||
            rule->max_size > 0 || rule->min.length > 0 || rule->max.length > 0 || rule->transitions.length > 0 ||
-           rule->gain_seconds > 0;
+           rule->gain_seconds > 0 || rule->max_bytes > 0;
 }
 
 static int use_declared_name(const struct gs_schema_field *rule, struct gs_arena *arena, struct gs_path *path) {
@@ -354,7 +437,7 @@ static int judge_item(struct judging *judging, const struct item *item) {
 
 static int add_item(struct judging *judging, const struct gs_schema_field *rule, const struct gs_path *path,
                     uint32_t depth) {
-    struct item item = {.rule = rule};
+    struct item item = {.rule = rule, .change = judging->change};
     const struct gs_path field = {.depth = depth, .names = path->names};
     if (gs_arena_grow(judging->violations->arena, &judging->items, judging->count, &judging->capacity, 8,
                       sizeof(item)) != 0 ||
@@ -488,24 +571,12 @@ static bool precedes_removal(const struct gs_delta *delta, uint32_t index, uint3
 }
 
 static int take_change(struct judging *judging, const struct gs_change *change, bool is_removal) {
+    judging->change = change;
     int error = add_along(judging, &change->path, 1);
     if (error == 0 && change->kind == GS_OP_UNSET) {
         return gs_aggregate_visit_fields(judging->aggregate, &change->path, add_below, judging);
     }
     return error != 0 || is_removal || change->path.depth == 0 ? error : judge_known(judging, &change->path);
-}
-
-static int order(const void *a, const void *b) {
-    const struct item *x = a;
-    const struct item *y = b;
-    uint32_t depth = x->path.depth < y->path.depth ? x->path.depth : y->path.depth;
-    for (uint32_t i = 0; i < depth; i++) {
-        int compared = gs_slice_compare(x->path.names[i], y->path.names[i]);
-        if (compared != 0) {
-            return compared;
-        }
-    }
-    return x->path.depth < y->path.depth ? -1 : x->path.depth > y->path.depth;
 }
 
 static int judge_items(struct judging *judging) {
@@ -551,10 +622,16 @@ static bool takes_all(const struct gs_delta *delta) {
     return all;
 }
 
-int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
-                    gs_gained_fn gained, void *context, struct gs_violations *violations) {
-    struct judging judging = {
-        .schema = schema, .aggregate = aggregate, .gained = gained, .context = context, .violations = violations};
+static int judge_delta(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
+                       const struct gs_delta *delta, gs_gained_fn gained, void *context,
+                       struct gs_violations *violations, bool is_accepted) {
+    struct judging judging = {.schema = schema,
+                              .aggregate = aggregate,
+                              .delta = delta,
+                              .is_accepted = is_accepted,
+                              .gained = gained,
+                              .context = context,
+                              .violations = violations};
     struct gs_delta unnamed = *delta;
     if (gs_delta_name(delta).length > 0) { /* its marker is not a field */
         unnamed.changes++;
@@ -576,6 +653,17 @@ int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *a
     error = error != 0 ? error : judge_items(&judging);
     gs_preview_free(judging.preview);
     return error;
+}
+
+int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                    gs_gained_fn gained, void *context, struct gs_violations *violations) {
+    return judge_delta(schema, aggregate, delta, gained, context, violations, false);
+}
+
+int gs_schema_judge_accepted(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
+                             const struct gs_delta *delta, gs_gained_fn gained, void *context,
+                             struct gs_violations *violations) {
+    return judge_delta(schema, aggregate, delta, gained, context, violations, true);
 }
 
 static int take_field(struct judging *judging, const struct gs_path *path, int type) {

@@ -202,6 +202,11 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     if (gs_slice_is(name, "maxLength")) {
         return read_cap(reading, value, "maxLength", &into->max_length);
     }
+    if (gs_slice_is(name, "maxBytes")) {
+        return into->type == GS_TYPE_MAP || gs_type_has((int)into->type, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS)
+                   ? read_cap(reading, value, "maxBytes", &into->max_bytes)
+                   : refuse(reading, GS_EINVAL, "maxBytes", "applies only to registers, sets, lists, logs and maps");
+    }
     if (gs_slice_is(name, "maxSize")) {
         return gs_type_has((int)into->type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE)
                    ? read_cap(reading, value, "maxSize", &into->max_size)
@@ -239,7 +244,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
                ? refuse(reading, GS_EINVAL, member, "is not supported for individual fields")
                : refuse(reading, GS_EINVAL, member,
                         "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
-                        "keep, initial, maxGain, transitions, was and index");
+                        "maxBytes, keep, initial, maxGain, transitions, was and index");
 }
 
 /* Every bounded counter begins once, with its least value if there is no other. */
@@ -258,10 +263,12 @@ static int settle_initial(const struct reading *reading) {
 /* What only several members together can get wrong. */
 static int check_field(const struct reading *reading) {
     const struct gs_schema_field *into = reading->into;
-    bool text = into->type == GS_TYPE_REGISTER && (into->value == GS_SCHEMA_ANY || into->value == GS_SCHEMA_STRING);
+    bool text = gs_type_has((int)into->type, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS) &&
+                (into->value == GS_SCHEMA_ANY || into->value == GS_SCHEMA_STRING);
     bool number = into->value != GS_SCHEMA_STRING && into->value != GS_SCHEMA_BOOLEAN;
     if (into->max_length > 0 && !text) {
-        return refuse(reading, GS_EINVAL, "maxLength", "applies only to registers that hold strings");
+        return refuse(reading, GS_EINVAL, "maxLength",
+                      "applies only to registers, sets, lists and logs that hold strings; for a map, use maxBytes");
     }
     if (into->transitions.length > 0 && !text) {
         return refuse(reading, GS_EINVAL, "transitions", "applies only to registers that hold strings");

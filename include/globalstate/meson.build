@@ -19,5 +19,6 @@ install_headers(
   'seasons.h',
   'text.h',
   'traits.h',
+  'whole.h',
   subdir: 'globalstate',
 )

@@ -48,7 +48,7 @@ struct gs_schema_field {
     enum gs_schema_value value;
     bool required;               /* whoever creates the aggregate gives it, and it stays */
     bool immutable;              /* once there, it stays as it is */
-    uint32_t max_length;         /* of a text, in characters; 0: any */
+    uint32_t max_length;         /* in characters: of a register, or of each element; 0: any */
     uint32_t max_size;           /* elements; 0: any */
     uint32_t keep;               /* log: the `keep` of every append; 0: none */
     struct gs_slice min;         /* a number, or empty */
@@ -58,6 +58,7 @@ struct gs_schema_field {
     uint32_t gain_seconds;       /* … within so many seconds; 0: any */
     bool index;                  /* aggregates are to be found by it; it is for who keeps them to do so */
     struct gs_slice alias;       /* output only: `declared` if the field has a `was`, otherwise empty */
+    uint32_t max_bytes;          /* as JSON: of a register, of each element, or of a whole map; 0: any */
 };
 
 struct gs_schema {
@@ -155,6 +156,11 @@ int64_t gs_change_gain(const struct gs_change *change);
  * the whole aggregate away breaks nothing. 0 or GS_ENOMEM. */
 int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                     gs_gained_fn gained, void *context, struct gs_violations *violations);
+/* The same for a delta that its writer's replica has accepted. It omits the limits on single values that not every
+ * release enforces, so that all releases get the same result. No merge can make a single value exceed them. */
+int gs_schema_judge_accepted(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
+                             const struct gs_delta *delta, gs_gained_fn gained, void *context,
+                             struct gs_violations *violations);
 /* The same for a state as it is: what would be refused if somebody made it now. */
 int gs_schema_judge_state(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                           struct gs_violations *violations);

@@ -5,6 +5,7 @@
 
 #include <globalstate/codec.h>
 #include <globalstate/json.h>
+#include <globalstate/whole.h>
 
 /* A canonical map, read in the order of its names. */
 struct members {
@@ -82,7 +83,7 @@ static void compare_members(struct gs_slice before, struct gs_slice after, bool 
     while (old.has || new.has) {
         int order = !old.has ? 1 : !new.has ? -1 : gs_slice_compare(old.name, new.name);
         bool is_fields = is_top && gs_slice_is(order <= 0 ? old.name : new.name, "fields");
-        bool differs = !is_fields && (order != 0 || gs_slice_compare(old.value, new.value) != 0);
+        bool differs = !is_fields && (order != 0 || !gs_value_same(old.value, new.value));
         if (order <= 0) {
             if (differs) {
                 write_line('-', &old, out);

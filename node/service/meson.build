@@ -36,6 +36,7 @@ service_route_sources = files(
   'history/rollback.c',
   'history/rollback_show.c',
   'rules/rules_check.c',
+  'rules/access_warnings.c',
   'rules/schema.c',
   'rules/schema_names.c',
   'rules/schema_warnings.c',

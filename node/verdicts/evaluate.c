@@ -236,7 +236,7 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
                                   .breaches = evaluator->breaches,
                                   .change = change,
                                   .earlier_position = evaluator->earlier_position};
-    int error = gs_schema_judge(&rules->schema, state, &change->delta, gs_past_gains_sum, &gains, &violations);
+    int error = gs_schema_judge_accepted(&rules->schema, state, &change->delta, gs_past_gains_sum, &gains, &violations);
     error = error != 0 ? error : gains.error;
     evaluator->work += RULES_WORK + gains.events_read;
     if (error == 0 && rules->script != NULL) {

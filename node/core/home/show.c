@@ -74,7 +74,7 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_HOME);
     const struct gs_home_type *home = gs_home_type_find(core, command->request.home.type);
-    if (home == NULL || !home->wanted) {
+    if ((home == NULL || !home->wanted) && !command->request.home.of_pools) {
         command->error = GS_ENOTFOUND;
         gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
                        "aggregates of this type have no homes: the schema does not set \"writes\":\"home\"");
@@ -91,6 +91,15 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
     struct gs_report report = {.core = core, .arena = &command->arena};
     const struct gs_home_request *request = &command->request.home;
     struct gs_home_result *result = &command->result.home;
+    if (request->of_pools) {
+        struct gs_keeper keeper;
+        gs_keeper_find(core, request->type, request->id, &keeper);
+        *result = (struct gs_home_result){
+            .region = gs_report_text(&report, keeper.origin != NULL ? keeper.origin->region : NULL),
+            .is_agreed = gs_keepers_are_agreed(core)};
+        command->error = report.error;
+        return gs_update_answer(update, command);
+    }
     result->missing_count = gs_homes_missing(core, request->type, GS_HOME_MISSING_MAX, result->missing);
     for (uint32_t i = 0; i < result->missing_count; i++) {
         result->missing[i] = gs_report_text(&report, result->missing[i]);

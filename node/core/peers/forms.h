@@ -37,7 +37,8 @@ enum gs_form {
     GS_FORM_DRAINS = 16,        /* rights that are taken over from a drained origin: node/core/drain/drain.h */
     GS_FORM_NAMES = 17,         /* `once` for a whole change, and recorded responses that name their failed guard */
     GS_FORM_ACCESS = 18,        /* the schema member `access`: node/core/rules/access.h */
-    GS_FORM_NEWEST = GS_FORM_ACCESS
+    GS_FORM_SIZES = 19,         /* the field rule `maxBytes`, and `maxLength` for elements: crdt/schema/sizes.h */
+    GS_FORM_NEWEST = GS_FORM_SIZES
 };
 
 struct gs_core;

@@ -40,6 +40,8 @@ struct gs_access {
  * GS_ENOMEM. */
 int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struct gs_arena *arena,
                     struct gs_access *ret_access, struct gs_problem *problem);
+/* Lets every player read, unless the schema has its own `read` rules. */
+void gs_access_default_to_public(struct gs_access *access);
 
 /* The path under which `aggregate` stores the field of a rule. The result borrows from `names`. */
 struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,

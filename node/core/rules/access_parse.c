@@ -228,3 +228,11 @@ int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struc
     }
     return error;
 }
+
+void gs_access_default_to_public(struct gs_access *access) {
+    static const uint8_t anybody[] = {0x91, 0xa1, '*'}; /* ["*"] */
+    if (access->read_value.length == 0) {
+        access->read_value = gs_slice_make(anybody, sizeof anybody);
+        access->read.anybody = true;
+    }
+}

@@ -13,6 +13,7 @@
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
 #include <globalstate/traits.h>
+#include <globalstate/whole.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,12 @@ static bool is_text(struct gs_slice value, const char *wanted) {
     return gs_value_kind(value) == GS_KIND_STR && gs_slice_is(gs_read_str(&reader, SIZE_MAX), wanted);
 }
 
+/* Returns 0 unless the value is a whole number from 1 to `max`. */
+static uint32_t read_seconds(struct gs_slice value, uint32_t max) {
+    int64_t seconds = 0;
+    return gs_whole_read(value, &seconds) && seconds >= 1 && seconds <= max ? (uint32_t)seconds : 0;
+}
+
 static int read_lifetime(struct gs_slice value, uint32_t *ret_volatile_ttl_ms, struct gs_problem *problem) {
     enum { TTL_MAX_S = GS_VOLATILE_TTL_MAX_MS / 1000 };
     struct gs_slice kind = gs_map_get(value, "kind");
@@ -60,9 +67,8 @@ static int read_lifetime(struct gs_slice value, uint32_t *ret_volatile_ttl_ms, s
         return gs_problem_set(problem, GS_EINVAL, "/lifetime",
                               "must be {\"kind\":\"durable\"} or {\"kind\":\"volatile\",\"ttlSeconds\":30}");
     }
-    gs_reader_init(&reader, ttl.bytes, ttl.length);
-    uint32_t seconds = gs_read_u32(&reader, TTL_MAX_S);
-    if (reader.error != 0 || seconds == 0) {
+    uint32_t seconds = read_seconds(ttl, TTL_MAX_S);
+    if (seconds == 0) {
         return gs_problem_set(problem, GS_EINVAL, "/lifetime/ttlSeconds", "must be an integer from 1 to %d", TTL_MAX_S);
     }
     *ret_volatile_ttl_ms = seconds * 1000;
@@ -103,9 +109,8 @@ static int read_public(struct gs_slice value, struct gs_rules *rules, struct gs_
     if (members != 1 || age.length == 0) {
         return gs_problem_set(problem, GS_EINVAL, "/public", "must be {\"maxAgeSeconds\":5}");
     }
-    gs_reader_init(&reader, age.bytes, age.length);
-    rules->public_s = gs_read_u32(&reader, GS_PUBLIC_MAX_S);
-    if (reader.error != 0 || rules->public_s == 0) {
+    rules->public_s = read_seconds(age, GS_PUBLIC_MAX_S);
+    if (rules->public_s == 0) {
         return gs_problem_set(problem, GS_EINVAL, "/public/maxAgeSeconds", "must be an integer from 1 to %d",
                               GS_PUBLIC_MAX_S);
     }
@@ -144,6 +149,10 @@ static void require_level(struct gs_rules *rules, uint32_t level, const char *me
     }
 }
 
+static bool limits_sizes(const struct gs_schema_field *field) {
+    return field->max_bytes > 0 || (field->max_length > 0 && field->type != GS_TYPE_REGISTER);
+}
+
 int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_rules *ret_rules,
                   struct gs_problem *problem) {
     struct gs_rules rules = {0};
@@ -176,6 +185,10 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
     for (uint32_t i = 0; i < rules.schema.count; i++) {
         rules.counts_gains = rules.counts_gains || rules.schema.fields[i].gain_seconds > 0;
         require_level(&rules, gs_type_feature_level((int)rules.schema.fields[i].type), "/fields");
+        require_level(&rules, limits_sizes(&rules.schema.fields[i]) ? GS_FORM_SIZES : GS_FORM_BASE, "/fields");
+    }
+    if (rules.public_s > 0) {
+        gs_access_default_to_public(&rules.access);
     }
     error = error != 0 ? error : check_volatile(&rules, problem);
     if (error == 0) {

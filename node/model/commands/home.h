@@ -15,6 +15,7 @@ struct gs_home_request {
     struct gs_slice type;
     struct gs_slice id;      /* empty: report on the type only */
     struct gs_slice move_to; /* not empty: fail unless a home may be transferred to this region now */
+    bool of_pools;           /* report the region that can spend the aggregate's pools; the type need not have homes */
 };
 
 enum { GS_HOME_MISSING_MAX = 16 };

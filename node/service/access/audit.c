@@ -10,8 +10,15 @@
 
 #include <globalstate/json.h>
 
+#include <stdlib.h>
+
 enum { NAMED_MAX = 4 /* rules */, METHOD_MAX = 16 /* characters */ };
 enum { WRITING = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE | GS_SCOPE_SYNC_WRITE };
+
+struct gs_audit_paths {
+    size_t count;
+    struct gs_slice items[]; /* sorted; a path may occur several times */
+};
 
 static enum gs_audit_kind kind_of(const struct gs_route *route, int status) {
     if (status >= 400) {
@@ -55,7 +62,89 @@ int gs_request_read_reason(struct gs_request *request, struct gs_fault *fault) {
                                                &request->reason, fault);
 }
 
-void gs_request_audit(const struct gs_request *request, int status, const struct gs_fault *fault) {
+/* Returns "/a/b/c" in the arena, or an empty slice when out of memory. */
+static struct gs_slice join_path(const struct gs_slice *segments, uint32_t count, struct gs_arena *arena) {
+    size_t length = count;
+    for (uint32_t i = 0; i < count; i++) {
+        length += segments[i].length;
+    }
+    uint8_t *bytes = gs_arena_alloc(arena, length);
+    size_t at = 0;
+    for (uint32_t i = 0; bytes != NULL && i < count; i++) {
+        bytes[at++] = '/';
+        memcpy(bytes + at, segments[i].bytes, segments[i].length);
+        at += segments[i].length;
+    }
+    return gs_slice_make(bytes, at);
+}
+
+static int compare_paths(const void *a, const void *b) {
+    return gs_slice_compare(*(const struct gs_slice *)a, *(const struct gs_slice *)b);
+}
+
+/* NULL if an atomic batch has failed, or when out of memory. */
+static struct gs_audit_paths *list_written(struct gs_request *request, const struct gs_command *command) {
+    size_t capacity = 0;
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        if (command->request.write.atomic && command->result.write.items[i].error != 0) {
+            return NULL;
+        }
+        capacity += command->request.write.writes[i].change_count;
+    }
+    struct gs_audit_paths *paths = gs_arena_alloc(&request->arena, sizeof *paths + capacity * sizeof *paths->items);
+    if (paths == NULL) {
+        return NULL;
+    }
+    paths->count = 0;
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        const struct gs_write *write = &command->request.write.writes[i];
+        const struct gs_write_result *result = &command->result.write.items[i];
+        const bool is_audited =
+            result->error == 0 && !result->unchanged && (!result->is_volatile || request->reason.length > 0);
+        for (uint32_t j = 0; is_audited && j < write->change_count; j++) {
+            const struct gs_slice segments[] = {gs_text_slice("state"), write->changes[j].aggregate_type,
+                                                write->changes[j].aggregate_id};
+            paths->items[paths->count++] = join_path(segments, 3, &request->arena);
+        }
+    }
+    qsort(paths->items, paths->count, sizeof *paths->items, compare_paths);
+    return paths;
+}
+
+/* A write that fails with GS_ENOTSTORED is applied. Without a reason its entry is summed, and so has no path. */
+void gs_request_audit_write(struct gs_request *request, const struct gs_command *command) {
+    const bool is_in_path = request->target.segment_count >= 3;
+    if (command->error == GS_ENOTSTORED ? !is_in_path || request->reason.length == 0
+                                        : command->error == 0 && !is_in_path) {
+        request->written = list_written(request, command);
+    }
+}
+
+static void add_references(struct gs_audit *audit, struct gs_audit_entry entry, const struct gs_audit_paths *paths) {
+    entry.kind = GS_AUDIT_WRITE;
+    entry.is_reference = true;
+    for (size_t i = 0; i < paths->count; i++) {
+        if (i == 0 || gs_slice_compare(paths->items[i - 1], paths->items[i]) != 0) {
+            entry.target = paths->items[i];
+            gs_audit_add(audit, &entry);
+        }
+    }
+}
+
+/* Clients may percent-encode an id, as in "guild%3Ared". The entries of one aggregate must share one path. */
+static struct gs_slice target_of(struct gs_request *request) {
+    const struct gs_target *target = &request->target;
+    const struct gs_slice sent = gs_text_slice(request->head.path);
+    bool decodes = memchr(sent.bytes, '%', sent.length) != NULL && request->route != NULL &&
+                   (gs_slice_is(target->segments[0], "state") || gs_slice_is(target->segments[0], "events"));
+    for (uint32_t i = 0; decodes && i < target->segment_count; i++) {
+        decodes = gs_id_valid(target->segments[i]);
+    }
+    const struct gs_slice path = decodes ? join_path(target->segments, target->segment_count, &request->arena) : sent;
+    return path.length > 0 ? path : sent;
+}
+
+void gs_request_audit(struct gs_request *request, int status, const struct gs_fault *fault) {
     const struct gs_route *route = request->route;
     struct gs_audit *audit = request->service->audit;
     bool exempt = request->leaves_no_trace && status < 400 && request->reason.length == 0;
@@ -63,7 +152,6 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
         gs_readiness_is_rejection(request, fault)) {
         return; /* Not audited: routes that need no token, and successful volatile writes without a reason. */
     }
-    const char *path = request->head.path;
     struct gs_buffer action = {.memory = request->memory};
     char address[INET6_ADDRSTRLEN];
     gs_buffer_append(&action, request->head.method, strnlen(request->head.method, METHOD_MAX));
@@ -88,12 +176,15 @@ void gs_request_audit(const struct gs_request *request, int status, const struct
     if (request->principal != NULL) {
         entry.subject = request->principal->subject;
     }
-    if (path != NULL) {
-        entry.target = gs_text_slice(path);
+    if (request->head.path != NULL) {
+        entry.target = target_of(request);
     }
     if (fault != NULL) {
         entry.code = gs_text_slice(gs_fault_info(fault->problem.code).name);
     }
     gs_audit_add(audit, &entry);
+    if (request->written != NULL) {
+        add_references(audit, entry, request->written);
+    }
     gs_buffer_close(&action);
 }

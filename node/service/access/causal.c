@@ -1,6 +1,7 @@
 #include "node/service/access/causal.h"
 
 #include "node/base/clock.h"
+#include "node/service/request/query.h"
 
 int gs_request_wait_ms(const struct gs_request *request, const char *header, uint32_t *ret_ms, struct gs_fault *fault) {
     struct gs_slice text = {0};
@@ -10,6 +11,7 @@ int gs_request_wait_ms(const struct gs_request *request, const char *header, uin
         return error;
     }
     uint32_t ms = 0;
+    text = gs_digits_trim_fraction(text);
     bool valid = text.length >= 1 && text.length <= 9;
     for (size_t i = 0; i < text.length && valid; i++) {
         valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';

@@ -21,7 +21,8 @@
         in: query
         description: >-
           Returns only entries whose request path starts with this prefix, such as `/state/player/ada`. Summary entries
-          have no path.
+          have no path. A prefix that begins with `/state/` also finds writes whose path does not name the aggregate,
+          such as `POST /events`. Such a request is listed once for each matching aggregate that it wrote.
         schema: {type: string}
       - {name: kind, in: query, schema: {type: string, enum: [write, admin, read, refusal]}}
       - {name: since, in: query, description: "Returns only entries from this time on (RFC 3339).", x-form: time, schema: {type: string}}
@@ -69,7 +70,7 @@ AuditEntry:
         The HTTP method and route. The text also includes the violated rules for `rule_violated`, the new region for an
         ownership transfer, and the reason for a retirement.
       example: "PUT /state/{}/{}"
-    target: {type: string, description: "The request path."}
+    target: {type: string, description: "The request path, or the path of the written aggregate that matched the `target` parameter."}
     status: {type: integer}
     code: {type: string, description: "The problem code, if the request was rejected."}
     requestId: {type: string}

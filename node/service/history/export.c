@@ -114,7 +114,7 @@ static int write_events(const struct gs_request *request, const struct gs_past *
     return error;
 }
 
-/* Consumes `name` at the start of `path`. The audit log has paths as they were sent, so ':' may be percent-encoded. */
+/* Consumes `name` at the start of `path`. In audit entries from before release 0.4, ':' may be percent-encoded. */
 static bool skip_name(struct gs_slice *path, struct gs_slice name) {
     size_t at = 0;
     for (size_t i = 0; i < name.length; i++) {

@@ -30,7 +30,7 @@ struct query {
 
 /* The document lets a bound be a version or a time. */
 static void read_bound(const struct gs_request *request, const char *name, uint64_t *version, uint64_t *ms) {
-    if (!gs_digits_parse(gs_query_text(request, name), version)) {
+    if (!gs_digits_parse(gs_digits_trim_fraction(gs_query_text(request, name)), version)) {
         *ms = gs_query_time(request, name, *ms);
     }
 }

@@ -2,10 +2,12 @@
 
 #include "node/service/request/members.h"
 #include "node/service/request/message_pack.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 
 #include <globalstate/json.h>
 #include <globalstate/text.h>
+#include <globalstate/whole.h>
 
 enum { METHOD_MAX = 16, ID_DIGITS_MAX = 20 };
 
@@ -203,11 +205,23 @@ static bool is_null(struct gs_slice value, bool packed) {
     return gs_slice_is(value, packed ? "\xc0" : "null");
 }
 
+static bool is_whole_float(struct gs_slice packed) {
+    struct gs_buffer value = {0};
+    struct gs_problem problem;
+    const bool is_whole = gs_msgpack_parse(packed, 1, &value, &problem) == 0 && value.failed == 0 &&
+                          gs_whole_read(gs_slice_make(value.bytes, value.length), &(int64_t){0});
+    gs_buffer_close(&value);
+    return is_whole;
+}
+
 static bool is_integer(struct gs_slice value, bool packed) {
     struct gs_msgpack_item item;
     if (packed) {
-        return gs_msgpack_take_item(&value, &item) && item.kind == GS_KIND_INT;
+        struct gs_slice rest = value;
+        return gs_msgpack_take_item(&rest, &item) &&
+               (item.kind == GS_KIND_INT || (item.kind == GS_KIND_DOUBLE && is_whole_float(value)));
     }
+    value = gs_digits_trim_fraction(value);
     (void)take_byte(&value, '-');
     bool valid = value.length > 0 && value.length <= ID_DIGITS_MAX && (value.bytes[0] != '0' || value.length == 1);
     for (size_t i = 0; i < value.length && valid; i++) {

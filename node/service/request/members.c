@@ -5,6 +5,7 @@
 #include "node/model/command.h"
 
 #include <globalstate/json.h>
+#include <globalstate/whole.h>
 
 #include <stdio.h>
 
@@ -79,10 +80,8 @@ int gs_member_name(struct gs_slice value, const char *prefix, const char *member
 
 int gs_member_uint(struct gs_slice value, const char *prefix, const char *member, uint64_t *ret_number,
                    struct gs_problem *problem) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    int64_t number = gs_value_kind(value) == GS_KIND_INT ? gs_read_int(&reader) : -1;
-    if (number < 0 || reader.error != 0) {
+    int64_t number = 0;
+    if (!gs_whole_read(value, &number) || number < 0) {
         return member_problem(prefix, member, "must be a non-negative integer", problem);
     }
     *ret_number = (uint64_t)number;

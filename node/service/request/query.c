@@ -6,6 +6,14 @@
 
 enum { DIGITS_MAX = 18, NAME_SHOWN_MAX = 64, TIME_MAX = 64, OFFSET_SIZE = 6 /* "+02:00" */ };
 
+struct gs_slice gs_digits_trim_fraction(struct gs_slice text) {
+    size_t end = text.length;
+    while (end > 0 && text.bytes[end - 1] == '0') {
+        end--;
+    }
+    return end > 1 && end < text.length && text.bytes[end - 1] == '.' ? gs_slice_make(text.bytes, end - 1) : text;
+}
+
 bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number) {
     uint64_t number = 0;
     bool ok = text.length >= 1 && text.length <= DIGITS_MAX;
@@ -19,7 +27,12 @@ bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number) {
     return ok;
 }
 
+static bool read_number(struct gs_slice text, uint64_t *ret_number) {
+    return gs_digits_parse(gs_digits_trim_fraction(text), ret_number);
+}
+
 static bool read_score(struct gs_slice text, int64_t *ret_score) {
+    text = gs_digits_trim_fraction(text);
     bool negative = text.length > 1 && text.bytes[0] == '-';
     int64_t score = 0;
     bool ok = text.length > 0;
@@ -64,7 +77,7 @@ static bool read_time(struct gs_slice text, uint64_t *ret_ms) {
     if (text.length > OFFSET_SIZE && copy[text.length - OFFSET_SIZE] == ' ') {
         copy[text.length - OFFSET_SIZE] = '+';
     }
-    return gs_time_parse(gs_slice_make(copy, text.length), ret_ms) == 0;
+    return gs_time_parse(gs_digits_trim_fraction(gs_slice_make(copy, text.length)), ret_ms) == 0;
 }
 
 static int check_value(const struct gs_query_patterns *patterns, const struct gs_query_parameter *query,
@@ -75,7 +88,7 @@ static int check_value(const struct gs_query_patterns *patterns, const struct gs
     case GS_QUERY_TEXT:
         return 0;
     case GS_QUERY_INTEGER:
-        return gs_digits_parse(value, &number) && number >= query->min && number <= query->max
+        return read_number(value, &number) && number >= query->min && number <= query->max
                    ? 0
                    : gs_problem_set(problem, GS_EINVAL, query->name, "must be an integer from %llu to %llu",
                                     (unsigned long long)query->min, (unsigned long long)query->max);
@@ -95,7 +108,7 @@ static int check_value(const struct gs_query_patterns *patterns, const struct gs
                                          : gs_problem_set(problem, GS_EINVAL, query->name,
                                                           "must be a time (RFC 3339), or milliseconds since 1970");
     case GS_QUERY_VERSION_OR_TIME:
-        return gs_digits_parse(value, &number) || read_time(value, &number)
+        return read_number(value, &number) || read_time(value, &number)
                    ? 0
                    : gs_problem_set(problem, GS_EINVAL, query->name, "must be a version or a time (RFC 3339)");
     }
@@ -150,7 +163,7 @@ bool gs_query_is(const struct gs_request *request, const char *name, const char 
 
 uint64_t gs_query_uint(const struct gs_request *request, const char *name) {
     uint64_t number = 0;
-    if (!gs_digits_parse(gs_query_text(request, name), &number)) {
+    if (!read_number(gs_query_text(request, name), &number)) {
         const struct gs_query_parameter *query = find(request->route, gs_text_slice(name));
         number = query != NULL ? query->absent : 0;
     }

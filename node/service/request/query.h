@@ -20,6 +20,8 @@ int64_t gs_query_score(const struct gs_request *request, const char *name, int64
 /* Milliseconds since 1970; `absent` where there is none. */
 uint64_t gs_query_time(const struct gs_request *request, const char *name, uint64_t absent);
 
+/* Removes a fraction of zeros, so that "10.0" reads as "10". Any other text is returned unchanged. */
+struct gs_slice gs_digits_trim_fraction(struct gs_slice text);
 /* A number of 1 to 18 digits. */
 bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number);
 

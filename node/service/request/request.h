@@ -74,10 +74,11 @@ struct gs_request {
     struct gs_view_fields fields;         /* that states in the response are to have */
 
     /* Set by handlers. */
-    struct gs_slice homes;  /* for the header Home: the regions that decided about the writes; in the arena */
-    struct gs_slice remark; /* gs_request_audit_remark; in the arena */
-    bool leaves_no_trace;   /* only volatile aggregates were written, so success is not audited */
-    struct gs_arena arena;  /* lives until the release */
+    struct gs_slice homes;          /* for the header Home: the regions that decided about the writes; in the arena */
+    struct gs_slice remark;         /* gs_request_audit_remark; in the arena */
+    struct gs_audit_paths *written; /* gs_request_audit_write; in the arena, or NULL */
+    bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
+    struct gs_arena arena;          /* lives until the release */
 
     /* For steps (steps.h). */
     void *state;          /* as it was when the running step was scheduled */

@@ -14,9 +14,11 @@
 #include "node/core/rules/rules.h"
 #include "node/model/render/render.h"
 #include "node/service/request/view.h"
+#include "node/service/rules/access_warnings.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+#include <globalstate/whole.h>
 
 #include <string.h>
 
@@ -371,6 +373,10 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     if (error == 0) {
         error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against->document, fault);
     }
+    /* Earlier releases cannot read a schema that has a float as its number of seconds. */
+    if (error == 0 && gs_whole_normalize(against->document, &request->arena, &against->document) != 0) {
+        error = gs_fault_set(fault, GS_ENOMEM);
+    }
     if (error == 0) {
         error = gs_rules_read(against->document, &request->arena, &rules, &fault->problem);
     }
@@ -378,6 +384,7 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
         return error;
     }
     against->feature_level = rules.feature_level;
+    gs_access_warnings_write(&rules, request->service->region, &against->warnings);
     gs_step_push(request, write_answer);
     return gs_await_schema_warnings(request, &against->warnings,
                                     gs_query_is(request, "dryRun", "true") ? scan : replace);

@@ -194,7 +194,8 @@ SchemaField:
     value: {type: string, enum: [string, integer, number, boolean], description: "The required value type of a `register`, `mvregister`, `max` or `min` field."}
     required: {type: boolean, description: "If `true`, the write that creates the aggregate must set this field, and the field cannot be removed."}
     immutable: {type: boolean, description: "If `true`, the field cannot be changed after it has been set."}
-    maxLength: {type: integer, minimum: 1, description: "The maximum length of a string, in characters."}
+    maxLength: {type: integer, minimum: 1, description: "The maximum number of characters in a register, or in each element of a set, list, log or mvregister. Values other than strings and null are rejected."}
+    maxBytes: {type: integer, minimum: 1, description: "The maximum size, as compact JSON, of a register, of each element of a set, list, log or mvregister, or of a map with all its nested fields."}
     maxSize: {type: integer, minimum: 1, description: "The maximum number of elements in a collection."}
     keep: {type: integer, minimum: 1, description: "The number of entries that a log retains. Each append drops the older ones."}
     min: {type: number}
@@ -257,14 +258,15 @@ SchemaSet:
     warnings:
       type: array
       description: >-
-        Present if some regions run a version that does not enforce schemas. Those regions accept writes that violate
-        this schema.
+        Present if the schema may not have the intended effect. `region_too_old` names a region whose version does not
+        enforce schemas. `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
+        region that responds.
       items:
         type: object
         additionalProperties: false
         required: [code, region, detail]
         properties:
-          code: {type: string, enum: [region_too_old]}
+          code: {type: string, enum: [region_too_old, access_rule_ineffective]}
           region: {$ref: "#/components/schemas/Region"}
           detail: {type: string}
     contradictions:

@@ -8,6 +8,7 @@
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/request/view.h"
 #include "node/service/state/writing.h"
@@ -86,7 +87,11 @@ int gs_handle_get_state_home(struct gs_request *request, struct gs_response *res
     struct gs_slice id;
     int error = gs_request_aggregate(request, &type, &id, fault);
     (void)response;
-    return error != 0 ? error : gs_await_json(request, ask_home(request, type, id));
+    struct gs_command *command = error == 0 ? ask_home(request, type, id) : NULL;
+    if (command != NULL) {
+        command->request.home.of_pools = gs_query_is(request, "pools", "true");
+    }
+    return error != 0 ? error : gs_await_json(request, command);
 }
 
 static int read_region(struct gs_request *request, struct gs_arena *arena, struct gs_slice *ret_region,

@@ -6,7 +6,15 @@
     x-scope: state:read
     x-aggregates: aggregate
     summary: Get an aggregate's owner region
-    description: Returns the home (owner region) of the aggregate. The schema of the type must have `"writes":"home"`.
+    description: Returns the home (owner region) of the aggregate. The schema of the type must have `"writes":"home"`, unless `pools` is `true`.
+    parameters:
+      - name: pools
+        in: query
+        description: >-
+          If `true`, `region` is the region that can spend the pools of the aggregate's bounded counters. It can do so
+          only while `agreed` is true, which means that all regions have confirmed the cluster's members. `since` is
+          null and `missing` is empty.
+        schema: {type: string, enum: ["true", "false"]}
     responses:
       "200":
         description: The home of the aggregate, according to this region's replica.

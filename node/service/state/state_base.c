@@ -2,6 +2,7 @@
 
 #include "node/service/access/causal.h"
 #include "node/service/history/look.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
@@ -44,7 +45,7 @@ int gs_state_base_read(struct gs_request *request, struct gs_state_base *ret_bas
     if (error != 0 || text.bytes == NULL) {
         return error;
     }
-    if (!read_version(text, &base.version) && !read_tag(text, &base)) {
+    if (!read_version(gs_digits_trim_fraction(text), &base.version) && !read_tag(text, &base)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "Base-Version",
                               "must be the ETag of a state, or its version in this region");
     }

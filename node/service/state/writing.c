@@ -1,8 +1,10 @@
 #include "node/service/state/writing.h"
 
 #include "node/model/render/render.h"
+#include "node/service/access/audit.h"
 #include "node/service/access/causal.h"
 #include "node/service/request/members.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/request/view.h"
 #include "node/service/state/home.h"
@@ -287,6 +289,7 @@ static int read_stored_in(const struct gs_request *request, uint32_t *ret_region
     struct gs_slice text = {0};
     int error = gs_request_header(request, "Stored-In", &text, fault);
     uint32_t regions = 0;
+    text = gs_digits_trim_fraction(text);
     bool valid = text.length >= 1 && text.length <= 3;
     for (size_t i = 0; i < text.length && valid; i++) {
         valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';
@@ -303,6 +306,7 @@ static int note_write(struct gs_request *request, struct gs_response *response, 
     const struct gs_command *command = gs_step_result(request);
     (void)response;
     gs_request_name_homes(request, command);
+    gs_request_audit_write(request, command);
     request->leaves_no_trace = command->error == 0 && command->request.write.count > 0;
     for (uint32_t i = 0; i < command->request.write.count && request->leaves_no_trace; i++) {
         request->leaves_no_trace = command->result.write.items[i].is_volatile;

@@ -6,6 +6,7 @@
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
+#include <globalstate/whole.h>
 
 #include <string.h>
 
@@ -50,13 +51,11 @@ static int read_list(struct gs_slice value, const char *field, uint32_t max, boo
 
 static int read_number(struct gs_slice value, const char *field, int64_t min, int64_t max, uint32_t *ret_number,
                        struct gs_problem *problem) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
+    int64_t number = 0;
     if (value.bytes == NULL) {
         return 0;
     }
-    int64_t number = gs_value_kind(value) == GS_KIND_INT ? gs_read_int(&reader) : -1;
-    if (number < min || number > max) {
+    if (!gs_whole_read(value, &number) || number < min || number > max) {
         return gs_problem_set(problem, GS_EINVAL, field, "must be an integer from %lld to %lld", (long long)min,
                               (long long)max);
     }

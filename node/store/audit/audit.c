@@ -175,7 +175,7 @@ static struct gs_audit_row *row_new(struct gs_audit *audit, const struct gs_audi
     row->entry.key = put(&at, key);
     row->summed = key.length > 0;
     row->last_ms = entry->time_ms;
-    row->count = 1;
+    row->count = entry->is_reference ? 0 : 1;
     return row;
 }
 
@@ -446,8 +446,13 @@ void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out) {
     gs_json_int(out, "status", row->status);
     show_text("code", row->code, out);
     show_request(row->request_id, out);
-    gs_json_uint(out, "count", row->count);
+    gs_json_uint(out, "count", row->count > 0 ? row->count : 1);
     gs_json_end_object(out);
+}
+
+bool gs_audit_query_has_references(const struct gs_audit_query *query) {
+    const size_t length = strlen(GS_AUDIT_AGGREGATES);
+    return query->target.length >= length && memcmp(query->target.bytes, GS_AUDIT_AGGREGATES, length) == 0;
 }
 
 /* Takes `writing`, unless its holder is waiting for a database that does not respond. */

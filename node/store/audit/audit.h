@@ -7,7 +7,11 @@
  * an entry ("audit.lost") once it is back. What was not written when the machine failed is lost (the events themselves
  * are in the region's log, with their actors). Entries older than the retention are removed. Any thread may call.
  *
- * An entry with a reason is never summed, whatever its kind. */
+ * An entry with a reason is never summed, whatever its kind.
+ *
+ * A *reference* repeats an entry under the path of an aggregate that the request wrote. Only a query whose target
+ * begins with GS_AUDIT_AGGREGATES returns references. They are stored with the count 0, so counts add up to requests.
+ */
 #ifndef GS_NODE_STORE_AUDIT_AUDIT_H
 #define GS_NODE_STORE_AUDIT_AUDIT_H
 
@@ -18,6 +22,8 @@
 #include <stdint.h>
 
 struct gs_audit;
+
+#define GS_AUDIT_AGGREGATES "/state/"
 
 enum gs_audit_kind { GS_AUDIT_WRITE, GS_AUDIT_ADMIN, GS_AUDIT_READ, GS_AUDIT_REFUSAL, GS_AUDIT_KINDS };
 
@@ -38,6 +44,7 @@ struct gs_audit_entry {
     struct gs_slice action; /* "PUT /state/{}/{}" */
     struct gs_slice target; /* the path; not kept of what is summed */
     int status;
+    bool is_reference;           /* requires the kind GS_AUDIT_WRITE */
     struct gs_slice code;        /* of the problem; empty: none */
     struct gs_slice request_id;  /* not kept of what is summed; contains no space and no "@" */
     struct gs_slice traceparent; /* the same; shares GS_AUDIT_TEXT_MAX with the id; empty: none */

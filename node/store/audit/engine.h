@@ -63,6 +63,9 @@ int gs_audit_sqlite_open(const char *url, const char *directory, struct gs_audit
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem);
 
+/* True if the query also returns rows with the count 0. */
+bool gs_audit_query_has_references(const struct gs_audit_query *query);
+
 /* Appends a row as JSON. */
 void gs_audit_show(const struct gs_audit_shown *row, struct gs_buffer *out);
 

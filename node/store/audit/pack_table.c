@@ -187,7 +187,8 @@ static int read_matches(struct gs_slice bytes, const struct gs_audit_query *quer
         if (count == GS_AUDIT_BLOCK || gs_audit_pack_read(&cursor, &bytes, &packed) != 0) {
             return SQLITE_CORRUPT;
         }
-        if ((int64_t)packed.number < end && is_match(query, &packed.entry)) {
+        if ((int64_t)packed.number < end && is_match(query, &packed.entry) &&
+            (packed.count > 0 || gs_audit_query_has_references(query))) {
             result = add_match(matches, packed);
         }
     }

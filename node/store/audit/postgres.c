@@ -41,7 +41,7 @@ static const struct {
      "subject, address, action, target, status, code, request_id, count FROM audit_log WHERE number < $1::bigint AND "
      "last >= to_timestamp($2::bigint / 1000.0) AND time <= to_timestamp($3::bigint / 1000.0) AND "
      "($4::text = '' OR kind = $4::text) AND ($5::text = '' OR subject = $5::text) AND "
-     "($6::text = '' OR starts_with(target, $6::text)) ORDER BY number DESC LIMIT $7::bigint"},
+     "($6::text = '' OR starts_with(target, $6::text)) AND count >= $8::bigint ORDER BY number DESC LIMIT $7::bigint"},
     {"trim", "DELETE FROM audit_log WHERE number IN (SELECT number FROM audit_log WHERE "
              "time < to_timestamp($1::bigint / 1000.0) LIMIT $2::bigint)"},
 };
@@ -246,6 +246,7 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     add_text(&parameters, query->subject);
     add_text(&parameters, query->target);
     gs_pg_add_number(&parameters, (uint64_t)query->limit + 1);
+    gs_pg_add_number(&parameters, gs_audit_query_has_references(query) ? 0 : 1);
     int error = connect(engine);
     if (error == 0) {
         error = gs_pg_link_run(&engine->link, "query", &parameters, &rows) == 0 ? 0 : GS_ESTORE;

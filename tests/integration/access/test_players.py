@@ -64,6 +64,30 @@ class Base(unittest.TestCase):
 
 
 class Schemas(Base):
+    def test_rules_that_may_admit_nobody_cause_warnings(self):
+        fields = {"/seats": {"type": "register"}, "/rank": {"type": "register", "value": "integer"},
+                  "/roles/*": {"type": "register"}}
+        doubtful = ["/seats/0", "/rank", "/queue", "/queue/0"]
+        access = {"read": ["id", "/seats", "/roles", "/roles/0", *doubtful],
+                  "write": {"/seats/1": {"who": ["/queue", "/other"], "ops": ["set"]}}}
+        warnings = put_schema(self.node, self.type, {"fields": fields, "access": access}).json["warnings"]
+        self.assertEqual([(one["code"], one["detail"].split('"')[1]) for one in warnings],
+                         [("access_rule_ineffective", path) for path in (*doubtful, "/seats/1", "/other")])
+
+    def test_a_public_type_is_readable_unless_it_has_read_rules(self):
+        name, public = self.type + "/today", {"public": {"maxAgeSeconds": 5}}
+        patch(self.node, name, VOLUME)
+        for private in ({}, {**public, "access": {"read": []}}):
+            put_schema(self.node, self.type, public)
+            for read in (self.get(EVE, name), self.get(EVE, name + "/entries?path=/settings"), self.read(EVE, name)):
+                self.assertIn(b"volume", succeed(read).body)
+            self.assert_forbidden(self.write(EVE, VOLUME, aggregate=name))
+            socket = self.listen(EVE, name)
+            receive_until(socket, ["volume"])
+            put_schema(self.node, self.type, private)
+            self.assert_ended(receive_until(socket, ["error"])[-1])
+            self.assert_forbidden(self.get(EVE, name))
+
     def test_invalid_rules_are_rejected(self):
         def write(**rule):
             return {"write": {"/a": {"who": ["id"], "ops": ["set"], **rule}}}
@@ -547,7 +571,9 @@ class Regions(unittest.TestCase):
             eu, us = cluster
             eu.start()
             wait_for("a writable region", lambda: eu.call("PUT", "/schema/plain", {}).status == 200)
-            for schema in (GUILD, {"personal": True}, {"fields": {"/chat": {"type": "log"}}}):
+            for schema in (GUILD, {"personal": True}, {"fields": {"/chat": {"type": "log"}}},
+                           {"fields": {"/tags": {"type": "set", "maxLength": 5}}},
+                           {"fields": {"/name": {"type": "register", "maxBytes": 5}}}):
                 self.assertEqual(eu.call("PUT", "/schema/guild", schema).json["code"], "region_too_old")
             us.start()
             wait_for("both regions have declared", lambda: eu.call("PUT", "/schema/guild", GUILD).status == 200)

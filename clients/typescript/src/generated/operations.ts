@@ -156,7 +156,8 @@ export interface Operations {
     exportState: { arguments: { type: Api.Name; id: Api.Name; limit?: number | undefined; cursor?: string | undefined };
         result: Api.StateExport };
     /** Get an aggregate's owner region: `GET /state/{type}/{id}/home`. */
-    getStateHome: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Home };
+    getStateHome: { arguments: { type: Api.Name; id: Api.Name; pools?: "true" | "false" | undefined }; result: Api.Home
+        };
     /** Transfer ownership of an aggregate: `POST /state/{type}/{id}/home`. */
     moveStateHome: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
         | undefined; wait?: number | undefined; body: { region: Api.Region } }; result: Api.Home };
@@ -277,7 +278,7 @@ export const ROUTES = {
     getErasure: ["GET", "/state/{type}/{id}/erase", [], [], false],
     eraseState: ["POST", "/state/{type}/{id}/erase", [], ["Wait", "Stored-In"], true],
     exportState: ["GET", "/state/{type}/{id}/export", ["limit", "cursor"], [], false],
-    getStateHome: ["GET", "/state/{type}/{id}/home", [], [], false],
+    getStateHome: ["GET", "/state/{type}/{id}/home", ["pools"], [], false],
     moveStateHome: ["POST", "/state/{type}/{id}/home", [], ["If-Match", "If-None-Match", "Wait"], true],
     rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true],
     getStateStability: ["GET", "/state/{type}/{id}/stability", [], [], false],

@@ -191,12 +191,12 @@ export type Schema = { fields?: { [key: string]: SchemaField }; closed?: boolean
     [key: string]: string }; indexes?: { [key: string]: IndexProgress }; homes?: { agreed: boolean; missing: Region[] }
     };
 export type SchemaField = { type: FieldType; value?: "string" | "integer" | "number" | "boolean"; required?: boolean;
-    immutable?: boolean; maxLength?: number; maxSize?: number; keep?: number; min?: Int; max?: Int; initial?: Int;
-    was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number }; transitions?: { [key: string]: string[]
-    } };
+    immutable?: boolean; maxLength?: number; maxBytes?: number; maxSize?: number; keep?: number; min?: Int; max?: Int;
+    initial?: Int; was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number }; transitions?: {
+    [key: string]: string[] } };
 export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
-    contradicting: Count; warnings?: Array<{ code: "region_too_old"; region: Region; detail: string }>;
-    contradictions: Array<{ aggregateId: Name; violations: Violation[] }> };
+    contradicting: Count; warnings?: Array<{ code: "region_too_old" | "access_rule_ineffective"; region: Region;
+    detail: string }>; contradictions: Array<{ aggregateId: Name; violations: Violation[] }> };
 export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
 export type Shard = { index: number; count: number };
 export type Signature = "valid" | "invalid" | "unknown_key";
