@@ -46,6 +46,23 @@ async function rightsAndInternalEvents(page) {
   assert.doesNotMatch((await rows.allTextContents()).join(" "), ORIGIN);
 }
 
+/** A pool names the region that chose the id, and long names push no column out of view. */
+async function chosenIds(page) {
+  const grant = { op: "increment", path: "/gold", by: 5, once: "welcome" }, ids = [];
+  await request("PUT", "/schema/chest", { fields: { "/gold": { type: "bounded_counter", initial: 100 } } }, regions["us-east"]);
+  for (let i = 0; i < 3; i++) ids.push((await request("POST", "/state/chest", { name: "Ada" }, regions["us-east"])).aggregateId);
+  await request("POST", "/events", { eventType: "reward.".repeat(18), changes: ids.map((aggregateId) => ({ aggregateType: "chest", aggregateId, ops: [grant] })) }, regions["us-east"]);
+  await eventually(async () => (await request("GET", `/state/chest/${ids[0]}`)).state.gold, 105);
+  await go(page, `/state/chest/${ids[0]}`);
+  await page.getByRole("columnheader", { name: "Pool (us-east)" }).waitFor();
+
+  await go(page, "/events");
+  await page.getByLabel("Aggregate type").fill("chest");
+  await eventually(() => page.locator("table.lines tbody tr").count(), 4);
+  assert.equal(await page.locator(".scroll:has(table.lines)").evaluate((box) => box.scrollWidth - box.clientWidth), 0);
+  await look(page, "chosen-ids");
+}
+
 /** The example is copied with the clipboard, and then judges writes and a delete. */
 async function luaExample(page) {
   await gain("/state/purse/p1", 5);
@@ -53,8 +70,9 @@ async function luaExample(page) {
   await page.locator(".example pre").selectText();
   await page.keyboard.press("Control+C");
   await page.getByRole("textbox", { name: /^Check function/ }).press("Control+V");
-  await page.getByRole("textbox", { name: /^Schema/ }).fill('{"fields":{}}');
+  await page.getByRole("textbox", { name: /^Schema/ }).fill('{"fields":{},"access":{"read":["/seats/0"]}}');
   await page.getByRole("button", { name: "Apply" }).click();
+  await see(page, /^Warning: .*\/seats\/0/);
   await confirm(page, "Apply");
   await assert.rejects(gain("/state/purse/p1", 1000000), /422/);
   await gain("/state/purse/p1", 1);
@@ -133,6 +151,6 @@ async function charts() {
 export async function presentation() {
   const page = await visit(`${node}/#token=${operator}`, { permissions: ["clipboard-read", "clipboard-write"] });
   await page.getByRole("link", { name: "Audit" }).waitFor();
-  for (const scenario of [headerFits, rightsAndInternalEvents, luaExample, analytics, focusStays, mapFits, charts]) await scenario(page);
+  for (const scenario of [headerFits, rightsAndInternalEvents, chosenIds, luaExample, analytics, focusStays, mapFits, charts]) await scenario(page);
   await leave(page);
 }

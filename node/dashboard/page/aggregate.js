@@ -12,7 +12,7 @@ import { homeOf } from "./home.js";
 import { follow, liveMark } from "./live.js";
 import { largeOf, read, readNow } from "./outline.js";
 import { readPair } from "./pair.js";
-import { rights } from "./rights.js";
+import { poolsOf, rights } from "./rights.js";
 import { edit, grant, remove } from "./support.js";
 import { momentOf, timeline } from "./timeline.js";
 import { CHIPS, fieldOf, isWritable, tree, typeIn, value } from "./tree.js";
@@ -144,6 +144,7 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
     regions: one && other ? [one, other] : null, pair: null, path: null, rows: ROWS, live: null, internal: false,
     note: may("events:read") ? "" : "The history requires a token with the scope events:read." };
   const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw), bans = bansOf(id, signal, draw);
+  const pools = poolsOf(path, () => look.now, signal, draw);
   let asked = 0, queue = Promise.resolve(), outcome = "";
 
   /** One at a time, and of those that wait the last: a slider asks faster than a node answers. @param {number | null} version @param {number | null} [moment] */
@@ -219,7 +220,7 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
       look.note && h("p", { class: "quiet" }, look.note),
       h("div", { class: `detail${look.path ? " two" : ""}` },
         h("div", { class: "stack" }, tree(look, events, choose, () => { look.rows += ROWS; draw(); },
-          (field) => report(edit(look, fieldOf(look, events, field)), "The edit was applied.")), rights(look.shown), entries.show()),
+          (field) => report(edit(look, fieldOf(look, events, field)), "The edit was applied.")), rights(look.shown, look.version === null ? pools.holder() : null), entries.show()),
         look.path && why(look, events, choose, actions)));
   }
 
@@ -230,7 +231,8 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
     if (live === null && when) await travelTo(when);
     else if (look.version === null) await travel(null);
     if (live === null) home.watch(); // "3 s ago" goes on, too
-    await Promise.all([learnTypes(look, path, signal), bans.refresh(look.events)]);
+    if (live === null) pools.watch();
+    await Promise.all([learnTypes(look, path, signal), pools.look(), bans.refresh(look.events)]);
     draw();
   });
 }

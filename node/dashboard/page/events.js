@@ -37,10 +37,10 @@ function row(event, internal) {
   const changes = event.changes ?? [event];
   const ops = opsOf(event).filter((op) => internal || !movesRights(op));
   return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, time(event.timestamp)), h("th", { scope: "row" }, actorOf(event)),
-    h("td", null, titleOf(event)),
-    h("td", null, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [h("a", { href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`), " "]),
+    h("td", { class: "wrap" }, titleOf(event)),
+    h("td", { class: "names" }, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [h("a", { title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`), " "]),
       changes.length > SHOWN && `and ${changes.length - SHOWN} more`),
-    h("td", { class: "value clip" }, ops.slice(0, SHOWN).map(did).join(", "), ops.length > SHOWN && ` and ${ops.length - SHOWN} more`),
+    h("td", { class: "value wrap" }, ops.slice(0, SHOWN).map(did).join(", "), ops.length > SHOWN && ` and ${ops.length - SHOWN} more`),
     h("td", { class: "nowrap" }, h("i", { class: `dot hue-${hue(event.region)}` }), event.region));
 }
 

@@ -122,7 +122,7 @@ export function words(op, json) {
     case "create": return `created as ${TYPE_NAMES[op["type"]] ?? op["type"]}${op["initial"] !== undefined ? ` with ${json(op["initial"])}` : ""}`;
     case "transfer": return `transfer ${json(op["by"])} rights to ${regionLabel(op["to"])}`;
     case "takeover": return `take over ${json(op["by"])} rights from ${regionLabel(op["from"])}`;
-    case "draw": return `draw ${json(op["by"])} unassigned rights`;
+    case "draw": return `draw ${json(op["by"])} rights from the pool`;
     case "expire": return op["at"] ? `expires at ${op["at"]}` : "expiry canceled";
     default: return op.op;
   }

@@ -47,7 +47,7 @@ export function why(look, events, choose, actions) {
     h("header", null, h("h2", null, `History of ${nameOf(path)}`), h("button", { class: "plain", onclick: () => choose(path), "aria-label": "Close" }, "✕")),
     h("p", null, sentence(found, value, type)),
     rights && h("p", { class: "quiet" }, `This bounded counter cannot go below ${number(rights.bound)}. Rights by region: ${
-      list(Object.entries(rights.regions).map(([region, held]) => `${regionLabel(region)} ${number(held)}`)) || "none"}${rights.pool ? `; ${number(rights.pool)} unassigned` : ""}.`),
+      list(Object.entries(rights.regions).map(([region, held]) => `${regionLabel(region)} ${number(held)}`)) || "none"}${rights.pool ? `; ${number(rights.pool)} in the pool` : ""}.`),
     ledger.length > 0 && [h("h3", null, "Concurrent writes"), h("ul", null, ledger.slice(0, 3).map(lost)),
       ledger.length > 3 && h("details", null, h("summary", null, count(ledger.length - 3, "earlier conflict")), h("ul", null, ledger.slice(3).map(lost)))],
     h("div", { class: "row" }, h("h3", null, count(found.length, look.next ? "recent event" : "event")),
