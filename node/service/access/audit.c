@@ -116,7 +116,7 @@ void gs_request_audit_write(struct gs_request *request, const struct gs_command 
     const bool is_in_path = request->target.segment_count >= 3;
     if (command->error == GS_ENOTSTORED ? !is_in_path || request->reason.length == 0
                                         : command->error == 0 && !is_in_path) {
-        request->written = list_written(request, command);
+        request->written = command->result.write.items != NULL ? list_written(request, command) : NULL;
     }
 }
 

@@ -98,7 +98,8 @@ class Erasure(unittest.TestCase):
         self.assertEqual(whole["events"][1]["data"], {"email": MARK + "Mail"})
         self.assertEqual(whole["conflicts"], self.ok(self.eu, "GET", ADA + "/conflicts")["conflicts"])
         self.assertEqual((len(whole["conflicts"]), len(whole["violations"])), (1, 1))
-        self.assertEqual([entry["target"] for entry in whole["audit"] if entry["kind"] == "write"], [ADA, ADA])
+        self.assertEqual([(entry["action"], entry["target"]) for entry in whole["audit"] if entry["kind"] == "write"],
+                         [("PATCH /state/{}/{}", ADA), ("POST /events", ADA), ("PATCH /state/{}/{}", ADA)])
         page = self.ok(self.eu, "GET", ADA + "/export?limit=1")
         events = page["events"]
         while page["next"] is not None:

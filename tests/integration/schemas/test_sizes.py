@@ -96,13 +96,14 @@ class TwoRegions(unittest.TestCase):
             cluster.wait_agreed()
             network.cut_all()
             put_schema(eu, "room", {"fields": fields, "onRemoteBreach": "compensate"})
-            eu.write("room/b", assign("/notes/eu", LONG))
+            for name in ("room/a", "room/b"):  # only concurrent writes are examined
+                eu.write(name, assign("/notes/eu", LONG))
             us.write("room/a", assign("/name", [LONG]))
             us.write("room/b", assign("/notes/us", LONG))
             network.heal()
             wait_for("the compensation", lambda: b"maxBytes" in succeed(us.call("GET", "/violations")).body)
             self.assertEqual(len(us.state("room/b")["notes"]), 1)
-            self.assertEqual(us.state("room/a"), {"name": [LONG]})
+            self.assertEqual(us.state("room/a"), {"name": [LONG], "notes": {"eu": LONG}})
 
 
 if __name__ == "__main__":
