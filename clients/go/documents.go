@@ -85,6 +85,12 @@ type EntryPage struct {
 	Cursor string `json:"cursor"`
 	// Next is the from parameter for the next page, or 0 on the last page.
 	Next int64 `json:"next"`
+	// Older is the cursor parameter that reads backward from a page of the last entries.
+	Older string `json:"older"`
+	// Since is the since parameter that returns what is new in a log after this read.
+	Since string `json:"since"`
+	// More means that a read with the since parameter has left out new entries.
+	More bool `json:"more"`
 }
 
 // Entry is one entry of an EntryPage. The field's type determines which members are set.
@@ -95,6 +101,10 @@ type Entry struct {
 	Key    string `json:"key"`
 	Index  int64  `json:"index"`
 	Value  JSON   `json:"value"`
+	// ID names an entry of a log or list.
+	ID string `json:"id"`
+	// Time is when a node appended a log entry.
+	Time time.Time `json:"time"`
 }
 
 // Patch is a change of one aggregate. Only Ops is required.

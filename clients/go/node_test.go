@@ -57,6 +57,12 @@ func TestEveryBuilder(t *testing.T) {
 		equal(t, []any{page.Total, page.Season, page.Entries},
 			[]any{int64(3), int64(1), []Entry{{Rank: 1, Member: "b", Score: 7}, {Rank: 2, Member: "a", Score: 6}}})
 
+		log := must(client.Entries(background, kind, "ada", "/log"))
+		apply(op.DeleteEntry("/log", log.Entries[0].ID), op.UpdateEntry("/log", log.Entries[1].ID, 4))
+		news := must(client.Entries(background, kind, "ada", "/log", Param("since", log.Since)))
+		equal(t, []any{news.Total, news.Entries[0].ID, news.Entries[0].Time.IsZero()},
+			[]any{int64(1), log.Entries[1].ID, false})
+
 		equal(t, state.ExpiresAt.IsZero(), false)
 		at := time.Now().Add(2 * time.Hour).Truncate(time.Second).UTC()
 		equal(t, apply(op.ExpireAt(at)).ExpiresAt, at)

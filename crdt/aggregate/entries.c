@@ -4,6 +4,7 @@
 #include "crdt/dots/root.h"
 #include "crdt/schema/alias.h"
 #include "crdt/types/board.h"
+#include "crdt/types/log_since.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -12,8 +13,14 @@
 #include <stdlib.h>
 
 /* A cursor is the base64url form of one byte and a key. The byte is the type of the collection, whose `mark` wrote the
- * key, or BY_PLACE. */
-enum { BY_PLACE = 0, ASCENDING = 0x80, CURSOR_BYTES_MAX = 1024, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
+ * key, or BY_PLACE. ASCENDING marks a leaderboard in that order, and BACKWARD a list or log in descending order. */
+enum {
+    BY_PLACE = 0,
+    BACKWARD = 0x40,
+    ASCENDING = 0x80,
+    CURSOR_BYTES_MAX = 1024,
+    BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING
+};
 
 /* A collection: the entries of a field's type, or of what has no such type but shows one. */
 struct collection {
@@ -23,6 +30,7 @@ struct collection {
     uint32_t total;
     int type; /* 0: an array in a register, or nothing */
     bool is_ascending;
+    bool is_backward; /* places count from the end of a list or log */
     /* The aggregate itself: its fields under all their names. */
     struct gs_shown_name *names;
     /* What a register shows: a canonical array. */
@@ -113,7 +121,11 @@ static void write_array(struct gs_slice array, uint32_t from, uint32_t count, st
 }
 
 static void write_some(const struct collection *collection, uint32_t from, uint32_t count, struct gs_buffer *out) {
-    if (collection->entries) {
+    if (collection->entries && collection->is_backward) {
+        for (uint32_t i = from; i < from + count; i++) {
+            collection->entries->write(collection->store, collection->total - 1 - i, 1, out);
+        }
+    } else if (collection->entries) {
         collection->entries->write(collection->store, from, count, out);
     } else if (collection->names) {
         for (uint32_t i = from; i < from + count; i++) {
@@ -173,12 +185,14 @@ static struct range range_of_scores(const struct collection *collection, const s
                : range;
 }
 
-static void write_cursor(const struct collection *collection, uint32_t place, struct gs_buffer *out) {
+static void write_cursor(const struct collection *collection, const char *name, uint32_t place, struct gs_buffer *out) {
     struct gs_buffer bytes = {.memory = out->memory};
     char text[sodium_base64_ENCODED_LEN(CURSOR_BYTES_MAX, BASE64)];
-    gs_buffer_byte(&bytes, (uint8_t)(collection->type | (collection->is_ascending ? ASCENDING : 0)));
+    gs_buffer_byte(&bytes, (uint8_t)(collection->type | (collection->is_ascending ? ASCENDING : 0) |
+                                     (collection->is_backward ? BACKWARD : 0)));
     if (collection->entries) {
-        collection->entries->mark(collection->store, place, &bytes);
+        collection->entries->mark(collection->store, collection->is_backward ? collection->total - place + 1 : place,
+                                  &bytes);
     } else if (collection->names) {
         gs_buffer_append(&bytes, collection->names[place - 1].name.bytes, collection->names[place - 1].name.length);
     }
@@ -190,9 +204,13 @@ static void write_cursor(const struct collection *collection, uint32_t place, st
     if (bytes.failed) {
         out->failed = out->failed ? out->failed : bytes.failed;
     } else {
-        gs_json_text(out, "cursor", sodium_bin2base64(text, sizeof(text), bytes.bytes, bytes.length, BASE64));
+        gs_json_text(out, name, sodium_bin2base64(text, sizeof(text), bytes.bytes, bytes.length, BASE64));
     }
     gs_buffer_close(&bytes);
+}
+
+static bool is_sequence(const struct collection *collection) {
+    return collection->entries && collection->entries->seek_back;
 }
 
 static void use_order(struct collection *collection, bool is_ascending) {
@@ -207,11 +225,17 @@ static bool seek(const struct collection *collection, int type, struct gs_slice 
     if (type == BY_PLACE) {
         gs_reader_init(&reader, key.bytes, key.length);
         *ret_place = gs_read_u32(&reader, UINT32_MAX);
-        return gs_reader_finish(&reader) == 0 &&
+        return gs_reader_finish(&reader) == 0 && !collection->is_backward &&
                (collection->type == 0 || collection->type == GS_TYPE_SET || collection->type == GS_TYPE_SET_RW);
     }
     if (type != collection->type) { /* the collection may have been removed since */
         return collection->total == 0 && gs_type_has(type, GS_TRAIT_COLLECTION);
+    }
+    if (collection->is_backward) {
+        const bool is_valid =
+            is_sequence(collection) && collection->entries->seek_back(collection->store, key, ret_place);
+        *ret_place = *ret_place < collection->total ? collection->total - *ret_place : 0;
+        return is_valid;
     }
     if (collection->entries) {
         return collection->entries->seek(collection->store, key, ret_place);
@@ -230,8 +254,9 @@ static int find_start(struct collection *collection, const struct gs_entries_wan
     uint32_t place = 0;
     if (!wanted->cursor.bytes) {
         use_order(collection, wanted->order == GS_ORDER_ASCENDING);
+        collection->is_backward = wanted->order == GS_ORDER_DESCENDING && is_sequence(collection);
         uint32_t last = collection->total > wanted->limit ? collection->total - wanted->limit : 0;
-        *ret_place = wanted->is_last ? last : wanted->from - 1;
+        *ret_place = wanted->is_last ? (collection->is_backward ? 0 : last) : wanted->from - 1;
         return 0;
     }
     bool is_valid = sodium_base642bin(bytes, sizeof(bytes), (const char *)wanted->cursor.bytes, wanted->cursor.length,
@@ -239,7 +264,10 @@ static int find_start(struct collection *collection, const struct gs_entries_wan
                     length > 0;
     bool is_ascending = is_valid && (bytes[0] & ASCENDING);
     use_order(collection, is_ascending);
-    if (!is_valid || !seek(collection, bytes[0] & ~ASCENDING, gs_slice_make(bytes + 1, length - 1), &place)) {
+    const int type = is_valid ? bytes[0] & ~(ASCENDING | BACKWARD) : BY_PLACE;
+    collection->is_backward = is_valid && (bytes[0] & BACKWARD);
+    is_ascending = type == GS_TYPE_LIST || type == GS_TYPE_LOG ? !collection->is_backward : is_ascending;
+    if (!is_valid || !seek(collection, type, gs_slice_make(bytes + 1, length - 1), &place)) {
         return gs_problem_set(problem, GS_EINVAL, "cursor",
                               "is not a cursor of this collection: send the \"cursor\" of the previous page unchanged");
     }
@@ -302,15 +330,18 @@ static int write_members(const struct collection *collection, const struct gs_en
 /* Whether the collection can be asked this at all. */
 static const char *refusal(const struct collection *collection, const struct gs_entries_wanted *wanted) {
     bool has_members = collection->names || (collection->entries && collection->entries->find);
+    if (wanted->since.bytes && collection->type != GS_TYPE_LOG && (collection->type != 0 || collection->total > 0)) {
+        return "is not a log, so \"since\" does not apply";
+    }
     if (collection->total == 0) {
         return NULL;
     }
     if (wanted->is_last && has_members) {
         return "is not a log or list, so \"last\" does not apply: use top or from";
     }
-    if ((wanted->order != GS_ORDER_DEFAULT || wanted->has_season) && !collection->board) {
+    if (((wanted->order != GS_ORDER_DEFAULT && !is_sequence(collection)) || wanted->has_season) && !collection->board) {
         return wanted->has_season ? "is not a leaderboard, so it has no seasons"
-                                  : "is not a leaderboard, so its order cannot be chosen";
+                                  : "is not a leaderboard, list or log, so its order cannot be chosen";
     }
     if ((wanted->around || wanted->members) && !has_members) {
         return collection->type == GS_TYPE_LOG ? "is a log; log entries are addressed by position, not by name"
@@ -339,12 +370,33 @@ static int write_collection(const struct collection *collection, const struct gs
     gs_json_end_array(out);
     if (some.end > some.first && some.end < all.end) {
         gs_json_uint(out, "next", (uint64_t)some.end + 1);
-        write_cursor(collection, some.end, out);
+        write_cursor(collection, "cursor", some.end, out);
+    }
+    if (wanted->is_last && some.first > 0 && some.end > some.first && is_sequence(collection)) {
+        struct collection backward = *collection;
+        backward.is_backward = true;
+        write_cursor(&backward, "older", collection->total - some.first, out);
+    }
+    if (error == 0 && collection->type == GS_TYPE_LOG) {
+        error = gs_log_write_token(collection->store, arena, out);
     }
     if (!wanted->stays_open) {
         gs_json_end_object(out);
     }
     return error;
+}
+
+static int write_since(const struct collection *collection, const struct gs_entries_wanted *wanted,
+                       struct gs_arena *arena, struct gs_buffer *out, struct gs_problem *problem) {
+    gs_json_object(out, NULL);
+    gs_json_uint(out, "total", collection->total);
+    int error = gs_log_write_since(collection->store, wanted->since, wanted->limit, arena, out);
+    if (!wanted->stays_open) {
+        gs_json_end_object(out);
+    }
+    return error == GS_EINVAL
+               ? gs_problem_set(problem, error, "since", "must be 0, or the \"since\" of an earlier page")
+               : error;
 }
 
 int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
@@ -361,7 +413,10 @@ int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struc
         error = gs_problem_set(problem, GS_ETYPE, "path", "%s", why);
     }
     error = error != 0 ? error : find_start(&collection, wanted, &start, problem);
-    error = error != 0 ? error : write_collection(&collection, wanted, start, &arena, out);
+    if (error == 0) {
+        error = wanted->since.bytes ? write_since(&collection, wanted, &arena, out, problem)
+                                    : write_collection(&collection, wanted, start, &arena, out);
+    }
     gs_arena_close(&arena);
     return error != 0 ? error : out->failed;
 }

@@ -3,6 +3,7 @@
 #include "crdt/delta/path.h"
 #include "crdt/list/list.h"
 #include "crdt/types/board.h"
+#include "crdt/types/entry_id.h"
 #include "crdt/types/log_store.h"
 #include "crdt/types/wide.h"
 
@@ -78,6 +79,11 @@ static struct gs_located in_list(const struct gs_list *list, const struct gs_sli
 static struct gs_located in_log(const struct gs_log_store *log, const struct gs_slice *names, uint32_t count) {
     uint32_t index = 0;
     uint32_t hidden = gs_log_store_hidden(log);
+    gs_dot id;
+    if (gs_entry_id_parse(names[0], &id)) {
+        const struct gs_log_entry *entry = gs_log_store_find(log, &id, &index);
+        return entry ? in_value(gs_log_store_value(log, entry), names + 1, count - 1) : absent;
+    }
     if (!read_index(names[0], &index)) {
         return no_index;
     }
@@ -85,7 +91,7 @@ static struct gs_located in_log(const struct gs_log_store *log, const struct gs_
         return absent;
     }
     struct gs_log_cursor cursor = gs_log_cursor_at(log, hidden + index);
-    return in_value(gs_log_entry_value(gs_log_cursor_next(&cursor)), names + 1, count - 1);
+    return in_value(gs_log_store_value(log, gs_log_cursor_next(&cursor)), names + 1, count - 1);
 }
 
 static struct gs_located in_board(const struct gs_dot_map *board, const struct gs_slice *names, uint32_t count,

@@ -140,6 +140,10 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
         refusal.member = "/index";
         text = "has no element at this index";
         break;
+    case GS_EGUARD:
+        refusal.member = "/id";
+        text = "has no entry with this id";
+        break;
     case GS_EBOUND:
     case GS_EINVAL:
         text = gs_error_message(error);
@@ -211,6 +215,18 @@ static int normalize_integer(const struct gs_preparing *preparing, int type, str
                : 0;
 }
 
+/* A document carries the whole value of an entry. If another writer has deleted or changed that entry since the base
+ * version, writing the value would undo that. */
+static int check_entries_of_now(struct gs_preparing *preparing, const struct gs_field *seen,
+                                const struct gs_change *change) {
+    const struct gs_field *now = gs_dot_map_shown_at(preparing->now, &change->path);
+    return now && now->type == seen->type && gs_field_ops(seen)->is_current(&now->store, &seen->store, change)
+               ? 0
+               : gs_preparing_fail(preparing, GS_ETYPE, "", &change->path,
+                                   "has an entry that this write edits or moves, and that another write has changed or "
+                                   "deleted since the base version");
+}
+
 int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_op *op, int kind,
                                const struct gs_field *field) {
     const struct gs_kind_info *info = gs_kind_find(kind);
@@ -228,6 +244,10 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
     bool has_sources = preparing->stamp->draws || preparing->stamp->takes_count > 0;
     if (result <= 0 && !(result == GS_EBOUND && has_sources && field && kind != GS_OP_TAKEOVER)) {
         return refuse_field(preparing, op, result, ops, store);
+    }
+    if (preparing->now && field && (op->is_rewrite || kind == GS_OP_UPDATE) &&
+        check_entries_of_now(preparing, field, &change) != 0) {
+        return GS_ETYPE;
     }
     if ((info->traits & GS_KIND_PRESENT) && supersede_presence(preparing, field, &change) != 0) {
         return GS_ENOMEM;

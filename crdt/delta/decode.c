@@ -69,7 +69,7 @@ static gs_dot read_dot(struct decoding *decoding) {
     return dot;
 }
 
-static const gs_dot *read_dots(struct decoding *decoding, uint32_t *ret_count) {
+static const gs_dot *read_dot_array(struct decoding *decoding, bool is_sorted, uint32_t *ret_count) {
     struct gs_reader *reader = decoding->reader;
     uint32_t count = gs_read_array(reader, UINT32_MAX);
     if (count % 3 != 0) {
@@ -83,11 +83,15 @@ static const gs_dot *read_dots(struct decoding *decoding, uint32_t *ret_count) {
     gs_dot *dots = allocate(decoding, count, sizeof(*dots), DOT_BYTES_MIN);
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         dots[i] = read_dot(decoding);
-        if (reader->error == 0 && i > 0 && gs_dot_compare(&dots[i - 1], &dots[i]) >= 0) {
+        if (reader->error == 0 && i > 0 && is_sorted && gs_dot_compare(&dots[i - 1], &dots[i]) >= 0) {
             gs_reader_fail(reader, GS_EFORMAT);
         }
     }
     return dots;
+}
+
+static const gs_dot *read_dots(struct decoding *decoding, uint32_t *ret_count) {
+    return read_dot_array(decoding, true, ret_count);
 }
 
 static const struct gs_counter_mark *read_marks(struct decoding *decoding, uint32_t *ret_count) {
@@ -368,6 +372,9 @@ static void read_parts(struct decoding *decoding, const struct gs_kind_info *inf
     if (parts & GS_PART_KEEP) {
         change->keep = gs_read_u32(reader, UINT32_MAX);
         change->placed = gs_read_uint(reader);
+    }
+    if (parts & GS_PART_IDS) {
+        change->ids = read_dot_array(decoding, false, &change->id_count);
     }
     if (reader->error == 0 && info->is_valid && !info->is_valid(change)) {
         gs_reader_fail(reader, GS_EFORMAT);

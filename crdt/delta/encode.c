@@ -140,6 +140,9 @@ static void write_parts(struct encoding *encoding, const struct gs_change *chang
         gs_write_uint(out, change->keep);
         gs_write_uint(out, change->placed);
     }
+    if (parts & GS_PART_IDS) {
+        write_dots(encoding, change->ids, change->id_count);
+    }
 }
 
 static void write_change(struct encoding *encoding, const struct gs_change *change) {

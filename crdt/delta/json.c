@@ -1,6 +1,7 @@
 /* Deltas for people, and what they claim to have seen. */
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
+#include "crdt/types/entry_id.h"
 #include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
@@ -20,7 +21,7 @@ static void write_expiry(const struct gs_change *change, struct gs_buffer *out) 
     gs_json_end_object(out);
 }
 
-static void write_change(const struct gs_change *change, struct gs_buffer *out) {
+static void write_change(const struct gs_delta *delta, const struct gs_change *change, struct gs_buffer *out) {
     const struct gs_kind_info *info = gs_kind_find((int)change->kind);
     if (gs_expiry_is_at(&change->path)) {
         write_expiry(change, out);
@@ -29,6 +30,9 @@ static void write_change(const struct gs_change *change, struct gs_buffer *out) 
     gs_ops_write_head((int)change->kind, &change->path, out);
     if (info->write_change) {
         info->write_change(change, out);
+        if (info->traits & GS_KIND_RUN) {
+            gs_entry_ids_write_new(delta, change, out);
+        }
         gs_buffer_byte(out, '}');
         return;
     }
@@ -65,7 +69,7 @@ void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
             struct gs_change shown = delta->changes[i];
             shown.member = has_derived_name(&shown, name) ? (struct gs_slice){0} : shown.member;
             gs_buffer_text(out, separator);
-            write_change(&shown, out);
+            write_change(delta, &shown, out);
             separator = ",";
         }
     }
@@ -115,6 +119,9 @@ int gs_delta_visit_claims(const struct gs_delta *delta, gs_delta_visit_fn visit,
         result = visit_dots(change->dots, change->dot_count, visit, context);
         if (result == 0 && change->anchor) {
             result = visit(context, &change->anchor->dot.origin, change->anchor->dot.at);
+        }
+        if (result == 0 && change->kind == GS_OP_UPDATE) {
+            result = visit_dots(&change->ids[change->id_count - 1], 1, visit, context);
         }
         result = result != 0 ? result : visit_marks(change->marks, change->mark_count, visit, context);
         result = result != 0 ? result : visit_once(change->once, visit, context);

@@ -1,5 +1,7 @@
 #include "crdt/list/diff.h"
 
+#include "crdt/list/likeness.h"
+
 #include <globalstate/json.h>
 
 struct text {
@@ -104,6 +106,58 @@ static void mark(struct diffing *diffing, uint32_t *const *reach, uint32_t d) {
     }
 }
 
+/* For each old element, the new one that is the same occurrence of its value, or UINT32_MAX. */
+static int pair_occurrences(const struct diffing *diffing, uint32_t *partners) {
+    struct gs_value_index old;
+    struct gs_value_index new;
+    if (gs_value_index_build(diffing->old.at, diffing->old.stays, diffing->old.count, diffing->arena, &old) != 0 ||
+        gs_value_index_build(diffing->new.at, diffing->new.stays, diffing->new.count, diffing->arena, &new) != 0) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0, j = 0; i < old.count; i++) {
+        while (j < new.count &&new.items[j].hash < old.items[i].hash) {
+            j++;
+        }
+        const bool is_pair = j < new.count &&same(diffing, old.items[i].position, new.items[j].position);
+        partners[old.items[i].position] = is_pair ? new.items[j++].position : UINT32_MAX;
+    }
+    return 0;
+}
+
+/* Marks the longest increasing subsequence of those pairs, in O(N log N). It is optimal if the values are distinct. */
+static int mark_in_order(struct diffing *diffing) {
+    const size_t size = (size_t)diffing->old.count + 1;
+    uint32_t *partners = gs_arena_alloc(diffing->arena, 3 * size * sizeof(*partners));
+    if (!partners || pair_occurrences(diffing, partners) != 0) {
+        return GS_ENOMEM;
+    }
+    uint32_t *ends = partners + size; /* by length: the last element of the best subsequence */
+    uint32_t *previous = ends + size;
+    uint32_t longest = 0;
+    ends[0] = UINT32_MAX;
+    for (uint32_t i = 0; i < diffing->old.count; i++) {
+        if (partners[i] == UINT32_MAX) {
+            continue;
+        }
+        uint32_t length = 0;
+        for (uint32_t most = longest; length < most;) {
+            const uint32_t middle = most - (most - length) / 2;
+            if (partners[ends[middle]] < partners[i]) {
+                length = middle;
+            } else {
+                most = middle - 1;
+            }
+        }
+        previous[i] = ends[length];
+        ends[length + 1] = i;
+        longest += length == longest;
+    }
+    for (uint32_t i = ends[longest]; i != UINT32_MAX; i = previous[i]) {
+        diffing->old.stays[i] = diffing->new.stays[partners[i]] = true;
+    }
+    return 0;
+}
+
 static int find_script(struct diffing *diffing) {
     uint32_t *reach[GS_LIST_DIFF_MAX + 1];
     bool done = false;
@@ -116,7 +170,7 @@ static int find_script(struct diffing *diffing) {
             mark(diffing, reach, d);
         }
     }
-    return 0;
+    return done || diffing->old.count == 0 || diffing->new.count == 0 ? 0 : mark_in_order(diffing);
 }
 
 static int push_insert(const struct diffing *diffing, uint32_t from, uint32_t to, uint64_t position,
@@ -161,13 +215,28 @@ static int push_inserts(const struct diffing *diffing, uint32_t from, uint32_t t
     return error;
 }
 
-static int push_delete(uint64_t count, uint64_t position, const struct gs_path *path, struct gs_op_list *ops) {
+static int push_delete(uint64_t count, uint64_t position, bool is_rewrite, const struct gs_path *path,
+                       struct gs_op_list *ops) {
     int error = gs_op_list_push(ops, GS_OP_DELETE, path, (struct gs_slice){0});
     if (error == 0) {
         ops->ops[ops->count - 1].position = position;
         ops->ops[ops->count - 1].count = count;
+        ops->ops[ops->count - 1].is_rewrite = is_rewrite;
     }
     return error;
+}
+
+/* True if one of the deleted values is inserted elsewhere, or resembles one of the values that replace them. */
+static bool is_rewrite(struct text deleted, struct text replacing, const struct gs_value_index *inserted) {
+    enum { NEAR = 8 }; /* positions on each side that are compared */
+    bool found = false;
+    for (uint32_t i = 0; i < deleted.count && !found; i++) {
+        found = gs_value_index_has(inserted, deleted.at[i]);
+        for (uint32_t j = i > NEAR ? i - NEAR : 0; j < replacing.count && j <= i + NEAR && !found; j++) {
+            found = gs_value_likeness(deleted.at[i], replacing.at[j]) > 0;
+        }
+    }
+    return found;
 }
 
 /* What comes goes in before what goes is taken out: the list must not vanish in between. */
@@ -177,7 +246,8 @@ static int push_ops(const struct diffing *diffing, const struct gs_path *path, s
     uint64_t position = diffing->start;
     uint32_t i = 0;
     uint32_t j = 0;
-    int error = 0;
+    struct gs_value_index inserted = {0};
+    int error = old->count > 0 ? gs_value_index_build(new->at, new->stays, new->count, diffing->arena, &inserted) : 0;
     while (error == 0 && (i < old->count || j < new->count)) {
         uint32_t old_from = i;
         uint32_t new_from = j;
@@ -192,7 +262,9 @@ static int push_ops(const struct diffing *diffing, const struct gs_path *path, s
             position += j - new_from;
         }
         if (error == 0 && i > old_from) {
-            error = push_delete(i - old_from, position, path, ops);
+            const struct text deleted = {.at = old->at + old_from, .count = i - old_from};
+            const struct text replacing = {.at = new->at + new_from, .count = j - new_from};
+            error = push_delete(deleted.count, position, is_rewrite(deleted, replacing, &inserted), path, ops);
         }
         while (i < old->count && j < new->count && old->stays[i] && new->stays[j]) {
             i++;

@@ -5,8 +5,8 @@
 #include "crdt/list/list.h"
 #include "crdt/types/type.h"
 
-/* Scripts with more elements inserted and deleted than this are not looked for: what lies between the common beginning
- * and the common end is then replaced as a whole. */
+/* Scripts with more elements inserted and deleted than this are not looked for: the nth occurrences of a value are
+ * then paired, and the most pairs that are in order stay. */
 enum { GS_LIST_DIFF_MAX = 512 };
 
 /* Appends the fewest inserts and deletes that make the list show `value`: O((N + M) D) for D of them (Myers, "An O(ND)

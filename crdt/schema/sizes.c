@@ -137,7 +137,7 @@ static struct excess measure_changes(struct measuring *measuring, bool *ret_only
     *ret_only_adds = true;
     for (uint32_t i = 0; i < field->change_count; i++) {
         const struct gs_change *change = field->changes[i];
-        const bool adds_several = change->kind == GS_OP_INSERT || change->kind == GS_OP_APPEND;
+        const bool adds_several = (gs_kind_find((int)change->kind)->traits & GS_KIND_RUN) != 0;
         if (!adds_several && change->kind != GS_OP_ADD && change->kind != GS_OP_ADD_RW) {
             *ret_only_adds = false;
         }

@@ -7,6 +7,7 @@
  * everything is causally stable. Store: struct gs_list. */
 #include "crdt/list/diff.h"
 #include "crdt/list/format.h"
+#include "crdt/types/entry_id.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -68,6 +69,7 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
     for (uint32_t i = from; i < from + count && gs_list_next(&cursor, &dot, &value); i++) {
         gs_json_object(out, NULL);
         gs_json_uint(out, "index", i);
+        gs_entry_id_write(out, "id", &dot);
         gs_json_value(out, "value", value);
         gs_json_end_object(out);
     }
@@ -93,8 +95,21 @@ static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret
     return true;
 }
 
+static bool seek_back(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, key.bytes, key.length);
+    const gs_dot last = gs_dot_read_key(&reader);
+    if (!seek(store, key, ret_place)) {
+        return false;
+    }
+    if (!gs_list_find(store->list, &last, ret_place) && !gs_list_count_through(store->list, &last, ret_place)) {
+        *ret_place -= *ret_place > 0;
+    }
+    return true;
+}
+
 static const struct gs_type_entries places = {
-    .count = count_entries, .write = write_entries, .mark = mark, .seek = seek};
+    .count = count_entries, .write = write_entries, .mark = mark, .seek = seek, .seek_back = seek_back};
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     struct gs_list_cursor cursor = {.list = store->list};
@@ -250,6 +265,12 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
                : !is_readable(op->value) ? GS_EDEPTH
                                          : find_anchor(list, (uint32_t)op->position, arena, &change->anchor);
     }
+    if (op->ids) {
+        uint32_t index = 0;
+        change->dots = op->ids;
+        change->dot_count = 1;
+        return length > 0 && gs_list_find(list, op->ids, &index) ? 1 : GS_EGUARD;
+    }
     if (op->position > length || op->count > length - op->position || op->count == 0) {
         return GS_ERANGE;
     }
@@ -262,6 +283,15 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     sort_dots(dots, change->dot_count);
     change->dots = dots;
     return 1;
+}
+
+static bool is_current(const union gs_store *now, const union gs_store *seen, const struct gs_change *change) {
+    bool has_all = gs_list_length(now->list) > 0;
+    (void)seen;
+    for (uint32_t i = 0, index = 0; i < change->dot_count && has_all; i++) {
+        has_all = gs_list_find(now->list, &change->dots[i], &index);
+    }
+    return has_all;
 }
 
 static int diff(const union gs_store *store, const struct gs_path *path, struct gs_slice value,
@@ -295,6 +325,7 @@ const struct gs_type_ops gs_type_list = {
     .collect = collect,
     .clear = clear,
     .resolve = resolve,
+    .is_current = is_current,
     .diff = diff,
 };
 
@@ -343,6 +374,15 @@ static int read_insert(const struct gs_asked *asked, struct gs_op *op) {
 }
 
 static int read_delete(const struct gs_asked *asked, struct gs_op *op) {
+    const bool has_index = gs_asked_member(asked, "index").length > 0;
+    if (gs_asked_member(asked, "id").length > 0) {
+        return has_index || gs_asked_member(asked, "count").length > 0
+                   ? gs_asked_refuse(asked, GS_EINVAL, "/id", "\"id\" cannot be combined with \"index\" or \"count\"")
+                   : gs_asked_id(asked, op);
+    }
+    if (!has_index) {
+        return gs_asked_refuse(asked, GS_EINVAL, "/index", "the op requires \"index\" or \"id\"");
+    }
     op->count = 1;
     int error = read_natural(asked, "index", 0, &op->position);
     return error != 0 ? error : read_natural(asked, "count", 1, &op->count);
@@ -353,7 +393,18 @@ static void write_insert(const struct gs_op *op, struct gs_buffer *out) {
     gs_json_value(out, "values", op->value);
 }
 
+static void write_inserted(const struct gs_change *change, struct gs_buffer *out) {
+    gs_json_value(out, "values", change->value);
+    if (change->anchor) {
+        gs_entry_id_write(out, change->anchor->side == GS_LIST_AFTER ? "after" : "before", &change->anchor->dot);
+    }
+}
+
 static void write_delete(const struct gs_op *op, struct gs_buffer *out) {
+    if (op->ids) {
+        gs_entry_id_write(out, "id", op->ids);
+        return;
+    }
     gs_json_uint(out, "index", op->position);
     gs_json_uint(out, "count", op->count);
 }
@@ -361,10 +412,11 @@ static void write_delete(const struct gs_op *op, struct gs_buffer *out) {
 /* Where it was is not known any more. */
 static void write_deleted(const struct gs_change *change, struct gs_buffer *out) {
     gs_json_uint(out, "count", change->dot_count);
+    gs_entry_ids_write(out, change->dots, change->dot_count);
 }
 
 static const struct gs_op_form insert_form = {.needs = {"index"}, .may = {"value", "values"}, .read = read_insert};
-static const struct gs_op_form delete_form = {.needs = {"index"}, .may = {"count"}, .read = read_delete};
+static const struct gs_op_form delete_form = {.may = {"index", "count", "id"}, .read = read_delete};
 
 const struct gs_kind_info gs_kind_insert = {
     .op = "insert",
@@ -375,6 +427,7 @@ const struct gs_kind_info gs_kind_insert = {
     .fits = is_filled_array,
     .form = &insert_form,
     .write_op = write_insert,
+    .write_change = write_inserted,
 };
 
 const struct gs_kind_info gs_kind_delete = {

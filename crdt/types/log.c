@@ -1,19 +1,20 @@
 /* Log: entries in the order of their events' clocks, any JSON values. Concurrent appends are all retained. An append
  * with `keep` limits the log to that many entries up to its own, including entries that arrive later and are older
- * (log_store.h). A delete or an unset removes the entries that its writer saw. There are no conflicts to report, and
- * removed entries leave no tombstones. Store: struct gs_log_store. */
+ * (log_store.h). A delete or an unset removes the entries that its writer saw, even if others update them concurrently.
+ * Of concurrent updates the last one wins. No conflicts are reported, and removed entries leave no tombstones. Store:
+ * struct gs_log_store. */
+#include "crdt/types/entry_id.h"
 #include "crdt/types/log_store.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
-#include <stdlib.h>
-
 enum {
-    FEATURE_LEVEL = 15, /* GS_FORM_LOGS */
-    ENTRY_MEMBERS = 6,  /* of the encoding */
-    TRIM_MAX = 4096     /* entries that one append supersedes beyond the number of its own */
+    FEATURE_LEVEL = 15,    /* GS_FORM_LOGS */
+    ENTRY_MEMBERS = 6,     /* of the encoding of an appended record */
+    REVISION_MEMBERS = 10, /* of any other record */
+    TRIM_MAX = 4096        /* entries that one append supersedes beyond the number of its own */
 };
 
 static struct gs_log_store *obtain(union gs_store *store, struct gs_memory *memory) {
@@ -31,7 +32,7 @@ static bool is_alive(const union gs_store *store) {
 }
 
 static bool is_empty(const union gs_store *store) {
-    return !is_alive(store);
+    return !is_alive(store) && gs_log_store_count_revisions(store->own) == 0;
 }
 
 static int join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining) {
@@ -59,9 +60,12 @@ static struct gs_log_cursor visible_from(const union gs_store *store, uint32_t i
 static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
     struct gs_log_cursor cursor = visible_from(store, from);
     for (uint32_t i = from; i < from + count; i++) {
+        const struct gs_log_entry *entry = gs_log_cursor_next(&cursor);
         gs_json_object(out, NULL);
         gs_json_uint(out, "index", i);
-        gs_json_value(out, "value", gs_log_entry_value(gs_log_cursor_next(&cursor)));
+        gs_entry_id_write(out, "id", &entry->place.dot);
+        gs_json_time(out, "time", gs_hlc_ms(entry->place.clock));
+        gs_json_value(out, "value", gs_log_store_value(store->own, entry));
         gs_json_end_object(out);
     }
 }
@@ -74,7 +78,7 @@ static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *
     gs_dot_write_key(&last->place.dot, out);
 }
 
-static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+static bool seek_beside(const union gs_store *store, struct gs_slice key, bool is_after, uint32_t *ret_place) {
     struct gs_reader reader;
     gs_reader_init(&reader, key.bytes, key.length);
     struct gs_log_place last = {.clock = gs_read_uint(&reader)};
@@ -82,21 +86,33 @@ static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret
     if (gs_reader_finish(&reader) != 0) {
         return false;
     }
-    uint32_t passed = gs_log_store_before(store->own, &last) + gs_log_store_contains(store->own, &last.dot);
+    uint32_t passed = gs_log_store_before(store->own, &last);
+    struct gs_log_cursor cursor = gs_log_cursor_at(store->own, passed);
+    const struct gs_log_entry *next = gs_log_cursor_next(&cursor);
+    passed += is_after && next && gs_log_place_compare(&next->place, &last) == 0;
     uint32_t hidden = gs_log_store_hidden(store->own);
     *ret_place = passed > hidden ? passed - hidden : 0;
     return true;
 }
 
+static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    return seek_beside(store, key, true, ret_place);
+}
+
+static bool seek_back(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
+    return seek_beside(store, key, false, ret_place);
+}
+
 static const struct gs_type_entries places = {
-    .count = count_visible, .write = write_entries, .mark = mark, .seek = seek};
+    .count = count_visible, .write = write_entries, .mark = mark, .seek = seek, .seek_back = seek_back};
 
 void gs_log_write_last(const union gs_store *store, uint32_t limit, struct gs_buffer *out) {
     uint32_t count = count_visible(store) < limit ? count_visible(store) : limit;
     struct gs_log_cursor cursor = visible_from(store, count_visible(store) - count);
     gs_write_array(out, count);
     for (const struct gs_log_entry *entry = NULL; (entry = gs_log_cursor_next(&cursor));) {
-        gs_buffer_append(out, entry->bytes, entry->length);
+        const struct gs_slice value = gs_log_store_value(store->own, entry);
+        gs_buffer_append(out, value.bytes, value.length);
     }
 }
 
@@ -110,102 +126,141 @@ static void write_json(const union gs_store *store, struct gs_buffer *out) {
     gs_buffer_byte(out, '[');
     for (const struct gs_log_entry *entry = NULL; (entry = gs_log_cursor_next(&cursor)); separator = ",") {
         gs_buffer_text(out, separator);
-        gs_json_write(gs_log_entry_value(entry), out);
+        gs_json_write(gs_log_store_value(store->own, entry), out);
     }
     gs_buffer_byte(out, ']');
 }
 
-static void encode(const union gs_store *store, const struct gs_encoding *encoding) {
-    struct gs_log_cursor cursor = gs_log_cursor_at(store->own, 0);
+static void encode_record(const struct gs_log_entry *record, const struct gs_encoding *encoding) {
     struct gs_buffer *out = encoding->out;
-    gs_write_array(out, gs_log_store_count(store->own));
-    for (const struct gs_log_entry *entry = NULL; (entry = gs_log_cursor_next(&cursor));) {
-        gs_write_array(out, ENTRY_MEMBERS);
-        gs_origin_encode(&entry->place.dot.origin, encoding);
-        gs_write_uint(out, entry->place.dot.at.seq);
-        gs_write_uint(out, entry->place.dot.at.index);
-        gs_write_uint(out, entry->place.clock);
-        gs_write_uint(out, entry->keep);
-        gs_buffer_append(out, entry->bytes, entry->length);
+    const gs_dot *dot = gs_log_record_dot(record);
+    gs_write_array(out, record->role == GS_LOG_APPENDED ? ENTRY_MEMBERS : REVISION_MEMBERS);
+    gs_origin_encode(&dot->origin, encoding);
+    gs_write_uint(out, dot->at.seq);
+    gs_write_uint(out, dot->at.index);
+    gs_write_uint(out, record->place.clock);
+    gs_write_uint(out, record->keep);
+    gs_buffer_append(out, gs_log_record_value(record).bytes, record->length);
+    if (record->role != GS_LOG_APPENDED) {
+        gs_write_uint(out, record->role);
+        gs_dot_write_key(&record->place.dot, out);
     }
+}
+
+static void encode(const union gs_store *store, const struct gs_encoding *encoding) {
+    const struct gs_log_store *log = store->own;
+    struct gs_log_cursor cursor = gs_log_cursor_at(log, 0);
+    gs_write_array(encoding->out, gs_log_store_count_records(log));
+    for (const struct gs_log_entry *entry = NULL; (entry = gs_log_cursor_next(&cursor));) {
+        entry = entry->role == GS_LOG_APPENDED ? entry : gs_log_store_appended(log, entry);
+        if (entry) {
+            encode_record(entry, encoding);
+        }
+    }
+    for (const struct gs_log_entry *record = NULL; (record = gs_log_store_next_revision(log, record));) {
+        encode_record(record, encoding);
+    }
+}
+
+/* False after an error. */
+static bool decode_record(struct gs_decoding *decoding, struct gs_log_record *record) {
+    struct gs_reader *reader = decoding->reader;
+    const uint32_t members = gs_read_array(reader, UINT32_MAX);
+    const bool has_dot = gs_dot_decode(decoding, &record->dot);
+    record->place = (struct gs_log_place){.clock = gs_read_uint(reader), .dot = record->dot};
+    record->keep = gs_read_u32(reader, UINT32_MAX);
+    record->value = gs_read_value(reader);
+    if (members == REVISION_MEMBERS) {
+        record->role = (enum gs_log_role)gs_read_u32(reader, GS_LOG_UPDATED);
+        record->place.dot = gs_dot_read_key(reader);
+    }
+    if ((record->role == GS_LOG_APPENDED && members != ENTRY_MEMBERS) || record->place.dot.at.seq == 0 ||
+        (record->role == GS_LOG_UPDATED && record->keep > 0)) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+    return has_dot && reader->error == 0;
+}
+
+static bool is_in_order(const struct gs_log_record *a, const struct gs_log_record *b) {
+    if (a->role == GS_LOG_APPENDED) {
+        return b->role != GS_LOG_APPENDED || gs_log_place_compare(&a->place, &b->place) < 0;
+    }
+    const int order = gs_dot_compare(&a->place.dot, &b->place.dot);
+    return b->role != GS_LOG_APPENDED && (order != 0 ? order : gs_dot_compare(&a->dot, &b->dot)) < 0;
 }
 
 static void decode(union gs_store *store, struct gs_decoding *decoding) {
     struct gs_reader *reader = decoding->reader;
-    struct gs_log_place previous = {.clock = 0};
+    struct gs_log_record previous = {.role = GS_LOG_APPENDED};
     uint32_t count = gs_read_array(reader, UINT32_MAX);
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
-        struct gs_log_place place = {.clock = 0};
-        gs_read_array_exact(reader, ENTRY_MEMBERS);
-        bool has_dot = gs_dot_decode(decoding, &place.dot);
-        place.clock = gs_read_uint(reader);
-        uint32_t keep = gs_read_u32(reader, UINT32_MAX);
-        struct gs_slice value = gs_read_value(reader);
-        if (!has_dot || reader->error != 0) {
+        struct gs_log_record record = {.role = GS_LOG_APPENDED};
+        if (!decode_record(decoding, &record)) {
             return;
         }
-        if (gs_log_place_compare(&previous, &place) >= 0 || gs_log_store_contains(store->own, &place.dot)) {
+        if (!is_in_order(&previous, &record) || gs_log_store_contains(store->own, &record.dot)) {
             gs_reader_fail(reader, GS_EFORMAT);
-        } else if (!obtain(store, decoding->memory) ||
-                   gs_log_store_add(store->own, decoding->memory, &place, keep, value) != 0) {
+        } else if (!obtain(store, decoding->memory) || gs_log_store_add(store->own, decoding->memory, &record) != 0) {
             gs_reader_fail(reader, GS_ENOMEM);
         }
-        previous = place;
+        previous = record;
     }
+}
+
+static bool is_seen(const struct gs_applying *applying, const gs_dot *dot) {
+    return applying->seen && gs_context_contains(applying->seen, dot);
 }
 
 /* Values that the change's own limit hides are not stored at all. */
 static int add_values(struct gs_log_store *log, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
-    struct gs_log_place place = {.clock = change->placed > 0 ? change->placed : applying->clock, .dot = applying->dot};
+    struct gs_log_record record = {
+        .role = change->kind == GS_OP_RESTORE ? GS_LOG_RESTORED : GS_LOG_APPENDED,
+        .keep = change->keep,
+        .dot = applying->dot,
+        .place.clock = change->placed > 0 || change->kind == GS_OP_RESTORE ? change->placed : applying->clock};
     struct gs_reader reader;
     int error = 0;
     gs_reader_init(&reader, change->value.bytes, change->value.length);
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && error == 0; left--, place.dot.at.index++) {
-        struct gs_slice value = gs_skip_value(&reader);
-        if ((change->keep == 0 || left <= change->keep) &&
-            !(applying->seen && gs_context_contains(applying->seen, &place.dot))) {
-            error = gs_log_store_add(log, applying->memory, &place, change->keep, value);
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && error == 0; left--, record.dot.at.index++) {
+        record.value = gs_skip_value(&reader);
+        record.place.dot = record.role == GS_LOG_RESTORED ? change->ids[change->id_count - left] : record.dot;
+        if ((change->keep == 0 || left <= change->keep) && !is_seen(applying, &record.dot)) {
+            error = gs_log_store_add(log, applying->memory, &record);
         }
     }
     return error;
+}
+
+static int add_update(struct gs_log_store *log, const struct gs_applying *applying) {
+    const struct gs_change *change = applying->change;
+    const struct gs_log_record record = {.role = GS_LOG_UPDATED,
+                                         .dot = applying->dot,
+                                         .place = {.clock = applying->clock, .dot = change->ids[change->id_count - 1]},
+                                         .value = change->value};
+    const bool is_deleted = is_seen(applying, &record.place.dot) && !gs_log_store_contains(log, &record.place.dot);
+    return is_deleted || is_seen(applying, &record.dot) ? 0 : gs_log_store_add(log, applying->memory, &record);
 }
 
 static int apply(union gs_store *store, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
     struct gs_log_store *log = obtain(store, applying->memory);
     int error = log ? gs_log_store_remove(log, applying->memory, change->dots, change->dot_count) : GS_ENOMEM;
-    error = error == 0 && change->kind == GS_OP_APPEND ? add_values(log, applying) : error;
+    if (error == 0 && (change->kind == GS_OP_APPEND || change->kind == GS_OP_RESTORE)) {
+        error = add_values(log, applying);
+    } else if (error == 0 && change->kind == GS_OP_UPDATE) {
+        error = add_update(log, applying);
+    }
     if (error == 0 && change->trims) {
         gs_log_store_remove_hidden(log, applying->memory);
     }
     return error;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
-/* The sorted dots of the `oldest` first stored entries, and of `count` stored entries from `from` on. NULL when out of
- * memory. */
-static const gs_dot *take_dots(const struct gs_log_store *log, uint32_t oldest, uint32_t from, uint32_t count,
-                               struct gs_arena *arena) {
-    gs_dot *dots = gs_arena_alloc(arena, ((size_t)oldest + count + 1) * sizeof(*dots));
-    struct gs_log_cursor cursor = gs_log_cursor_at(log, 0);
-    for (uint32_t i = 0; dots && i < oldest + count; i++) {
-        cursor = i == oldest ? gs_log_cursor_at(log, from) : cursor;
-        dots[i] = gs_log_cursor_next(&cursor)->place.dot;
-    }
-    if (dots) {
-        qsort(dots, (size_t)oldest + count, sizeof(*dots), compare_dots);
-    }
-    return dots;
-}
-
 /* An unset in parts takes the oldest entries first, so that no hidden entry becomes visible in between. */
 static int collect(const union gs_store *store, struct gs_collecting *collecting, struct gs_cleared *ret_cleared) {
-    ret_cleared->dot_count = gs_collecting_take(collecting, gs_log_store_count(store->own), GS_COLLECTED_DOT);
-    ret_cleared->dots = take_dots(store->own, ret_cleared->dot_count, 0, 0, collecting->arena);
+    uint32_t count = gs_collecting_take(collecting, gs_log_store_count(store->own), GS_COLLECTED_DOT);
+    ret_cleared->dots = gs_log_store_dots(store->own, count, 0, 0, collecting->arena, &ret_cleared->dot_count);
     return ret_cleared->dots ? 0 : GS_ENOMEM;
 }
 
@@ -235,35 +290,97 @@ static int resolve_append(const struct gs_log_store *log, const struct gs_op *op
     if (error != 0) {
         return error;
     }
+    if (change->kind == GS_OP_RESTORE) {
+        if (!op->ids || op->count != values) {
+            return GS_EINVAL;
+        }
+        change->ids = op->ids;
+        change->id_count = values;
+    }
+    const bool is_new = op->placed == 0 && change->kind == GS_OP_APPEND;
     uint32_t stored = gs_log_store_count(log);
     uint32_t staying = stored - gs_log_store_hidden(log);
     uint32_t room = change->keep > values ? change->keep - values : 0;
-    staying = change->keep > 0 && op->placed == 0 && room < staying ? room : staying;
-    uint32_t most = op->placed == 0 ? values + TRIM_MAX : UINT32_MAX;
+    staying = change->keep > 0 && is_new && room < staying ? room : staying;
+    uint32_t most = is_new ? values + TRIM_MAX : UINT32_MAX;
     change->placed = op->placed;
     change->dot_count = stored - staying < most ? stored - staying : most;
     if (change->dot_count == 0) {
         return 1;
     }
-    change->dots = take_dots(log, change->dot_count, 0, 0, arena);
+    change->dots = gs_log_store_dots(log, change->dot_count, 0, 0, arena, &change->dot_count);
     return change->dots ? 1 : GS_ENOMEM;
+}
+
+static int resolve_update(const struct gs_log_store *log, const struct gs_op *op, struct gs_arena *arena,
+                          struct gs_change *change) {
+    uint32_t unused = 0;
+    struct gs_slice wrapped; /* as a rollback would restore it */
+    int error = op->ids ? gs_value_wrap(op->value, arena, &wrapped) : GS_EINVAL;
+    error = error != 0 ? error : count_values(wrapped, &unused);
+    if (error != 0) {
+        return error;
+    }
+    const struct gs_log_entry *entry = gs_log_store_find(log, op->ids, &unused);
+    if (!entry) {
+        return GS_EGUARD;
+    }
+    const gs_dot ids[] = {entry->place.dot, *gs_log_record_dot(entry)};
+    change->id_count = entry->role == GS_LOG_APPENDED ? 1 : 2;
+    change->ids = gs_arena_copy(arena, ids, sizeof(ids));
+    change->dots = gs_log_store_updates(log, entry, arena, &change->dot_count);
+    return change->ids && change->dots ? 1 : GS_ENOMEM;
+}
+
+/* The ids are encoded only if the dots do not give them. */
+static int resolve_delete(const struct gs_log_store *log, const struct gs_op *op, struct gs_arena *arena,
+                          struct gs_change *change) {
+    const uint32_t hidden = gs_log_store_hidden(log);
+    const uint32_t visible = gs_log_store_count(log) - hidden;
+    uint32_t index = (uint32_t)op->position;
+    if (op->ids && !gs_log_store_find(log, op->ids, &index)) {
+        return GS_EGUARD;
+    }
+    if (op->position > visible || op->count > visible - index || op->count == 0) {
+        return GS_ERANGE;
+    }
+    gs_dot *ids = gs_arena_alloc(arena, op->count * sizeof(*ids));
+    change->ids = ids;
+    change->id_count = (uint32_t)op->count;
+    change->dots = gs_log_store_dots(log, hidden, hidden + index, change->id_count, arena, &change->dot_count);
+    bool are_dots = change->dot_count == change->id_count;
+    struct gs_log_cursor cursor = gs_log_cursor_at(log, hidden + index);
+    for (uint32_t i = 0; ids && i < change->id_count; i++) {
+        const struct gs_log_entry *entry = gs_log_cursor_next(&cursor);
+        ids[i] = entry->place.dot;
+        are_dots = are_dots && entry->role == GS_LOG_APPENDED;
+    }
+    change->kind = are_dots ? GS_OP_DELETE_ENTRIES : GS_OP_DELETE_IDS;
+    return ids && change->dots ? 1 : GS_ENOMEM;
 }
 
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
                    struct gs_change *change) {
     const struct gs_log_store *log = store ? store->own : NULL;
     (void)writer;
-    if (change->kind == GS_OP_APPEND) {
+    if (change->kind == GS_OP_APPEND || change->kind == GS_OP_RESTORE) {
         return resolve_append(log, op, arena, change);
     }
-    uint32_t hidden = gs_log_store_hidden(log);
-    uint32_t visible = gs_log_store_count(log) - hidden;
-    if (op->position > visible || op->count > visible - op->position || op->count == 0) {
-        return GS_ERANGE;
+    return change->kind == GS_OP_UPDATE ? resolve_update(log, op, arena, change)
+                                        : resolve_delete(log, op, arena, change);
+}
+
+/* An entry that has the new value already is a conflict too: both writers may have paid for the same mark. */
+static bool is_current(const union gs_store *now, const union gs_store *seen, const struct gs_change *change) {
+    const uint32_t count = change->kind == GS_OP_UPDATE ? 1 : change->id_count;
+    bool is_same = true;
+    for (uint32_t i = 0, index = 0; i < count && is_same; i++) {
+        const struct gs_log_entry *before = gs_log_store_find(seen->own, &change->ids[i], &index);
+        const struct gs_log_entry *after = gs_log_store_find(now->own, &change->ids[i], &index);
+        is_same = before && after && gs_log_store_contains(now->own, gs_log_record_dot(before)) &&
+                  gs_value_same(gs_log_store_value(seen->own, before), gs_log_store_value(now->own, after));
     }
-    change->dot_count = hidden + (uint32_t)op->count;
-    change->dots = take_dots(log, hidden, hidden + (uint32_t)op->position, (uint32_t)op->count, arena);
-    return change->dots ? 1 : GS_ENOMEM;
+    return is_same;
 }
 
 const struct gs_type_ops gs_type_log = {
@@ -287,6 +404,7 @@ const struct gs_type_ops gs_type_log = {
     .collect = collect,
     .clear = clear,
     .resolve = resolve,
+    .is_current = is_current,
     .diff = gs_log_diff,
     .invert = gs_log_invert,
 };
@@ -332,7 +450,40 @@ static void write_deleted(const struct gs_change *change, struct gs_buffer *out)
     gs_kind_delete.write_change(change, out);
 }
 
-static const struct gs_op_form form = {.may = {"value", "values", "keep"}, .read = read_append};
+static void write_deleted_ids(const struct gs_change *change, struct gs_buffer *out) {
+    gs_json_uint(out, "count", change->id_count);
+    gs_entry_ids_write(out, change->ids, change->id_count);
+}
+
+static void write_restore(const struct gs_op *op, struct gs_buffer *out) {
+    write_append(op, out);
+    gs_entry_ids_write(out, op->ids, (uint32_t)op->count);
+}
+
+static int read_update(const struct gs_asked *asked, struct gs_op *op) {
+    op->value = gs_asked_member(asked, "value");
+    return gs_asked_id(asked, op);
+}
+
+static void write_update(const struct gs_op *op, struct gs_buffer *out) {
+    gs_entry_id_write(out, "id", op->ids);
+    gs_json_value(out, "value", op->value);
+}
+
+static void write_updated(const struct gs_change *change, struct gs_buffer *out) {
+    write_update(&(struct gs_op){.ids = change->ids, .value = change->value}, out);
+}
+
+static bool has_valid_ids(const struct gs_change *change) {
+    if (change->kind == GS_OP_RESTORE) {
+        return change->id_count == gs_change_last_index(change) - change->index + 1;
+    }
+    return change->id_count > 0 && change->id_count <= (change->kind == GS_OP_UPDATE ? 2 : change->dot_count);
+}
+
+/* `ids` and `time` are ignored, so that a client can send an append as the history shows it. */
+static const struct gs_op_form form = {.may = {"value", "values", "keep", "ids", "time"}, .read = read_append};
+static const struct gs_op_form update_form = {.needs = {"id", "value"}, .read = read_update};
 
 const struct gs_kind_info gs_kind_append = {
     .op = "append",
@@ -353,4 +504,37 @@ const struct gs_kind_info gs_kind_delete_entries = {
     .traits = GS_KIND_TAKES | GS_KIND_NOT_IDEMPOTENT,
     .write_op = write_delete,
     .write_change = write_deleted,
+};
+
+const struct gs_kind_info gs_kind_delete_ids = {
+    .op = "delete",
+    .type = GS_TYPE_LOG,
+    .parts = GS_PART_DOTS | GS_PART_IDS,
+    .traits = GS_KIND_TAKES | GS_KIND_NOT_IDEMPOTENT,
+    .is_valid = has_valid_ids,
+    .write_op = write_delete,
+    .write_change = write_deleted_ids,
+};
+
+const struct gs_kind_info gs_kind_update = {
+    .op = "update",
+    .type = GS_TYPE_LOG,
+    .parts = GS_PART_DOTS | GS_PART_VALUE | GS_PART_IDS,
+    .member = "value",
+    .form = &update_form,
+    .is_valid = has_valid_ids,
+    .write_op = write_update,
+    .write_change = write_updated,
+};
+
+const struct gs_kind_info gs_kind_restore = {
+    .op = "append",
+    .type = GS_TYPE_LOG,
+    .parts = GS_PART_DOTS | GS_PART_VALUE | GS_PART_KEEP | GS_PART_IDS,
+    .traits = GS_KIND_MARKS | GS_KIND_RUN | GS_KIND_NOT_IDEMPOTENT,
+    .member = "values",
+    .fits = is_filled_array,
+    .is_valid = has_valid_ids,
+    .write_op = write_restore,
+    .write_change = write_appended,
 };

@@ -1,4 +1,5 @@
 /* The operations that give a log the entries of a document, or those of an earlier state. */
+#include "crdt/types/log_align.h"
 #include "crdt/types/log_store.h"
 #include "crdt/types/type.h"
 
@@ -10,21 +11,26 @@ struct deleting {
     const struct gs_path *path;
     uint32_t first;   /* the number of the first of these ops in the list */
     uint32_t staying; /* entries so far that are not deleted */
+    bool is_rewrite;
 };
 
 static int delete_next(struct deleting *deleting) {
     struct gs_op_list *list = deleting->list;
-    if (list->count > deleting->first && list->ops[list->count - 1].position == deleting->staying) {
+    if (list->count > deleting->first && list->ops[list->count - 1].kind == GS_OP_DELETE &&
+        list->ops[list->count - 1].position == deleting->staying) {
         list->ops[list->count - 1].count++;
         return 0;
     }
-    const struct gs_op op = {.kind = GS_OP_DELETE, .path = *deleting->path, .position = deleting->staying, .count = 1};
+    const struct gs_op op = {.kind = GS_OP_DELETE,
+                             .path = *deleting->path,
+                             .position = deleting->staying,
+                             .count = 1,
+                             .is_rewrite = deleting->is_rewrite};
     return gs_op_list_append(list, &op);
 }
 
 /* Adds `op`, whose value is the array in `values`, and closes that buffer. */
 static int push_append(struct gs_op_list *list, struct gs_op op, struct gs_buffer *values) {
-    op.kind = GS_OP_APPEND;
     op.value.length = values->length;
     op.value.bytes = values->failed ? NULL : gs_arena_copy(list->arena, values->bytes, values->length);
     gs_buffer_close(values);
@@ -36,7 +42,78 @@ static struct gs_log_cursor first_visible(const union gs_store *store) {
     return gs_log_cursor_at(log, gs_log_store_hidden(log));
 }
 
-/* Entries can only be added at the end, so the entries that stay are those that match the beginning of the array. */
+/* A cursor with its current entry, which is NULL at the end. */
+struct reading {
+    struct gs_log_cursor cursor;
+    const struct gs_log_entry *entry;
+    struct gs_slice value;
+};
+
+static void advance(struct reading *reading) {
+    reading->entry = gs_log_cursor_next(&reading->cursor);
+    reading->value = reading->entry ? gs_log_store_value(reading->cursor.log, reading->entry) : (struct gs_slice){0};
+}
+
+/* Keeps the entry, and gives it a copy of `value` unless that is empty. */
+static int keep_next(struct deleting *deleting, const struct gs_log_entry *entry, struct gs_slice value) {
+    struct gs_arena *arena = deleting->list->arena;
+    deleting->staying++;
+    if (value.length == 0) {
+        return 0;
+    }
+    const struct gs_op op = {.kind = GS_OP_UPDATE,
+                             .path = *deleting->path,
+                             .value = {gs_arena_copy(arena, value.bytes, value.length), value.length},
+                             .ids = gs_arena_copy(arena, &entry->place.dot, sizeof(gs_dot))};
+    return op.value.bytes && op.ids ? gs_op_list_append(deleting->list, &op) : GS_ENOMEM;
+}
+
+/* Aligns the entries from `now` on with the values that `reader` has left. The counts are set already. */
+static int align_rest(struct reading now, struct gs_reader *reader, struct gs_arena *arena,
+                      struct gs_alignment *alignment) {
+    struct gs_slice *old = gs_arena_alloc(arena, ((size_t)alignment->old_count + 1) * sizeof(*old));
+    struct gs_slice *new = gs_arena_alloc(arena, ((size_t)alignment->new_count + 1) * sizeof(*new));
+    if (!old || !new) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; now.entry; advance(&now)) {
+        old[i++] = now.value;
+    }
+    for (uint32_t i = 0; i < alignment->new_count; i++) {
+        new[i] = gs_skip_value(reader);
+    }
+    alignment->old = old;
+    alignment->new = new;
+    return gs_log_align(alignment, arena);
+}
+
+static int push_aligned(struct deleting *deleting, struct reading now, const struct gs_alignment *alignment) {
+    const bool appends = alignment->paired < alignment->new_count;
+    int error = 0;
+    if (now.entry && appends && deleting->staying + alignment->paired == 0) { /* the field must not vanish meanwhile */
+        const struct gs_op create = {.kind = GS_OP_CREATE, .path = *deleting->path, .type = GS_TYPE_LOG};
+        error = gs_op_list_append(deleting->list, &create);
+    }
+    deleting->is_rewrite = alignment->moves;
+    for (uint32_t i = 0, j = 0; now.entry && error == 0; i++, advance(&now)) {
+        if (j < alignment->paired && alignment->partners[j] == i) {
+            const struct gs_slice wanted = alignment->new[j++];
+            error = keep_next(deleting, now.entry, gs_value_same(now.value, wanted) ? (struct gs_slice){0} : wanted);
+        } else {
+            error = delete_next(deleting);
+        }
+    }
+    if (error != 0 || !appends) {
+        return error;
+    }
+    struct gs_buffer rest = {.memory = deleting->list->arena->memory};
+    gs_write_array(&rest, alignment->new_count - alignment->paired);
+    for (uint32_t j = alignment->paired; j < alignment->new_count; j++) {
+        gs_buffer_append(&rest, alignment->new[j].bytes, alignment->new[j].length);
+    }
+    return push_append(deleting->list, (struct gs_op){.kind = GS_OP_APPEND, .path = *deleting->path}, &rest);
+}
+
 int gs_log_diff(const union gs_store *store, const struct gs_path *path, struct gs_slice value,
                 struct gs_op_list *list) {
     if (!gs_is_array(value)) {
@@ -45,80 +122,86 @@ int gs_log_diff(const union gs_store *store, const struct gs_path *path, struct 
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     reader.nodes_left = UINT32_MAX;
-    uint32_t count = gs_read_array(&reader, UINT32_MAX);
-    struct gs_slice wanted = count > 0 ? gs_skip_value(&reader) : (struct gs_slice){0};
+    const uint32_t count = gs_read_array(&reader, UINT32_MAX);
     struct deleting deleting = {.list = list, .path = path, .first = list->count};
-    struct gs_log_cursor cursor = first_visible(store);
-    int error = 0;
-    for (const struct gs_log_entry *entry = NULL; error == 0 && (entry = gs_log_cursor_next(&cursor));) {
-        if (deleting.staying == count || !gs_value_same(gs_log_entry_value(entry), wanted)) {
-            error = delete_next(&deleting);
-        } else if (++deleting.staying < count) {
-            wanted = gs_skip_value(&reader);
+    struct reading now = {.cursor = first_visible(store)};
+    for (advance(&now); now.entry && deleting.staying < count; advance(&now), deleting.staying++) {
+        struct gs_reader ahead = reader;
+        if (!gs_value_same(now.value, gs_skip_value(&ahead))) {
+            break;
         }
+        reader = ahead;
     }
-    if (error != 0 || deleting.staying == count) {
-        return error;
+    if (!now.entry && deleting.staying == count) {
+        return 0;
     }
-    if (deleting.staying == 0 && list->count > deleting.first) { /* the field must not vanish before the append */
-        const struct gs_op all = list->ops[deleting.first];
-        list->ops[deleting.first] = (struct gs_op){.kind = GS_OP_CREATE, .path = *path, .type = GS_TYPE_LOG};
-        error = gs_op_list_append(list, &all);
-    }
-    struct gs_buffer rest = {.memory = list->arena->memory};
-    gs_write_array(&rest, count - deleting.staying);
-    gs_buffer_append(&rest, wanted.bytes, (size_t)(reader.end - wanted.bytes));
-    rest.failed = rest.failed ? rest.failed : error;
-    return push_append(list, (struct gs_op){.path = *path}, &rest);
-}
-
-/* A cursor with its current entry, which is NULL at the end. */
-struct reading {
-    struct gs_log_cursor cursor;
-    const struct gs_log_entry *entry;
-};
-
-static void advance(struct reading *reading) {
-    reading->entry = gs_log_cursor_next(&reading->cursor);
+    struct gs_arena scratch = {.memory = list->arena->memory};
+    struct gs_alignment alignment = {.old_count = gs_type_log.count(store) - deleting.staying,
+                                     .new_count = count - deleting.staying};
+    int error = align_rest(now, &reader, &scratch, &alignment);
+    error = error != 0 ? error : push_aligned(&deleting, now, &alignment);
+    gs_arena_close(&scratch);
+    return error;
 }
 
 static bool is_at(const struct reading *reading, gs_hlc clock) {
     return reading->entry && reading->entry->place.clock == clock;
 }
 
-/* Dots are not compared, because an entry that an earlier rollback restored has a new one. */
-static bool is_same(const struct gs_log_entry *a, const struct gs_log_entry *b) {
-    return a->place.clock == b->place.clock && a->keep == b->keep &&
-           gs_slice_compare(gs_log_entry_value(a), gs_log_entry_value(b)) == 0;
+/* The order of two readings, where the end comes last. */
+static int compare(const struct reading *a, const struct reading *b) {
+    return !a->entry ? 1 : !b->entry ? -1 : gs_log_place_compare(&a->entry->place, &b->entry->place);
 }
 
-/* True if `now` still has all entries of `past` with this clock, in their order. */
-static bool has_all(struct reading now, struct reading past, gs_hlc clock) {
-    for (; is_at(&now, clock) && is_at(&past, clock); advance(&now)) {
-        if (is_same(now.entry, past.entry)) {
-            advance(&past);
-        }
-    }
-    return !is_at(&past, clock);
-}
-
-/* Restores the next entries that have one clock and one limit. */
-static int restore_run(struct reading *past, const struct gs_path *path, struct gs_op_list *list) {
-    const struct gs_op op = {.path = *path, .keep = past->entry->keep, .placed = past->entry->place.clock};
-    struct gs_buffer values = {.memory = list->arena->memory};
+/* Passes over the entries with this clock if both logs have the same values there. Ids are not compared, because
+ * version 0.3 restores entries under new ones. */
+static void skip_equal(struct reading *now, struct reading *past, gs_hlc clock, struct deleting *deleting) {
+    struct reading a = *now;
+    struct reading b = *past;
     uint32_t count = 0;
-    for (struct reading ahead = *past; is_at(&ahead, op.placed) && ahead.entry->keep == op.keep; advance(&ahead)) {
-        count++;
+    for (; is_at(&a, clock) && is_at(&b, clock) && a.entry->keep == b.entry->keep &&
+           gs_slice_compare(a.value, b.value) == 0;
+         count++) {
+        advance(&a);
+        advance(&b);
     }
-    gs_write_array(&values, count);
-    for (; count > 0; count--, advance(past)) {
-        gs_buffer_append(&values, past->entry->bytes, past->entry->length);
+    if (!is_at(&a, clock) && !is_at(&b, clock)) {
+        *now = a;
+        *past = b;
+        deleting->staying += count;
     }
+}
+
+/* Restores the next entries before `now` that have one clock and one limit. Updates can have enlarged them, so a run
+ * also ends before it could exceed the limit on the nodes of a value. */
+static int restore_run(struct reading *past, const struct reading *now, const struct gs_path *path,
+                       struct gs_op_list *list) {
+    struct gs_op op = {
+        .kind = GS_OP_RESTORE, .path = *path, .keep = past->entry->keep, .placed = past->entry->place.clock};
+    struct reading ahead = *past;
+    size_t bytes = 0;
+    do {
+        bytes += ahead.value.length;
+        op.count++;
+        advance(&ahead);
+    } while (is_at(&ahead, op.placed) && ahead.entry->keep == op.keep && compare(&ahead, now) < 0 &&
+             bytes + ahead.value.length < GS_VALUE_NODES_MAX);
+    gs_dot *ids = gs_arena_alloc(list->arena, op.count * sizeof(*ids));
+    if (!ids) {
+        return GS_ENOMEM;
+    }
+    struct gs_buffer values = {.memory = list->arena->memory};
+    gs_write_array(&values, (uint32_t)op.count);
+    for (uint32_t i = 0; i < op.count && past->entry; i++, advance(past)) {
+        ids[i] = past->entry->place.dot;
+        gs_buffer_append(&values, past->value.bytes, past->value.length);
+    }
+    op.ids = ids;
     return push_append(list, op, &values);
 }
 
-/* Restored entries return to the positions of their clocks. Entries with equal clocks are ordered by their dots, so if
- * one of them is missing, all of them are replaced. The deletions come first, because they name positions. */
+/* Restored entries return to the positions of their clocks and ids. They come last, because deletions name positions.
+ */
 int gs_log_invert(const union gs_store *now_store, bool alive, const union gs_store *past_store,
                   const struct gs_path *path, struct gs_op_list *list) {
     struct reading now = {.cursor = first_visible(now_store)};
@@ -130,19 +213,21 @@ int gs_log_invert(const union gs_store *now_store, bool alive, const union gs_st
     advance(&now);
     advance(&past);
     while (error == 0 && (now.entry || past.entry)) {
-        bool is_next = now.entry && (!past.entry || now.entry->place.clock < past.entry->place.clock);
-        gs_hlc clock = (is_next ? now.entry : past.entry)->place.clock;
-        bool is_complete = has_all(now, past, clock);
-        for (; error == 0 && is_at(&now, clock); advance(&now)) {
-            if (is_complete && past.entry && is_same(now.entry, past.entry)) {
-                deleting.staying++;
-                advance(&past);
-            } else {
+        const gs_hlc clock = (compare(&now, &past) < 0 ? now.entry : past.entry)->place.clock;
+        skip_equal(&now, &past, clock, &deleting);
+        while (error == 0 && (is_at(&now, clock) || is_at(&past, clock))) {
+            const int order = compare(&now, &past);
+            if (order > 0) {
+                error = restore_run(&past, &now, path, &restoring);
+            } else if (order < 0) {
                 error = delete_next(&deleting);
+                advance(&now);
+            } else {
+                const bool is_same = gs_slice_compare(now.value, past.value) == 0;
+                error = keep_next(&deleting, now.entry, is_same ? (struct gs_slice){0} : past.value);
+                advance(&now);
+                advance(&past);
             }
-        }
-        while (error == 0 && is_at(&past, clock)) {
-            error = restore_run(&past, path, &restoring);
         }
     }
     for (uint32_t i = 0; i < restoring.count && error == 0; i++) {

@@ -40,7 +40,8 @@
     TYPE(GS_TYPE_MVREGISTER, gs_type_mvregister) KIND(GS_OP_WRITE, gs_kind_write) \
     TYPE(GS_TYPE_REGISTER, gs_type_register) KIND(GS_OP_SET, gs_kind_set) \
     TYPE(GS_TYPE_LOG, gs_type_log) KIND(GS_OP_APPEND, gs_kind_append) \
-        KIND(GS_OP_DELETE_ENTRIES, gs_kind_delete_entries) \
+        KIND(GS_OP_DELETE_ENTRIES, gs_kind_delete_entries) KIND(GS_OP_UPDATE, gs_kind_update) \
+        KIND(GS_OP_RESTORE, gs_kind_restore) KIND(GS_OP_DELETE_IDS, gs_kind_delete_ids) \
     /* What goes to fields of any type. */ \
     KIND(GS_OP_UNSET, gs_kind_unset) KIND(GS_OP_CREATE, gs_kind_create) KIND(GS_OP_REQUIRE, gs_kind_require) \
     KIND(GS_OP_EXPIRE, gs_kind_expire)
@@ -66,6 +67,7 @@ enum gs_part {
     GS_PART_ANCHOR = 1 << 10, /* where in a list */
     GS_PART_ONCE = 1 << 11,   /* a name, which may be empty, and what counts once */
     GS_PART_KEEP = 1 << 12,   /* keep and placed */
+    GS_PART_IDS = 1 << 13,    /* of log entries */
 };
 
 enum { GS_KIND_IN_SEASON = 64 }; /* added to the kind of a change with a member that has a season behind its path */
@@ -233,6 +235,8 @@ struct gs_type_entries {
      * gap in a later state, whatever has been added or removed since, or false if the key is malformed. */
     void (*mark)(const union gs_store *store, uint32_t place, struct gs_buffer *out);
     bool (*seek)(const union gs_store *store, struct gs_slice key, uint32_t *ret_place);
+    /* As `seek`, for the gap before the entry that precedes the key's gap. Optional: there is no reading backward. */
+    bool (*seek_back)(const union gs_store *store, struct gs_slice key, uint32_t *ret_place);
 };
 
 struct gs_type_ops {
@@ -313,6 +317,9 @@ struct gs_type_ops {
      * change; 0: nothing to do; or an error. */
     int (*resolve)(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
                    struct gs_change *change);
+    /* True if `now` still has the entries that a change, which was resolved against `seen`, updates or rewrites.
+     * Only for types whose `diff` makes such ops. */
+    bool (*is_current)(const union gs_store *now, const union gs_store *seen, const struct gs_change *change);
     /* Why `resolve` refused an op with `error`, where the type can say more than the error does: changes `refusal`.
      * Optional. */
     void (*explain)(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, int error,

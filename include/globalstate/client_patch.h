@@ -68,6 +68,9 @@ void gs_patch_reset(struct gs_patch *patch, const char *path, uint32_t season);
 void gs_patch_append(struct gs_patch *patch, const char *path, struct gs_operand value, uint32_t keep);
 void gs_patch_insert(struct gs_patch *patch, const char *path, int64_t index, struct gs_operand value);
 void gs_patch_delete(struct gs_patch *patch, const char *path, int64_t index, uint32_t count);
+/* `id` is that of an entry. If the entry does not exist, the write fails with "guard_failed". */
+void gs_patch_update_entry(struct gs_patch *patch, const char *path, const char *id, struct gs_operand value);
+void gs_patch_delete_entry(struct gs_patch *patch, const char *path, const char *id);
 void gs_patch_create(struct gs_patch *patch, const char *path, const char *field_type);
 void gs_patch_transfer(struct gs_patch *patch, const char *path, const char *region, int64_t rights);
 /* `reason` may be NULL. Otherwise the problem document of a failed requirement repeats it as "/reason". */

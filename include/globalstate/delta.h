@@ -87,6 +87,9 @@ enum gs_op_kind {
     GS_OP_SCORE_MAX = 33, /* leaderboard: the score of `member`, if that is greater */
     GS_OP_SCORE_MIN = 34, /* leaderboard: the score of `member`, if that is smaller */
     GS_OP_DELETE_ENTRIES = 35, /* log: entries */
+    GS_OP_UPDATE = 36,         /* log: the new value of one entry */
+    GS_OP_RESTORE = 37,        /* log, from an inverse: values, keep, and the ids and clock that the entries had */
+    GS_OP_DELETE_IDS = 38,     /* log: a deletion whose dots are not the ids of its visible entries */
     GS_OP_KIND_COUNT
 };
 
@@ -117,11 +120,13 @@ struct gs_op {
     gs_origin target;            /* transfer: the origin that this is; takeover: the origin that held the rights */
     bool has_target;             /* false: the name is none, or the caller has not looked it up */
     bool leaves_rights;  /* unset: takes bounded counters away though they have rights, which others are to spend */
+    bool is_rewrite;     /* delete by a diff that writes the values again: beside a base, they must be unchanged */
     uint32_t generation; /* set while a grant is prepared: how often its name, which is released, has counted */
     uint32_t keep;       /* append: how many entries stay, up to the last of its own; 0: all */
     gs_hlc placed;       /* append by an inverse: the clock that the entries had; 0: they get the event's */
     /* The change that it does once more, or NULL: it leaves leaderboards alone that are in a later season than then. */
     const struct gs_change *again;
+    const gs_dot *ids; /* update, delete: the entry, or NULL to use `position`; restore: `count` of them */
 };
 
 /* Reads an array of op objects (a canonical value, from gs_json_parse). `*ret_ops` and all paths live in `arena` and
@@ -188,12 +193,16 @@ struct gs_change {
     const gs_dot *dots;  /* superseded dots, sorted */
     enum gs_type type;   /* create */
     uint32_t mark_count; /* leaderboard: increments of the member's score that are superseded, by origin */
-    int64_t bound;       /* bounded counter */
+    union {
+        int64_t bound;     /* bounded counter */
+        const gs_dot *ids; /* log: `id_count` entries. An update of a restored entry adds the dot that restored it. */
+    };
     union {
         gs_origin target; /* transfer, takeover */
         struct {          /* append: as in struct gs_op */
             gs_hlc placed;
             uint32_t keep;
+            uint32_t id_count;
         };
     };
     struct gs_slice member; /* leaderboard */
@@ -254,7 +263,7 @@ typedef int (*gs_delta_visit_fn)(void *context, const gs_origin *origin, gs_poin
 int gs_delta_visit_claims(const struct gs_delta *delta, gs_delta_visit_fn visit, void *context);
 
 /* Appends the changes as the JSON array `ops` that a person would have sent: [{"op":"set","path":"/a","value":1}, …].
- * An index in a list is not known any more: an insert has `values`, a delete has `count`. */
+ * An index in a list is not known any more: inserts, appends and deletes have the `ids` of their entries. */
 void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out);
 
 #endif

@@ -8,6 +8,9 @@
  * more, `next` is the place that goes on from here, and `cursor` is a text that still finds that point after entries
  * have been added or removed.
  *
+ * Entries of lists and logs also have an `id`, and those of logs a `time`. Their last entries come with `older`, a
+ * cursor in descending order. Every page of a log has a token `since`.
+ *
  * Leaderboards, sets, lists and logs cost what is answered; of maps, remove-wins sets and arrays in registers the
  * entries before are passed over one by one. */
 #ifndef GLOBALSTATE_ENTRIES_H
@@ -17,9 +20,9 @@
 
 enum { GS_ENTRIES_MAX = 1000 };
 
-/* Of a leaderboard. Members with equal scores are in the order of their names in both. */
+/* Of a leaderboard, list or log. Members with equal scores are in the order of their names in both. */
 enum gs_entries_order {
-    GS_ORDER_DEFAULT, /* that of the cursor, if there is one; else descending */
+    GS_ORDER_DEFAULT, /* that of the cursor, if there is one; else descending for a leaderboard, ascending otherwise */
     GS_ORDER_DESCENDING,
     GS_ORDER_ASCENDING
 };
@@ -43,6 +46,8 @@ struct gs_entries_wanted {
     bool has_season;
     uint32_t season;
     bool stays_open; /* the caller appends further members, and ends the object */
+    /* bytes not NULL: the entries of a log that were added or updated after the page with this `since`; "0": all. */
+    struct gs_slice since;
 };
 
 /* Appends the object. Members are named by their text: names in leaderboards and maps, elements of sets, where `5` is
@@ -53,5 +58,11 @@ struct gs_entries_wanted {
 int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                const struct gs_path *path, const struct gs_entries_wanted *wanted,
                                struct gs_buffer *out, struct gs_problem *problem);
+
+/* True if the delta has changes that store the ids of log entries, which version 0.3 cannot read. */
+bool gs_delta_has_entry_ids(const struct gs_delta *delta);
+/* Replaces them, in `arena`, by changes that give `aggregate` the same values. The affected entries, and others with
+ * the same clock, get new ids. The delta was prepared against `aggregate`. 0, GS_ETOOBIG or GS_ENOMEM. */
+int gs_delta_drop_entry_ids(struct gs_delta *delta, const struct gs_aggregate *aggregate, struct gs_arena *arena);
 
 #endif

@@ -22,7 +22,7 @@ int gs_replay_apply(struct gs_replay *replay, const struct gs_delta *delta) {
     struct gs_change *changes = NULL;
     struct gs_delta replayed = *delta;
     for (uint32_t i = 0; i < delta->count; i++) {
-        if (delta->changes[i].kind != GS_OP_APPEND) {
+        if (delta->changes[i].kind != GS_OP_APPEND && delta->changes[i].kind != GS_OP_RESTORE) {
             continue;
         }
         changes = changes != NULL ? changes : gs_arena_copy(&arena, delta->changes, delta->count * sizeof *changes);

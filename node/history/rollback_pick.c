@@ -166,20 +166,37 @@ static int carry_out(struct gs_planning *planning, struct picking *picking, cons
     return error;
 }
 
+/* Applies an event without its deletions of log entries. Concurrent updates and deletions then still find those
+ * entries, which they would not after a restoration. */
+static int apply_sparing_entries(struct gs_aggregate *state, const struct gs_delta *delta, struct gs_arena *arena) {
+    struct gs_change *changes = gs_arena_alloc(arena, ((size_t)delta->count + 1) * sizeof *changes);
+    struct gs_delta sparing = *delta;
+    sparing.changes = changes;
+    sparing.count = 0;
+    for (uint32_t i = 0; changes != NULL && i < delta->count; i++) {
+        if (delta->changes[i].kind != GS_OP_DELETE_ENTRIES && delta->changes[i].kind != GS_OP_DELETE_IDS) {
+            changes[sparing.count++] = delta->changes[i];
+        }
+    }
+    return changes != NULL ? gs_aggregate_apply(state, &sparing) : GS_ENOMEM;
+}
+
 /* Applies an event and takes its effect back. The stamp is older than any: whatever was written since wins. */
 static int take_back(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
     struct gs_aggregate *past = gs_aggregate_clone(picking->replay.state, NULL);
     struct gs_arena arena = {0};
     struct gs_op *ops = NULL;
     uint32_t count = 0;
-    int error = past == NULL ? GS_ENOMEM : gs_aggregate_apply(picking->replay.state, delta);
+    bool lists_are_undone = contains(&picking->undone_alone, &delta->origin, delta->seq);
+    int error = past == NULL       ? GS_ENOMEM
+                : lists_are_undone ? gs_aggregate_apply(picking->replay.state, delta)
+                                   : apply_sparing_entries(picking->replay.state, delta, &arena);
     error = error != 0 ? error : gs_replay_cancel_unsets(&picking->replay, delta);
     if (error == 0) {
         error = gs_planning_invert(planning, picking->replay.state, past, &arena, &ops, &count);
     }
-    bool lists_are_undone = contains(&picking->undone_alone, &delta->origin, delta->seq);
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE || ops[i].kind == GS_OP_APPEND;
+        bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE || ops[i].kind == GS_OP_RESTORE;
         error = changes_list && lists_are_undone ? 0 : carry_out(planning, picking, &ops[i], 1);
     }
     gs_aggregate_free(past);
@@ -198,7 +215,7 @@ static bool builds_on(const struct gs_rollback_goal *goal, const struct gs_delta
         .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[index]};
     enum gs_op_kind kind = delta->changes[index].kind;
     return kind != GS_OP_INCREMENT_BC && kind != GS_OP_GRANT && kind != GS_OP_GRANT_ONCE && kind != GS_OP_APPEND &&
-           gs_delta_visit_claims(&one, claims_picked, (void *)goal) != 0;
+           kind != GS_OP_RESTORE && gs_delta_visit_claims(&one, claims_picked, (void *)goal) != 0;
 }
 
 static int is_below_bound(void *context, const struct gs_rights *rights) {
@@ -296,7 +313,8 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
         *ret_builds = true;
         /* Elements of lists have places of their own, which hold; and what counts once has counted. */
         if (change->kind != GS_OP_INSERT && change->kind != GS_OP_DELETE && change->kind != GS_OP_INCREMENT_ONCE &&
-            change->kind != GS_OP_DELETE_ENTRIES && !precedes_rewrite(delta, i)) {
+            change->kind != GS_OP_DELETE_ENTRIES && change->kind != GS_OP_DELETE_IDS && change->kind != GS_OP_UPDATE &&
+            !precedes_rewrite(delta, i)) {
             error = repeat(planning, picking, change, delta->clock);
         }
     }

@@ -41,6 +41,8 @@ enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size
     case GS_OP_WRITE:
     case GS_OP_INSERT:
     case GS_OP_APPEND:
+    case GS_OP_RESTORE:
+    case GS_OP_UPDATE:
     case GS_OP_SCORE_MAX:
     case GS_OP_SCORE_MIN:
         return valued(change->value, ret_size);
@@ -53,7 +55,7 @@ enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size
 }
 
 uint32_t gs_measure_elements(const struct gs_change *change) {
-    if (change->kind == GS_OP_INSERT || change->kind == GS_OP_APPEND) {
+    if (change->kind == GS_OP_INSERT || change->kind == GS_OP_APPEND || change->kind == GS_OP_RESTORE) {
         return gs_change_last_index(change) - change->index + 1;
     }
     return change->kind == GS_OP_ADD || change->kind == GS_OP_ADD_RW ? 1 : 0;

@@ -12,7 +12,8 @@ JSON = ['null', '[true,false,-0,1e300,0.1,-9223372036854775808]', '"\\ud83d\\ude
         '{"b":{"":[]},"a":{"a/b":{},"~":"\\""},"c":[[[[1.5]]]]}', '[0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16]',
         '{"a":1,"a":2}', '[{"op":"set","path":"/a/0","value":{"x":[1,null]}},{"op":"max","path":"/m","by":2.5}]',
         '[{"op":"score","path":"/b","member":"ada","to":7},{"op":"observe","path":"/h","value":"ada"}]',
-        '[{"op":"score","path":"/b","member":"ada","max":7},{"op":"append","path":"/c","values":[1,{}],"keep":2}]']
+        '[{"op":"score","path":"/b","member":"ada","max":7},{"op":"append","path":"/c","values":[1,{}],"keep":2}]',
+        '[{"op":"update","path":"/c","id":"01000000000000000000000000000000-1-0","value":2}]']
 
 # Actions of fuzz_link.c: a handshake, messages, and what may go wrong with them.
 PASS, ALTER, INJECT, ANSWER = range(4)
@@ -36,7 +37,10 @@ def batches(data):
 def deltas(data):
     yield bytes.fromhex("0192009195180091a16890920506")  # observe [5, 6], as an inverse writes it
     yield bytes.fromhex("01920092951f0091a162900296560191a16202a17801")  # reset to season 2, and a score in it
-    yield bytes.fromhex("0192009197200091a1619091010305")  # an entry of a log, as an inverse restores it
+    yield bytes.fromhex("0192009197200091a1619091010305")  # an entry of a log, as 0.3 restores it
+    yield bytes.fromhex("0292019196240091a161900793000100")  # an update of a log entry
+    yield bytes.fromhex("0292019198250091a161909101030593000100")  # an entry that is restored under its id
+    yield bytes.fromhex("0392029195260091a1619300020093000100")  # and its deletion
     for vector in vectors(data):
         for delta in vector["deltas"]:
             yield bytes([delta["seq"]]) + bytes.fromhex(delta["bytes"])

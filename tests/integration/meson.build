@@ -140,6 +140,7 @@ process_tests = [
   ['heal', files('replication/test_heal.py'), [], 180],
   ['import', files('cli/test_import.py'), [], 240],
   ['logs_and_seasons', files('types/test_logs_and_seasons.py'), [], 180],
+  ['mailboxes', files('types/test_mailboxes.py'), [], 180],
   ['boards', files('types/test_boards.py'), [], 180],
   ['large', files('types/test_large.py'), [], 240],
   ['large_requests', files('api/test_large_requests.py'), [], 180],

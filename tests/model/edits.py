@@ -4,8 +4,8 @@ DIFF_MAX = 512  # edits of the longest script that is looked for
 
 
 def script(old, new):
-    """[(deletes, inserts, stays), …]: from one list to another. > the fewest edits (Myers 1986); more than 512 are not
-    > looked for: then all between the common beginning and the common end is replaced"""
+    """[(deletes, inserts, stays), …]: from one list to another. > the fewest edits (Myers 1986). The model does not
+    cover scripts of more than 512 edits."""
     start = 0
     while start < min(len(old), len(new)) and old[start] == new[start]:
         start += 1
@@ -33,7 +33,7 @@ def middle(old, new):
             reached[d][k] = x
             if x >= len(old) and x - k >= len(new):
                 return trace(reached, d, len(old), len(new))
-    return []
+    raise ValueError("the script is too long for the model")
 
 
 def inserts_to(reached, d, k):

@@ -62,13 +62,14 @@ class Raw:
 
 MAP, SET, SET_RW, COUNTER, MAX, MIN, FLAG_EW, FLAG_DW, MVREGISTER, REGISTER = 1, 3, 4, 6, 8, 9, 10, 11, 13, 14
 LIST, BOUNDED, LEADERBOARD, HYPERLOGLOG, LOG = 2, 5, 7, 12, 15
-DELETE_ENTRIES = 111  # of a log
+DELETE_ENTRIES, UPDATE = 111, 112  # of a log
+RESTORE, DELETE_IDS = 37, 38  # kinds of changes
 ONCE = 109  # an increment that counts once, or what an inverse makes of a counter
 DRAW = 110  # what was granted under names becomes rights
 UNSET, REMOVE, REMOVE_RW, SCORE, REMOVE_MEMBER, TRANSFER, DELETE, TAKEOVER = 101, 102, 103, 104, 105, 106, 107, 108
 KINDS = {REGISTER: 0, UNSET: 1, COUNTER: 2, SET: 3, REMOVE: 4, MAX: 5, MIN: 6, MAP: 7, MVREGISTER: 9, SET_RW: 14,
          REMOVE_RW: 15, LEADERBOARD: 21, SCORE: 22, REMOVE_MEMBER: 23, HYPERLOGLOG: 24, BOUNDED: 17, TRANSFER: 18,
-         LIST: 19, DELETE: 20, TAKEOVER: 25, ONCE: 26, DRAW: 29, LOG: 32, DELETE_ENTRIES: 35}
+         LIST: 19, DELETE: 20, TAKEOVER: 25, ONCE: 26, DRAW: 29, LOG: 32, DELETE_ENTRIES: 35, UPDATE: 36}
 SCORE_KINDS, SCORE_TAGS = {"max": 33, "min": 34}, {"max": 1, "min": 2}
 GRANT, GRANT_ONCE = 16, 28
 CREATE, FLAG_KINDS = 8, {(FLAG_EW, True): 10, (FLAG_EW, False): 11, (FLAG_DW, True): 12, (FLAG_DW, False): 13}
@@ -90,7 +91,10 @@ class Delta:
         return self.table.index(origin)
 
     def dots(self, dots):
-        return [n for o, seq, index in sorted(dots) for n in (self.number(o), seq, index)]
+        return self.ids(sorted(dots))
+
+    def ids(self, dots):
+        return [n for o, seq, index in dots for n in (self.number(o), seq, index)]
 
     def change(self, record):
         where = [record.dot[2], list(record.path)]
@@ -118,6 +122,13 @@ class Delta:
             self.lines = record.lines
             named = [r for path in record.lines for r in [Lines(path)]]
             return start + [self.nodes(taken + named, record.path)]
+        if record.kind == UPDATE:
+            return start + [self.dots(record.takes), record.value, self.ids(record.ids)]
+        if record.kind == DELETE_ENTRIES and set(record.ids) != record.takes:
+            return [DELETE_IDS] + where + [self.dots(record.takes), self.ids(record.ids)]
+        if record.restores:
+            return [RESTORE] + where + [self.dots(record.takes), [r.value for r in record.run], record.keep,
+                                        record.placed, self.ids([r.restores for r in record.run])]
         if record.kind == LOG:
             return start + [self.dots(record.takes), [r.value for r in record.run], record.keep, record.placed]
         if record.kind in (MAP, DELETE, DELETE_ENTRIES):
@@ -288,8 +299,12 @@ class State:
         if kind == MAP:
             return self.map_payload(path)
         if kind == LOG:
-            return [self.triple(r.dot) + [r.placed or r.clock, r.keep, r.value]
-                    for r in sorted(here, key=lambda r: (r.placed or r.clock, r.dot))]
+            revisions = [(r.restores, r.dot, [r.placed, r.keep, r.value, 1]) for r in here if r.restores]
+            revisions += [(r.ids[-1], r.dot, [r.clock, 0, r.value, 2])
+                          for r in self.view.updates({r.dot for r in here})]
+            return ([self.triple(r.dot) + [r.clock, r.keep, r.value]
+                     for r in sorted(here, key=lambda r: (r.clock, r.dot)) if not r.restores]
+                    + [self.triple(dot) + rest + list(target) for target, dot, rest in sorted(revisions)])
         if kind == BOUNDED:
             return self.rights_payload(path)
         if kind == COUNTER:

@@ -1,16 +1,43 @@
 """Logs, for model.py: what is visible, and what an op on one becomes (crdt/SEMANTICS.md, Logs, exactly)."""
 
+import functools
 from typing import Any
 
-from format import DELETE_ENTRIES, LOG, msgpack
+from format import DELETE_ENTRIES, LOG, UPDATE, msgpack
 from values import settled
 
 Path = tuple[str, ...]
 
 
+def id_text(dot: tuple[bytes, int, int]) -> str:
+    return f"{dot[0].hex()}-{dot[1]}-{dot[2]}"
+
+
+def id_dot(text: str) -> tuple[bytes, int, int]:
+    origin, seq, index = text.split("-")
+    return bytes.fromhex(origin), int(seq), int(index)
+
+
+def id_of(record: Any) -> Any:
+    return record.restores or record.dot
+
+
+def place(record: Any) -> Any:
+    return record.placed if record.restores else record.clock, id_of(record)
+
+
 def stored(view: Any, path: Path) -> list[Any]:
-    """> Entries are sorted by (clock, origin, seq, index)."""
-    return sorted(view.at(path, LOG), key=lambda r: (r.placed or r.clock, r.dot))
+    """> Entries are sorted by (clock, id). Copies that agree in both are one entry."""
+    return sorted({place(r): r for r in sorted(view.at(path, LOG), key=lambda r: r.dot)}.values(), key=place)
+
+
+def copies(view: Any, entries: list[Any]) -> list[Any]:
+    return [r.dot for entry in entries for r in view.at(entry.path, LOG) if place(r) == place(entry)]
+
+
+def value_of(view: Any, entry: Any) -> Any:
+    """> the value of its live update with the greatest (clock, dot)"""
+    return max(view.updates(copies(view, [entry])), key=lambda r: (r.clock, r.dot), default=entry).value
 
 
 def visible(view: Any, path: Path) -> list[Any]:
@@ -24,15 +51,16 @@ def hidden(view: Any, path: Path) -> list[Any]:
     return stored(view, path)[:-len(visible(view, path))]
 
 
-def append(writer: Any, path: Path, values: list[Any], keep: int = 0, placed: int = 0) -> None:
+def append(writer: Any, path: Path, values: list[Any], keep: int = 0, placed: int = 0, ids: Any = ()) -> None:
     """> supersedes the hidden entries that it sees, and all but the last k − n visible ones"""
     writer.typed(path, LOG)
     shown = visible(writer.view, path)
-    dropped = shown[:max(0, len(shown) - max(0, keep - len(values)))] if keep and not placed else []
-    takes = [r.dot for r in hidden(writer.view, path) + dropped]
+    dropped = shown[:max(0, len(shown) - max(0, keep - len(values)))] if keep and not ids else []
+    takes = copies(writer.view, hidden(writer.view, path) + dropped)
     run = [writer.record(LOG, path, value, () if number else takes) for number, value in enumerate(values)]
     for number, record in enumerate(run):
         record.keep, record.placed, record.follows = keep, placed, number > 0
+        record.restores = id_dot(ids[number]) if ids else None
         record.is_stored = not keep or len(run) - number <= keep  # > only its last k values become entries
     run[0].run = tuple(run)
     writer.commit()
@@ -43,24 +71,75 @@ def delete(writer: Any, path: Path, index: int, count: int) -> None:
     shown = visible(writer.view, path)
     if index + count > len(shown):
         writer.refuse("number_out_of_range", path)
-    writer.record(DELETE_ENTRIES, path, None, [r.dot for r in hidden(writer.view, path) + shown[index:index + count]])
+    deleted = shown[index:index + count]
+    record = writer.record(DELETE_ENTRIES, path, None, copies(writer.view, hidden(writer.view, path) + deleted))
+    record.ids = [id_of(entry) for entry in deleted]
     writer.commit()
 
 
+def find(writer: Any, path: Path, entries: list[Any], text: str) -> int:
+    ids = [id_text(id_of(entry)) for entry in entries]
+    if text not in ids:
+        writer.refuse("guard_failed", path)
+    return ids.index(text)
+
+
+def update(writer: Any, path: Path, text: str, value: Any) -> None:
+    """> is attached to the copy with the greatest dot, and supersedes the entry's updates"""
+    writer.typed(path, LOG)
+    shown = visible(writer.view, path)
+    entry = shown[find(writer, path, shown, text)]
+    record = writer.record(UPDATE, path, value, [r.dot for r in writer.view.updates(copies(writer.view, [entry]))])
+    record.ids = [entry.restores, entry.dot] if entry.restores else [entry.dot]
+    writer.commit()
+
+
+def key(value: Any) -> bytes:
+    return bytes(msgpack(settled(value)))
+
+
+def likeness(a: Any, b: Any) -> int:
+    if not isinstance(a, dict) or not isinstance(b, dict) or ("id" in a and "id" in b and key(a["id"]) != key(b["id"])):
+        return 0
+    return sum(key(a[name]) == key(b[name]) for name in a.keys() & b.keys())
+
+
+def align(old: list[Any], new: list[Any]) -> list[int]:
+    """The entry of each value that is not appended."""
+    @functools.cache
+    def most(i: int, j: int) -> dict[int, int]:
+        if i == len(old) or j == len(new):
+            return {}
+        return max({**({j: i} if key(old[i]) == key(new[j]) else {}), **most(i + 1, j + 1)}, most(i + 1, j), key=len)
+
+    matches = most(0, 0)
+    removed = {key(value) for i, value in enumerate(old) if i not in matches.values()}
+    added = {key(value) for j, value in enumerate(new) if j not in matches}
+    partners: list[int] = []
+    for j, value in enumerate(new):
+        i = matches.get(j)
+        if i is None:
+            ends = [matches[later] - (later - j) + 1 for later in matches if later > j]
+            free = range(partners[-1] + 1 if partners else 0, min(ends, default=len(old)))
+            i = max(free, key=lambda at: likeness(old[at], value), default=None)
+            if i is None or key(value) in removed or not (ends or likeness(old[i], value) and key(old[i]) not in added):
+                break
+        partners.append(i)
+    return partners
+
+
 def set_log(writer: Any, path: Path, value: Any) -> None:
-    """> The entries that match the beginning of the array stay. The others are deleted, and the rest is appended."""
     if not isinstance(value, list):
         writer.refuse("type_mismatch", path)
-    staying = 0
-    runs: dict[int, int] = {}  # position: how many entries are deleted there
-    for entry in visible(writer.view, path):
-        if staying < len(value) and msgpack(settled(entry.value)) == msgpack(settled(value[staying])):
-            staying += 1
-        else:
-            runs[staying] = runs.get(staying, 0) + 1
-    if not value or (runs and not staying):
+    shown = visible(writer.view, path)
+    old = [value_of(writer.view, entry) for entry in shown]
+    partners = align(old, value)
+    if not value or (old and not partners):
         writer.keep(path, LOG)
-    for index, count in runs.items():
-        delete(writer, path, index, count)
-    if value[staying:]:
-        append(writer, path, value[staying:])
+    for j, (before, i) in enumerate(zip([-1] + partners, partners + [len(old)])):
+        if i > before + 1:
+            delete(writer, path, j, i - before - 1)
+        if i < len(old) and key(old[i]) != key(value[j]):
+            update(writer, path, id_text(id_of(shown[i])), value[j])
+    if value[len(partners):]:
+        append(writer, path, value[len(partners):])

@@ -37,6 +37,7 @@ TAKEOVER = 108  # rights of a bounded counter, of an origin that writes no more,
 ONCE = 109  # an increment that counts once, or what an inverse makes of a counter
 DRAW = 110  # what was granted to a bounded counter under names becomes rights of the writer
 DELETE_ENTRIES = 111  # log: takes entries away
+UPDATE = 112  # log: a new value for an entry
 DEPTH_MAX = 16
 
 
@@ -49,6 +50,8 @@ class Refused(Exception):
 class Record:
     how = "to"  # a write of a score: "to", "max" or "min"
     keep = placed = 0  # an entry of a log: its limit, and the clock that it had before an inverse restored it
+    restores = None  # the id of the log entry that an inverse restored
+    ids = ()  # the log entries that an update or a delete names
     is_stored = True  # False: a value of an append that its own limit drops
 
     def __init__(self, kind, dot, path, value, takes, clock):
@@ -173,6 +176,11 @@ class View(ListView):
     def at(self, path, kind):
         return [r for r in self.alive if r.kind == kind and r.path == path and not r.presence]
 
+    def updates(self, dots):
+        """The live updates that are attached to these copies of log entries."""
+        return [r for r in self.known.values() if r.kind == UPDATE and r.ids[-1] in dots
+                and not any(r.dot in other.takes for other in self.known.values())]
+
     def presence(self, path, kind):
         return [r for r in self.alive if r.kind == kind and r.path == path and r.presence]
 
@@ -274,7 +282,7 @@ class View(ListView):
         if kind == LIST:
             return [r.value for r in self.sequence(path)]
         if kind == LOG:
-            return [r.value for r in logs.visible(self, path)]
+            return [logs.value_of(self, r) for r in logs.visible(self, path)]
         if kind in (SET, SET_RW):
             return self.elements(path, kind)
         if kind == COUNTER:
@@ -516,8 +524,8 @@ class Writer(ListWriter):
             self.take_member(LEADERBOARD, path, member, score)
             self.made[-1].how = how
 
-    def append(self, path, values, keep=0, placed=0):
-        logs.append(self, path, values, keep, placed)
+    def append(self, path, values, keep=0, placed=0, ids=()):
+        logs.append(self, path, values, keep, placed, ids)
 
     def delete(self, path, index, count):
         if self.typed(path, LIST, LOG) == LOG:
@@ -849,7 +857,13 @@ class Writer(ListWriter):
                 how = "max" if "max" in op else "min"
                 self.score_best(path, op["member"], how, op[how])
         elif kind == "append":
-            self.append(path, op["values"] if "values" in op else [op["value"]], op.get("keep", 0), op.get("placed", 0))
+            self.append(path, op["values"] if "values" in op else [op["value"]], op.get("keep", 0), op.get("placed", 0),
+                        op.get("ids", ()))
+        elif kind == "update":
+            logs.update(self, path, op["id"], op["value"])
+        elif kind == "delete" and "id" in op:
+            entries = logs.visible(self.view, path) if self.typed(path, LIST, LOG) == LOG else self.view.sequence(path)
+            self.delete(path, logs.find(self, path, entries, op["id"]), 1)
         elif kind == "insert":
             self.insert(path, op["index"], op["values"] if "values" in op else [op["value"]])
         elif kind == "delete":

@@ -470,7 +470,7 @@ class Everything(unittest.TestCase):
         fields = {"unset": "set", "remove": "add", "delete": "insert", "disable": "enable"}
         schemas = self.contract.document["components"]["schemas"]
         mapping = schemas["Op"]["discriminator"]["mapping"]
-        need_other_regions = {"transfer", "takeover", "draw", "reset", "append"}
+        need_other_regions = {"transfer", "takeover", "draw", "reset", "append", "update"}
         self.assertEqual(mapping.keys(), own.keys() | need_other_regions)
         for op, target in mapping.items():
             self.assertIn(op, schemas[target.rsplit("/", 1)[1]]["properties"]["op"]["enum"])
@@ -488,6 +488,7 @@ class Everything(unittest.TestCase):
             self.assertEqual(self.call(method, path, {**body, "ops": [once]}).json["code"], "region_too_old")
             for op in ({"op": "reset", "path": "/score", "season": 2},
                        {"op": "score", "path": "/score", "member": "ada", "max": 9},
+                       {"op": "update", "path": "/chat", "id": "0" * 32 + "-1-0", "value": "ho"},
                        {"op": "append", "path": "/chat", "value": "hi", "keep": 5}):
                 self.contract.schema.check({"$ref": "#/components/schemas/Op"}, op)
                 self.assertEqual(self.call(method, path, {**body, "ops": [op]}).json["code"], "region_too_old")

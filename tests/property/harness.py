@@ -188,7 +188,7 @@ class Run:
                  model.REMOVE_MEMBER: "remove", model.HYPERLOGLOG: "observe",
                  model.BOUNDED: "increment", model.TRANSFER: "transfer", model.TAKEOVER: "takeover",
                  model.LIST: "insert", model.DELETE: "delete", model.ONCE: "increment", model.DRAW: "draw",
-                 model.LOG: "append", model.DELETE_ENTRIES: "delete"}
+                 model.LOG: "append", model.DELETE_ENTRIES: "delete", model.UPDATE: "update"}
         records = [r for r in event.records
                    if not r.follows and not (r.kind == model.ONCE and model.once.are_markers(r.lines[r.path]))]
         switches = {True: "enable", False: "disable"}
@@ -197,7 +197,7 @@ class Run:
                   (switches[r.value], model.to_pointer(r.path), None) if r.kind in (model.FLAG_EW, model.FLAG_DW) else
                   (names[r.kind], model.to_pointer(r.path), {} if r.kind == model.MAP else
                    [e.value for e in r.run] if r.kind in (model.LIST, model.LOG) else
-                   len(r.takes) if r.kind in (model.DELETE, model.DELETE_ENTRIES) else
+                   len(r.ids or r.takes) if r.kind in (model.DELETE, model.DELETE_ENTRIES) else
                    model.once.effect(r.granted) if r.granted else
                    max(-2 ** 63, min(2 ** 63 - 1, r.value)) if r.kind == model.ONCE else r.value)  # as the API can
                   for r in records]
@@ -214,6 +214,11 @@ class Run:
                for op in written]
         if len(got) != len(wanted) or not all(same(list(a), list(b)) for a, b in zip(got, wanted)):
             raise Failure("deltajson\n     got %s\nexpected %s" % (got, wanted))
+        for op, r in zip(written, records):
+            ids = (r.ids[:1] if r.kind == model.UPDATE else r.takes if r.kind == model.DELETE else
+                   r.ids or map(model.logs.id_of, r.run))
+            if sorted([op["id"]] if "id" in op else op.get("ids", [])) != sorted(map(model.logs.id_text, ids)):
+                raise Failure("deltajson names other entries: %s" % op)
 
     def put(self, number, replica, clock, seed):
         if model.mixes_frames(self.known[replica]) or not self.driver:
@@ -587,6 +592,14 @@ class MixedLogs:
     @staticmethod
     def generate(rng):
         path, roll = rng.choice(("/a", "/a", "/a", "/c/a", "/c")), rng.random()
+        if rng.random() < 0.3:
+            letters = [{"n": rng.randrange(3), "to": rng.choice("xxy")} for _ in range(rng.randint(1, 4))]
+            entry = model.logs.id_text((origin_of(rng.randrange(2)), rng.choice((1, 1, 2)), rng.choice((0, 0, 1))))
+            return rng.choice(({"op": "append", "path": path, "values": letters},
+                               {"op": "set", "path": path, "value": letters},
+                               {"op": "set", "path": path, "value": letters + [2]},
+                               {"op": "update", "path": path, "id": entry, "value": letters[0]},
+                               {"op": "delete", "path": path, "id": entry}))
         if roll < 0.4:
             values = [rng.choice((1, 2, "x", {"k": [1]}, 2.0)) for _ in range(rng.choice((1, 1, 2, 4)))]
             limit = {"keep": rng.choice((1, 3, 3, 5))} if rng.random() < 0.6 else {}

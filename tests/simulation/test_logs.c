@@ -38,6 +38,16 @@ static void write_one(struct sim_world *world, uint32_t node, struct model *mode
     model->lap = score < model->lap ? score : model->lap;
 }
 
+/* The arrays differ in the ids and contents of their letters, so they update, delete and append entries. */
+static void edit_mail(struct sim_world *world, uint32_t node) {
+    char ops[256];
+    (void)snprintf(ops, sizeof ops,
+                   "[{'op':'create','path':'/mail','type':'log'},"
+                   "{'op':'set','path':'/mail','value':[{'id':1,'n':%u},{'id':%u,'n':%u}]}]",
+                   (unsigned)sim_below(&world->rng, 3), 2 + (unsigned)sim_below(&world->rng, 2), (unsigned)node);
+    assert_int_equal(sim_session_write(world, node, "inbox", ops), 0);
+}
+
 /* The chat is full, and each writer's messages in it are its last ones, in their order. */
 static void check_end(const char *state, const struct model *model) {
     char expected[64];
@@ -77,12 +87,16 @@ static void run(uint64_t seed) {
             sim_sessions_restart(world, node);
         } else {
             write_one(world, node, &model);
+            edit_mail(world, node);
         }
     }
     sim_sessions_settle(world);
     for (uint32_t node = 0; node < nodes; node++) {
         const struct sim_session session = sim_session_read(world, node, "room");
         check_end(session.state, &model);
+        const struct sim_session first = sim_session_read(world, 0, "inbox");
+        const struct sim_session inbox = sim_session_read(world, node, "inbox");
+        assert_string_equal(inbox.state, first.state);
     }
     sim_sessions_close(world);
 }

@@ -162,6 +162,10 @@ static void ask(const struct gs_aggregate *state, int kind, const struct gs_entr
     if (can) {
         answer_naively(naive, wanted, &expected);
         cut_cursor(&got, NULL);
+        for (char *id = NULL; kind == LIST && (id = strstr((char *)got.bytes, "\"id\":"));) { /* the state has no ids */
+            const char *rest = strchr(id, ',') + 1;
+            memmove(id, rest, strlen(rest) + 1);
+        }
         gs_buffer_byte(&expected, '\0');
         assert_string_equal((char *)got.bytes, (char *)expected.bytes);
     } else {
@@ -380,6 +384,8 @@ static void an_entry_that_stays_is_on_exactly_one_page(void **state) {
         {"/c", GS_ORDER_DEFAULT, "[{'op':'set','path':'/c/#','value':1}]", "[{'op':'unset','path':'/c/#'}]"},
         {"", GS_ORDER_DEFAULT, "[{'op':'set','path':'/#','value':1}]", "[{'op':'unset','path':'/#'}]"},
         {"/c", GS_ORDER_DEFAULT, "[{'op':'insert','path':'/c','index':$,'value':'#'}]", delete},
+        {"/c", GS_ORDER_DESCENDING, "[{'op':'insert','path':'/c','index':$,'value':'#'}]", delete},
+        {"/c", GS_ORDER_DESCENDING, "[{'op':'append','path':'/c','value':'#'}]", delete},
         {"/c", GS_ORDER_DEFAULT, "[{'op':'append','path':'/c','value':'#'}]", delete},
     };
     struct random random = {.state = 3};

@@ -130,7 +130,8 @@ static void test_large_logs_with_late_entries(void **state) {
 static void test_any_allocation_may_fail(void **state) {
     (void)state;
     static const char ops[] = "[{'op':'append','path':'/chat','values':[1,2],'keep':4},"
-                              "{'op':'delete','path':'/chat','index':1},{'op':'append','path':'/chat','value':3}]";
+                              "{'op':'delete','path':'/chat','index':1},{'op':'append','path':'/chat','value':3},"
+                              "{'op':'set','path':'/chat','value':[0,7,2,3]}]";
     bool has_failed = true;
     for (uint64_t number = 1; has_failed; number++) {
         struct failing_memory failing = {0};
@@ -148,11 +149,100 @@ static void test_any_allocation_may_fail(void **state) {
         }
         has_failed = failing.count >= failing.fail_at;
         failing.fail_at = 0;
-        assert_json(a.state, "{'chat':[0,1,2,3]}");
+        assert_json(a.state, "{'chat':[0,7,2,3]}");
         gs_arena_close(&arena);
         gs_aggregate_free(a.state);
         assert_int_equal(failing.live, 0);
     }
+}
+
+static void assert_set_makes(const char *before, const char *after, const char *kinds) {
+    struct replica a = replica_new(1);
+    struct gs_arena arena = {0};
+    char text[256];
+    (void)snprintf(text, sizeof text, "[{'op':'append','path':'/chat','values':%s}]", before);
+    replica_write(&a, 1, text, &arena);
+    (void)snprintf(text, sizeof text, "[{'op':'set','path':'/chat','value':%s}]", after);
+    const struct gs_delta delta = replica_write(&a, 2, text, &arena);
+    assert_int_equal(delta.count, strlen(kinds));
+    for (uint32_t i = 0; i < delta.count; i++) {
+        assert_int_equal(gs_op_name((int)delta.changes[i].kind)[0], kinds[i]);
+    }
+    (void)snprintf(text, sizeof text, "{'chat':%s}", after);
+    assert_json(a.state, text);
+    gs_arena_close(&arena);
+    gs_aggregate_free(a.state);
+}
+
+/* The letters stand for update, delete and append. */
+static void test_a_set_writes_only_what_differs(void **state) {
+    (void)state;
+    assert_set_makes("[0,0,0,0]", "[1,0,1,0]", "uu");
+    assert_set_makes("[1,2,3]", "[3,4,5]", "da");
+    assert_set_makes("[0,5,6]", "[1,5,6,7,0]", "ua");
+    assert_set_makes("[1,9]", "[9,2,9]", "da");
+    assert_set_makes("[{'a':1,'r':0},{'a':2,'r':0},5]", "[{'a':2,'r':1},5]", "du");
+    assert_set_makes("[5,{'id':1,'r':0}]", "[5,{'id':1,'r':1},6]", "ua");
+    assert_set_makes("[5,{'id':1,'r':0}]", "[5,{'id':2,'r':0}]", "da");
+    assert_set_makes("[0,1,2,3]", "[0,2,1,3]", "da"); /* an id does not pass to a moved value */
+}
+
+static void test_a_deletion_wins_in_any_order(void **state) {
+    (void)state;
+    struct gs_arena arena = {0};
+    struct replica a = replica_new(1);
+    struct replica b = replica_new(2);
+    struct gs_delta deltas[3] = {replica_write(&a, 1, "[{'op':'append','path':'/chat','values':[1,2,3]}]", &arena)};
+    assert_int_equal(gs_aggregate_apply(b.state, &deltas[0]), 0);
+    deltas[1] = replica_write(&a, 2, "[{'op':'delete','path':'/chat','index':1}]", &arena);
+    deltas[2] = replica_write(&b, 3, "[{'op':'set','path':'/chat','value':[7,8,3]}]", &arena);
+    assert_int_equal(gs_aggregate_join(a.state, b.state), 0);
+    assert_json(a.state, "{'chat':[7,3]}");
+    for (int order = 0; order < 6; order++) {
+        struct replica applied = replica_new(3);
+        struct replica joined = replica_new(4);
+        for (int i = 0; i < 3; i++) {
+            const struct gs_delta *delta = &deltas[(order + i * (1 + order / 3)) % 3];
+            assert_int_equal(gs_aggregate_apply(applied.state, delta), 0);
+            join_delta(joined.state, delta);
+            assert_same(applied.state, joined.state);
+            assert_round_trip(applied.state);
+        }
+        assert_same(applied.state, a.state);
+        gs_aggregate_free(applied.state);
+        gs_aggregate_free(joined.state);
+    }
+    gs_aggregate_free(a.state);
+    gs_aggregate_free(b.state);
+    gs_arena_close(&arena);
+}
+
+/* Each delta loses its ids, and still leads to the same values. */
+static void test_changes_for_an_older_version(void **state) {
+    (void)state;
+    static const char *const edits[][2] = {{"[1,7,3,4]", "{'chat':[1,7,3,4]}"}, {"[8,3]", "{'chat':[8,3]}"}};
+    struct gs_arena arena = {0};
+    struct replica a = replica_new(1);
+    replica_write(&a, 1, "[{'op':'append','path':'/chat','values':[1,2,3],'keep':3}]", &arena);
+    replica_write(&a, 2, "[{'op':'append','path':'/chat','value':4}]", &arena);
+    struct gs_aggregate *past = gs_aggregate_clone(a.state, NULL);
+    for (uint64_t i = 0; i < 3; i++) {
+        const struct gs_stamp stamp = {.origin = a.origin, .seq = 3 + i, .clock = 3 + i};
+        struct gs_op set = {.kind = GS_OP_SET, .path = path, .value = value_of(&arena, edits[i % 2][0])};
+        struct gs_op *ops = &set;
+        uint32_t count = 1;
+        struct gs_delta delta;
+        assert_int_equal(i < 2 ? 0 : gs_aggregate_inverse(a.state, past, &arena, &ops, &count, NULL), 0);
+        assert_int_equal(gs_aggregate_prepare(a.state, ops, count, &stamp, "", &arena, &delta, NULL), 0);
+        assert_true(gs_delta_has_entry_ids(&delta));
+        assert_int_equal(gs_delta_drop_entry_ids(&delta, a.state, &arena), 0);
+        assert_false(gs_delta_has_entry_ids(&delta));
+        assert_int_equal(gs_aggregate_apply(a.state, &delta), 0);
+        assert_json(a.state, i < 2 ? edits[i][1] : "{'chat':[1,2,3,4]}");
+    }
+    gs_aggregate_free(past);
+    gs_aggregate_free(a.state);
+    gs_arena_close(&arena);
 }
 
 #define DECODE(type, payload) decode_field(type, payload, sizeof(payload) - 1)
@@ -176,6 +266,9 @@ int main(void) {
         cmocka_unit_test(test_an_event_does_not_copy_the_log),
         cmocka_unit_test(test_large_logs_with_late_entries),
         cmocka_unit_test(test_any_allocation_may_fail),
+        cmocka_unit_test(test_a_set_writes_only_what_differs),
+        cmocka_unit_test(test_a_deletion_wins_in_any_order),
+        cmocka_unit_test(test_changes_for_an_older_version),
         cmocka_unit_test(test_malformed_states_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -197,6 +197,15 @@ void gs_patch_delete(struct gs_patch *patch, const char *path, int64_t index, ui
     gs_patch_option(patch, "count", gs_of_integer(count));
 }
 
+void gs_patch_update_entry(struct gs_patch *patch, const char *path, const char *id, struct gs_operand value) {
+    add_op(patch, "update", path, "id", gs_of_text(id));
+    gs_patch_option(patch, "value", value);
+}
+
+void gs_patch_delete_entry(struct gs_patch *patch, const char *path, const char *id) {
+    add_op(patch, "delete", path, "id", gs_of_text(id));
+}
+
 void gs_patch_create(struct gs_patch *patch, const char *path, const char *field_type) {
     add_op(patch, "create", path, "type", gs_of_text(field_type));
 }

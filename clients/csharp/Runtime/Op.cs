@@ -74,6 +74,13 @@ namespace GlobalState
         public static Op Delete(string path, long index, long count = 1) =>
             new Op("delete", path).With("index", index).With("count", count);
 
+        /// <summary>Replaces the value of a log entry. The write fails if the entry does not exist.</summary>
+        public static Op UpdateEntry(string path, string id, Json value) =>
+            new Op("update", path).With("id", id).With("value", value);
+
+        /// <summary>Deletes an entry of a log or list. The write fails if the entry does not exist.</summary>
+        public static Op DeleteEntry(string path, string id) => new Op("delete", path).With("id", id);
+
         /// <summary>Creates an empty field of a type such as "bounded_counter", unless the field exists.</summary>
         public static Op Create(string path, string type, long? bound = null, long? initial = null) =>
             new Op("create", path).With("type", type).Optional("bound", bound).Optional("initial", initial);

@@ -100,6 +100,14 @@ func Delete(path string, index, count int) Op {
 	return Op{"op": "delete", "path": path, "index": index, "count": count}
 }
 
+// UpdateEntry replaces the value of a log entry. The write fails if the entry does not exist.
+func UpdateEntry(path, id string, value any) Op {
+	return Op{"op": "update", "path": path, "id": id, "value": value}
+}
+
+// DeleteEntry removes an entry of a log or list. The write fails if the entry does not exist.
+func DeleteEntry(path, id string) Op { return Op{"op": "delete", "path": path, "id": id} }
+
 // Append adds values to a log.
 func Append(path string, values ...any) Op { return Op{"op": "append", "path": path, "values": values} }
 

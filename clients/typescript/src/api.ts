@@ -24,9 +24,12 @@ export type Op<N extends Int = number> =
     | { op: "require"; path: string; min?: N; max?: N; equals?: unknown; exists?: boolean; contains?: unknown;
         reason?: string }
     | { op: "expire"; inSeconds?: number; at?: string | null }
-    | { op: "insert"; path: string; index?: number; value?: unknown; values?: unknown[] }
-    | { op: "append"; path: string; value?: unknown; values?: unknown[]; keep?: number; restoredAt?: string }
-    | { op: "delete"; path: string; index?: number; count?: number }
+    | { op: "insert"; path: string; index?: number; value?: unknown; values?: unknown[]; ids?: string[];
+        after?: string; before?: string }
+    | { op: "append"; path: string; value?: unknown; values?: unknown[]; keep?: number; restoredAt?: string;
+        ids?: string[]; time?: string }
+    | { op: "update"; path: string; id: string; value: unknown }
+    | { op: "delete"; path: string; index?: number; count?: number; id?: string; ids?: string[] }
     | { op: "enable" | "disable"; path: string }
     | { op: "takeover"; path: string; from: string; by: N }
     | { op: "draw"; path: string; by: N };
@@ -102,10 +105,12 @@ export interface EntriesWanted {
     maxScore?: Int;
     /** The last so many entries of a log or list, oldest first. */
     last?: number;
-    /** With "asc", rank 1 of a leaderboard is the lowest score. */
+    /** With "asc", rank 1 of a leaderboard is the lowest score. With "desc", a log or list is read backward. */
     order?: "asc" | "desc";
     /** The `cursor` of the previous page. */
     cursor?: string;
+    /** The `since` of an earlier page of a log, or "0": the entries that are new or updated. */
+    since?: string;
     /** The entries at an earlier time or version, or those of a leaderboard's season. */
     at?: string;
     atVersion?: number;
@@ -116,7 +121,13 @@ export interface EntriesWanted {
 export interface Entries<N extends Int = number> {
     total: number;
     season?: number;
-    entries: { rank?: number; member?: string; score?: N; key?: string; index?: number; value?: unknown }[];
+    entries: { rank?: number; member?: string; score?: N; key?: string; index?: number; id?: string; time?: string;
+        value?: unknown }[];
+    /** With `last`, the `cursor` that reads backward. */
+    older?: string;
+    /** Of a log, `since` for the next read. `more` is set if new entries remain. */
+    since?: string;
+    more?: boolean;
     /** `from` of the next page; absent where there is no more. */
     next?: number;
     /** `cursor` of the next page. Unlike `next`, it remains valid when entries are added or removed. */

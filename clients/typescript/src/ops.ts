@@ -57,6 +57,10 @@ export const op = {
     /** Deletes entries of a list or log. */
     delete: (path: string, options: { index?: number; count?: number } = {}): Op =>
         ({ op: "delete", path, ...options }),
+    /** Replaces the value of a log entry. The write fails if the entry does not exist. */
+    updateEntry: (path: string, id: string, value: unknown): Op => ({ op: "update", path, id, value }),
+    /** Deletes an entry of a log or list. The write fails if the entry does not exist. */
+    deleteEntry: (path: string, id: string): Op => ({ op: "delete", path, id }),
     enable: (path: string): Op => ({ op: "enable", path }),
     disable: (path: string): Op => ({ op: "disable", path }),
 };

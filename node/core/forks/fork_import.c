@@ -267,11 +267,15 @@ static int make_op(const struct gs_core *core, const struct gs_event_change *on,
         op->position = place_insert(core, on, ops, index, &change->path);
         return 0;
     case GS_OP_APPEND:
+    case GS_OP_RESTORE: /* an id from a fork may name another entry here */
+        op->kind = GS_OP_APPEND;
         op->keep = change->keep;
         op->placed = change->placed;
         return 0;
     case GS_OP_DELETE:
     case GS_OP_DELETE_ENTRIES:
+    case GS_OP_DELETE_IDS:
+    case GS_OP_UPDATE:
         return GS_EUNSUPPORTED;
     default:
         return 0;

@@ -38,7 +38,8 @@ enum gs_form {
     GS_FORM_NAMES = 17,         /* `once` for a whole change, and recorded responses that name their failed guard */
     GS_FORM_ACCESS = 18,        /* the schema member `access`: node/core/rules/access.h */
     GS_FORM_SIZES = 19,         /* the field rule `maxBytes`, and `maxLength` for elements: crdt/schema/sizes.h */
-    GS_FORM_NEWEST = GS_FORM_SIZES
+    GS_FORM_ENTRIES = 20,       /* log entries that are updated, or restored under their ids: GS_PART_IDS */
+    GS_FORM_NEWEST = GS_FORM_ENTRIES
 };
 
 struct gs_core;

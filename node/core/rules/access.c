@@ -66,6 +66,14 @@ static bool has_name(struct gs_slice ops, const char *name) {
     return found;
 }
 
+bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {
+    bool found = false;
+    for (uint32_t i = 0; i < access->write_count && !found; i++) {
+        found = has_name(access->writes[i].ops, gs_op_name((int)kind));
+    }
+    return found;
+}
+
 /* Stored names are compared, so every name of a renamed field has the same permissions. */
 static bool is_at_or_below(const struct subject *subject, const struct gs_path *path, const struct gs_path *above) {
     struct gs_slice names[2][GS_PATH_DEPTH_MAX];

@@ -43,6 +43,9 @@ int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struc
 /* Lets every player read, unless the schema has its own `read` rules. */
 void gs_access_default_to_public(struct gs_access *access);
 
+/* True if a rule lets some players use this kind of operation. */
+bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind);
+
 /* The path under which `aggregate` stores the field of a rule. The result borrows from `names`. */
 struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                                  const struct gs_path *field, struct gs_slice names[GS_PATH_DEPTH_MAX]);

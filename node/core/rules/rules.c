@@ -175,7 +175,8 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
             require_level(&rules, GS_FORM_PERSONAL, "/personal");
         } else if (gs_slice_is(name, "access")) {
             error = gs_access_parse(value, &rules.schema, arena, &rules.access, problem);
-            require_level(&rules, GS_FORM_ACCESS, "/access");
+            require_level(&rules, gs_access_lists_op(&rules.access, GS_OP_UPDATE) ? GS_FORM_ENTRIES : GS_FORM_ACCESS,
+                          "/access");
         } else if (gs_slice_is(name, "public")) {
             error = read_public(value, &rules, problem);
         } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {

@@ -24,7 +24,8 @@ static bool needs_turn(const struct gs_write_change *change) {
     for (uint32_t i = 0; change->kind == GS_WRITE_BACK && i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
         if (op->kind == GS_OP_INSERT || op->kind == GS_OP_DELETE || op->kind == GS_OP_INCREMENT ||
-            op->kind == GS_OP_APPEND || (op->kind == GS_OP_CREATE && op->initial > op->bound)) {
+            op->kind == GS_OP_RESTORE || op->kind == GS_OP_UPDATE ||
+            (op->kind == GS_OP_CREATE && op->initial > op->bound)) {
             return true;
         }
     }

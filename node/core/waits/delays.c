@@ -46,6 +46,7 @@ static enum need find_need(const struct gs_core *core, const struct gs_write_cha
             return NEED_REQUIRED;
         }
         if (op->kind == GS_OP_SCORE_MAX || op->kind == GS_OP_SCORE_MIN || op->kind == GS_OP_APPEND ||
+            op->kind == GS_OP_RESTORE || op->kind == GS_OP_UPDATE ||
             (op->kind == GS_OP_CREATE && op->type == GS_TYPE_LOG)) {
             return NEED_REQUIRED;
         }

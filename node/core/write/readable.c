@@ -57,12 +57,26 @@ static int refuse_score(const struct gs_core *core, const struct gs_write_change
                           region != NULL ? region : "this", member);
 }
 
+static int refuse_update(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
+                         struct gs_problem *problem) {
+    const char *region = gs_forms_who_lacks(core, GS_FORM_ENTRIES);
+    char field[GS_PROBLEM_FIELD_MAX];
+    snprintf(field, sizeof field, "%s/%u/op", change->prefix != NULL ? change->prefix : "", (unsigned)number);
+    return gs_problem_set(problem, GS_EOLDREGION, field,
+                          "region %s has not yet declared support for \"update\": upgrade, start or retire that region",
+                          region != NULL ? region : "this");
+}
+
 static int admit_ops(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
                      const struct gs_op **ops, uint32_t count, struct gs_problem *problem) {
     struct gs_op *plain = NULL;
     for (uint32_t i = 0; i < count; i++) {
         if ((*ops)[i].kind == GS_OP_RESET && !gs_forms_may_write(core, GS_FORM_SEASONS)) {
             return refuse(core, change, i, GS_FORM_SEASONS, problem);
+        }
+        if ((*ops)[i].kind == GS_OP_UPDATE && change->kind == GS_WRITE_OPS &&
+            !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
+            return refuse_update(core, change, i, problem);
         }
         bool is_max = (*ops)[i].kind == GS_OP_SCORE_MAX;
         if ((is_max || (*ops)[i].kind == GS_OP_SCORE_MIN) && !gs_forms_may_write(core, GS_FORM_LOGS)) {

@@ -13,6 +13,7 @@
 #include "node/core/write/write_expired.h"
 #include "node/model/ban.h"
 
+#include <globalstate/entries.h>
 #include <globalstate/expiry.h>
 
 #include <stdio.h>
@@ -211,6 +212,9 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
         *problem = (struct gs_problem){0};
         stamp->adds_initial = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
+    }
+    if (error == 0 && gs_delta_has_entry_ids(ret_delta) && !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
+        error = gs_delta_drop_entry_ids(ret_delta, aggregate, arena);
     }
     return error != 0 ? error : gs_readable_check(core, change, ops, count, ret_delta, problem);
 }

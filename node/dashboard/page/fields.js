@@ -12,7 +12,7 @@ import { regionLabel } from "./regions.js";
 /** By operation; `set` and `unset` work on any. @type {Record<string, string>} */
 const TYPES = {
   increment: "counter", add: "set", remove: "set", enable: "flag", disable: "flag", max: "max", min: "min", insert: "list",
-  append: "log", delete: "list", score: "leaderboard", reset: "leaderboard",
+  append: "log", update: "log", delete: "list", score: "leaderboard", reset: "leaderboard",
   observe: "hyperloglog", transfer: "bounded_counter", takeover: "bounded_counter",
   draw: "bounded_counter", set: "register",
 };
@@ -115,6 +115,7 @@ export function words(op, json) {
       return `${op["member"]} ${how ? `${how === "to" ? "=" : how} ${json(op[how])}` : by()}`;
     }
     case "append": return `${op["restoredAt"] ? "restore" : "append"} ${json(op["values"] ?? op["value"])}${op["keep"] ? `, keep ${op["keep"]}` : ""}`;
+    case "update": return `update an entry to ${json(op["value"])}`;
     case "insert": return `insert ${json(op["values"] ?? op["value"])}`;
     case "delete": return `delete ${op["count"] ?? 1} from the list`;
     case "reset": return `reset to season ${json(op["season"])}`;

@@ -99,8 +99,16 @@ parameters:
     in: query
     description: >-
       The order of a leaderboard. With `asc`, rank 1 is the lowest score. The default is `desc`, or the order of the
-      `cursor`. Members with equal scores are ordered by name in both cases.
+      `cursor`. Members with equal scores are ordered by name in both cases. For a log or list, the default is
+      `asc`, and `desc` reads from the end backward.
     schema: {type: string, enum: [asc, desc]}
+  EntriesSince:
+    name: since
+    in: query
+    description: >-
+      The `since` of an earlier page of a log, from any region, or `0` to start. Returns up to `limit` entries that were
+      appended, updated or restored after that read, including late entries with earlier times.
+    schema: {type: string}
   EntriesCursor:
     name: cursor
     in: query

@@ -9,7 +9,7 @@
 
 /* One way to say which entries. With a cursor, `top` is the size of the page. */
 static int check_choice(const struct gs_request *request, struct gs_fault *fault) {
-    static const char *const ways[] = {"top", "around", "members", "from", "last", "cursor"};
+    static const char *const ways[] = {"top", "around", "members", "from", "last", "cursor", "since"};
     const char *chosen = NULL;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
         if (gs_query_text(request, ways[i]).bytes == NULL) {
@@ -19,6 +19,9 @@ static int check_choice(const struct gs_request *request, struct gs_fault *fault
             return gs_problem_set(&fault->problem, GS_EINVAL, ways[i], "cannot be combined with %s", chosen);
         }
         chosen = ways[i];
+    }
+    if (gs_query_text(request, "since").bytes != NULL && gs_query_text(request, "order").bytes != NULL) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "since", "cannot be combined with order");
     }
     return 0;
 }
@@ -76,6 +79,7 @@ int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *q
         .order = read_order(request),
         .is_last = gs_query_text(request, "last").bytes != NULL,
         .cursor = gs_query_text(request, "cursor"),
+        .since = gs_query_text(request, "since"),
     };
     error = error != 0 ? error : read_members(request, &query->wanted, fault);
     if (error == 0 && gs_path_parse(gs_query_text(request, "path"), &request->arena, &query->path) != 0) {

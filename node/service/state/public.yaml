@@ -54,6 +54,7 @@
       - {$ref: "#/components/parameters/EntriesLast"}
       - {$ref: "#/components/parameters/EntriesOrder"}
       - {$ref: "#/components/parameters/EntriesCursor"}
+      - {$ref: "#/components/parameters/EntriesSince"}
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
     responses:
       "200":

@@ -5,10 +5,10 @@
     tags: [state]
     x-scope: state:read
     x-aggregates: aggregate
-    x-players: [path, top, around, "n", members, from, limit, minScore, maxScore, last, order, cursor]
+    x-players: [path, top, around, "n", members, from, limit, minScore, maxScore, last, order, cursor, since]
     summary: List a collection's entries
     description: >-
-      Returns a page of a leaderboard, set, map, list or log. Specify at most one of `from` or `cursor` (with `limit`),
+      Returns a page of a leaderboard, set, map, list or log. Specify at most one of `from`, `cursor` or `since` (with `limit`),
       `top`, `last`, `around` (with `n`) and `members`. The cost of a request depends on the size of the response, not
       on the size of the collection. The exceptions are `at`, `atVersion` and the first read of a `season`, which
       rebuild the aggregate from its history. Responses to these three parameters have no ETag.
@@ -25,6 +25,7 @@
       - {$ref: "#/components/parameters/EntriesLast"}
       - {$ref: "#/components/parameters/EntriesOrder"}
       - {$ref: "#/components/parameters/EntriesCursor"}
+      - {$ref: "#/components/parameters/EntriesSince"}
       - name: at
         in: query
         description: Returns the entries at this time, given in RFC 3339 format or as milliseconds since the Unix epoch.

@@ -169,7 +169,7 @@ class Partial(unittest.TestCase):
         shown = self.call("GET", "/state/game/one").json["state"]
         self.assertEqual(self.entries("one", "path=/tags")["entries"], [{"value": value} for value in shown["tags"]])
         self.assertEqual(self.entries("one", "path=/log")["entries"], [
-            {"index": 0, "value": {"member": "x", "score": 1}}, {"index": 1, "value": None}])
+            {"index": 0, "id": ANY, "value": {"member": "x", "score": 1}}, {"index": 1, "id": ANY, "value": None}])
         self.assertEqual(self.entries("one", "path=/plain", "from=2")["entries"], [{"index": 1, "value": "y"}])
         self.assertEqual(self.entries("one", "path=/bag")["entries"], [
             {"key": "in/side", "value": [7]}, {"key": "iron", "value": 3}])

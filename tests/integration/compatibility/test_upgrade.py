@@ -192,6 +192,32 @@ class Upgrade(unittest.TestCase):
                     standbys.write(standbys.wait_active(old), "two")
         self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
 
+    def test_log_entries_between_versions(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        new, old = cluster
+        new.upgrade()
+        cluster.wait_linked()
+        new.write("inbox/a", builders.op("append", "/mail", values=[1, 2, 3, 4]))
+
+        def update():
+            first = new.call("GET", "/state/inbox/a/entries?path=/mail").json["entries"][0]["id"]
+            return new.patch("inbox/a", builders.op("update", "/mail", id=first, value=0))
+
+        def allow():
+            return new.call("PUT", "/schema/inbox",
+                            {"access": {"write": {"/mail": {"who": ["id"], "ops": ["update"]}}}})
+
+        self.assertEqual([update().json["code"], allow().json["code"]], ["region_too_old"] * 2)
+        for method, path, body, mail in (("PUT", "", {"mail": [7, 2, 4]}, [7, 2, 4]),
+                                         ("POST", "/rollback", {"toVersion": 1}, [1, 2, 3, 4])):
+            self.assertIn(new.call(method, "/state/inbox/a" + path, body).status, (200, 201))
+            self.compare(cluster)
+            self.assertEqual(old.state("inbox/a"), {"mail": mail})
+        old.upgrade()
+        wait_for("the feature level", lambda: update().status == 200)
+        self.compare(cluster)
+        self.assertEqual(old.state("inbox/a"), {"mail": [0, 2, 3, 4]})
+
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
         cluster[REGIONS[0]].upgrade()

@@ -4,6 +4,7 @@ usage: test_logs_and_seasons.py GLOBALSTATE"""
 import os
 import sys
 import unittest
+from unittest.mock import ANY
 
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
@@ -78,7 +79,9 @@ class LogsAndSeasons(unittest.TestCase):
         times = {event["ops"][0]["values"][0]: event["timestamp"] for event in events}
         self.assertEqual([times[value] for value in state["chat"]], sorted(times.values())[-5:])
         self.assertEqual(self.entries("room/split", "path=/chat&last=2"), {
-            "total": 5, "entries": [{"index": 3, "value": state["chat"][3]}, {"index": 4, "value": state["chat"][4]}]})
+            "total": 5, "older": ANY, "since": ANY,
+            "entries": [{"index": index, "id": ANY, "time": times[state["chat"][index]], "value": state["chat"][index]}
+                        for index in (3, 4)]})
         self.assertEqual(self.eu.write("room/split", append("next")).json["state"]["chat"], state["chat"] + ["next"])
 
     def test_schema_index_and_check(self):
@@ -221,13 +224,14 @@ class LogsAndSeasons(unittest.TestCase):
         ops = [{"op": "append", "path": "/chat", "values": ["hi"], "keep": 9}, score("ada", min=3)]
         self.eu.write("stream/a", *ops)
         events = wait_for("the event", lambda: self.us.call("GET", f"/events?since={since}&type=stream").json["events"])
-        self.assertEqual(events[0]["ops"], ops)
+        self.assertEqual(events[0]["ops"],
+                         [{**ops[0], "ids": [events[0]["eventId"] + "-0"], "time": events[0]["timestamp"]}, ops[1]])
 
     def test_public_entries_have_no_past(self):
         self.define("news", {}, public={"maxAgeSeconds": 5})
         self.eu.write("news/a", append(1, 2, 3))
         self.assertEqual(self.eu.call("GET", "/public/news/a/entries?path=/chat&last=1").json["entries"],
-                         [{"index": 2, "value": 3}])
+                         [{"index": 2, "id": ANY, "time": ANY, "value": 3}])
         for name in ("at", "atVersion", "season"):
             self.assertEqual(self.eu.call("GET", f"/public/news/a/entries?path=/chat&{name}=1").status, 400)
 
@@ -243,7 +247,7 @@ class LogsAndSeasons(unittest.TestCase):
                                 (score("a", max=1.5), "type_mismatch", "/ops/0/max")):
             problem = self.eu.call("PATCH", "/state/room/bad", {"ops": [op]}).json
             self.assertEqual((problem["code"], problem["field"]), (code, field), op)
-        for query in ("path=/board&last=1", "path=/chat&order=asc", "path=/chat&season=1", "path=/chat&around=1"):
+        for query in ("path=/board&last=1", "path=&order=asc", "path=/chat&season=1", "path=/chat&around=1"):
             self.assert_rejected(self.eu.call("GET", "/state/room/bad/entries?" + query), 422, "type_mismatch", "path")
 
 

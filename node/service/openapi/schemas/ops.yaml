@@ -18,6 +18,7 @@ Op:
     - {$ref: "#/components/schemas/OpInsert"}
     - {$ref: "#/components/schemas/OpDelete"}
     - {$ref: "#/components/schemas/OpAppend"}
+    - {$ref: "#/components/schemas/OpUpdate"}
     - {$ref: "#/components/schemas/OpFlag"}
     - {$ref: "#/components/schemas/OpTakeover"}
     - {$ref: "#/components/schemas/OpDraw"}
@@ -41,6 +42,7 @@ Op:
       insert: "#/components/schemas/OpInsert"
       delete: "#/components/schemas/OpDelete"
       append: "#/components/schemas/OpAppend"
+      update: "#/components/schemas/OpUpdate"
       enable: "#/components/schemas/OpFlag"
       disable: "#/components/schemas/OpFlag"
       takeover: "#/components/schemas/OpTakeover"
@@ -287,18 +289,36 @@ OpInsert:
         The zero-based position of the first inserted value, at most the length of the list. Required in requests.
     value: {description: "Any JSON value."}
     values: {type: array, minItems: 1, items: {description: "Any JSON value."}}
+    ids: {type: array, items: {type: string}, description: "Only in the history. The ids of the inserted elements."}
+    after: {type: string, description: "Only in the history. The element that the values follow, which may be a deleted one."}
+    before: {type: string, description: "Only in the history. The element that the values precede, which may be a deleted one."}
 OpDelete:
   type: object
   description: >-
-    Deletes `count` elements from a list or log, starting at `index`. `count` defaults to 1. In the history, the
-    operation has `count` and no `index`.
+    Deletes `count` elements from a list or log, starting at `index`. `count` defaults to 1. With `id` instead, it
+    deletes that entry, and fails with `guard_failed` if the entry does not exist. In the history, the operation has
+    `count` and `ids`.
   additionalProperties: false
   required: [op, path]
   properties:
     op: {type: string, enum: [delete]}
     path: {$ref: "#/components/schemas/Pointer"}
-    index: {type: integer, format: int64, minimum: 0, description: "The zero-based position of the first element to delete. Required in requests."}
+    index: {type: integer, format: int64, minimum: 0, description: "The zero-based position of the first element to delete. A request needs `index` or `id`."}
     count: {type: integer, format: int64, minimum: 1}
+    id: {type: string, description: "The `id` of the entry to delete."}
+    ids: {type: array, items: {type: string}, description: "Only in the history. The ids of the deleted entries."}
+OpUpdate:
+  type: object
+  description: >-
+    Replaces the value of a log entry, which keeps its id, time and position. The operation fails with `guard_failed` if
+    the entry does not exist. Of concurrent updates, the last one wins. A concurrent deletion wins over all of them.
+  additionalProperties: false
+  required: [op, path, id, value]
+  properties:
+    op: {type: string, enum: [update]}
+    path: {$ref: "#/components/schemas/Pointer"}
+    id: {type: string, description: "The `id` of the entry."}
+    value: {description: "Any JSON value."}
 OpAppend:
   type: object
   description: >-
@@ -320,6 +340,8 @@ OpAppend:
       description: >-
         Drops all but this number of the newest entries, including older entries that arrive later from other regions.
         If the field's schema also has `keep`, the smaller number applies.
+    ids: {type: array, items: {type: string}, description: "In the history, the ids of the entries. Ignored in requests."}
+    time: {type: string, description: "In the history, the time of the entries. Ignored in requests."}
     restoredAt:
       type: string
       description: Only in the history of a rollback. The entries return to the position of this time, their original one.

@@ -22,6 +22,9 @@ Entries:
     entries: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Entry"}}
     next: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The `from` value for the next page. Absent on the last page."}
     cursor: {type: string, description: "The `cursor` value for the next page. Absent on the last page."}
+    older: {type: string, description: "With `last`, the `cursor` that reads the earlier entries in descending order. Absent if there are none."}
+    since: {type: string, description: "For a log, the `since` value that returns what is new after this read."}
+    more: {type: boolean, description: "Present if a request with `since` has left out new entries because of `limit`."}
     at: {type: string, description: "The time that the request named."}
     atVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The version that the request named."}
     final:
@@ -47,6 +50,8 @@ Entry:
     score: {type: integer, format: int64}
     key: {type: string}
     index: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The zero-based position, as used by the `insert` and `delete` operations."}
+    id: {type: string, description: "The opaque id of a log entry or list element. It is the same in every region."}
+    time: {allOf: [{$ref: "#/components/schemas/Time"}], description: "The time at which a node appended the log entry."}
     value: {description: "Any JSON value."}
 Sizes:
   type: object
