@@ -26,6 +26,7 @@ crdt_lib = static_library(
     'aggregate/prepare_require.c',
     'aggregate/prepare_set.c',
     'aggregate/seasons.c',
+    'aggregate/used_names.c',
     'base/arena.c',
     'base/buffer.c',
     'base/error.c',

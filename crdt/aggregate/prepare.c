@@ -393,18 +393,20 @@ static const char *name_op(const struct gs_op *op) {
     return op->kind == GS_OP_INCREMENT_ONCE ? "increment with \"once\"" : gs_op_name((int)op->kind);
 }
 
-/* True if the op's name is used in the bounded counter at the place. */
-static bool is_granted(const struct gs_op *op, const struct gs_place *place, uint32_t *ret_uses) {
-    const struct gs_names names = gs_names_find(place->parent, place->name, true);
+/* Names belong to a path, so one that is used in a plain or a bounded counter there is used for both types.
+ * `ret_grants`: how often it has counted in the bounded counter. */
+static bool is_used_at(const struct gs_op *op, const struct gs_place *place, uint32_t *ret_grants) {
     const struct gs_once_name name = gs_once_name_read(op->member);
-    return gs_name_is_used(&names, &name, ret_uses);
+    const struct gs_names plain = gs_names_find(place->parent, place->name, false);
+    const struct gs_names bounded = gs_names_find(place->parent, place->name, true);
+    uint32_t uses = 0;
+    return gs_name_is_used(&bounded, &name, ret_grants) || gs_name_is_used(&plain, &name, &uses);
 }
 
-/* True if there was a bounded counter, and the name counted in it: neither it nor another field is made again by that.
- */
+/* True for a client's grant whose name is used. It changes nothing, and does not create a field. */
 static bool has_counted(const struct gs_op *op, const struct gs_place *place) {
-    uint32_t uses = 0;
-    return !op->once && is_granted(op, place, &uses);
+    uint32_t grants = 0;
+    return op->kind == GS_OP_INCREMENT_ONCE && !op->once && is_used_at(op, place, &grants);
 }
 
 static bool is_used_below(const struct gs_dot_map *root, struct gs_slice first, const struct gs_op *op) {
@@ -414,11 +416,7 @@ static bool is_used_below(const struct gs_dot_map *root, struct gs_slice first, 
         parent = enter(parent, last);
         last = op->path.names[i];
     }
-    const struct gs_once_name name = gs_once_name_read(op->member);
-    const struct gs_names plain = gs_names_find(parent, last, false);
-    const struct gs_names bounded = gs_names_find(parent, last, true);
-    uint32_t uses = 0;
-    return gs_name_is_used(&plain, &name, &uses) || gs_name_is_used(&bounded, &name, &uses);
+    return has_counted(op, &(struct gs_place){.parent = parent, .name = last});
 }
 
 /* An aggregate may have held a renamed field under another of its names, where the `once` names outlive it. */
@@ -438,7 +436,7 @@ static int resolve_grant(struct gs_preparing *preparing, const struct gs_op *op,
     struct gs_op grant = *op;
     int64_t by = 0;
     bool is_valid = !op->once && gs_integer_read(op->value, &by) && by > 0; /* the type refuses other amounts */
-    if (is_valid && is_granted(op, place, &grant.generation)) {
+    if (is_valid && is_used_at(op, place, &grant.generation)) {
         return 0;
     }
     return gs_preparing_resolve_field(preparing, &grant, GS_OP_GRANT_ONCE, field);
@@ -446,7 +444,7 @@ static int resolve_grant(struct gs_preparing *preparing, const struct gs_op *op,
 
 /* An op on a name that nothing is under: it makes a field of the type that the schema says, or that it implies. */
 static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place) {
-    if (op->kind == GS_OP_INCREMENT_ONCE && has_counted(op, place)) {
+    if (has_counted(op, place)) {
         return 0;
     }
     const struct gs_schema_field *wanted = gs_schema_find(preparing->stamp->schema, &op->path);
@@ -508,6 +506,9 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     }
     int kind = -1;
     const struct gs_field *field = find_field(op, &place, &kind);
+    if (field && kind == GS_OP_INCREMENT_ONCE && has_counted(op, &place)) {
+        return 0;
+    }
     if (field) {
         return kind == GS_OP_GRANT_ONCE ? resolve_grant(preparing, op, &place, field)
                                         : gs_preparing_resolve_field(preparing, op, kind, field);

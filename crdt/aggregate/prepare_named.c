@@ -19,7 +19,7 @@ enum { DERIVED = 0xff, DERIVED_PREFIX_SIZE = 16 };
 
 static const char markers_text[] = "gs.once";
 static const struct gs_slice markers_name = {(const uint8_t *)markers_text, sizeof(markers_text) - 1};
-static const struct gs_path markers_path = {.depth = 1, .names = &markers_name};
+const struct gs_path gs_change_names_path = {.depth = 1, .names = &markers_name};
 
 static const struct gs_once *find_markers(const struct gs_dot_map *root) {
     return gs_names_find(root, markers_name, false).markers;
@@ -30,15 +30,42 @@ bool gs_aggregate_has_applied(const struct gs_aggregate *aggregate, struct gs_sl
     return gs_change_name_is_used(find_markers(&aggregate->root), &read);
 }
 
+bool gs_change_is_marker(const struct gs_change *change) {
+    return change->kind == GS_OP_INCREMENT_ONCE && gs_once_is_markers(change->once);
+}
+
+/* The ids of series are hashes already, so a multiplicative hash is sufficient. */
+static uint64_t mix(uint64_t hash, uint64_t word) {
+    hash = (hash ^ word) * UINT64_C(0x9e3779b97f4a7c15);
+    return hash ^ (hash >> 32);
+}
+
+uint64_t gs_change_claim(const struct gs_change *change) {
+    if ((change->kind != GS_OP_INCREMENT_ONCE && change->kind != GS_OP_GRANT_ONCE) || !change->once) {
+        return 0;
+    }
+    uint64_t hash = 0;
+    for (uint32_t i = 0; i < change->once->count; i++) {
+        const struct gs_line *line = &change->once->lines[i];
+        uint64_t id[2];
+        memcpy(id, line->id.bytes, sizeof(id));
+        hash = mix(mix(hash, id[0]), id[1]);
+        for (uint32_t j = 0; j < line->count; j++) {
+            hash = mix(mix(mix(hash, line->steps[j].to.seq), line->steps[j].to.index), line->steps[j].turn);
+        }
+    }
+    return hash | 1;
+}
+
 struct gs_slice gs_delta_name(const struct gs_delta *delta) {
-    bool is_named = delta->count > 0 && delta->changes[0].kind == GS_OP_INCREMENT_ONCE &&
-                    gs_once_is_markers(delta->changes[0].once);
+    bool is_named = delta->count > 0 && gs_change_is_marker(&delta->changes[0]);
     return is_named ? delta->changes[0].member : (struct gs_slice){0};
 }
 
 int gs_preparing_use_name(struct gs_preparing *preparing) {
     const struct gs_once_name name = gs_once_name_read(preparing->stamp->once);
-    struct gs_change marker = {.kind = GS_OP_INCREMENT_ONCE, .path = markers_path, .member = preparing->stamp->once};
+    struct gs_change marker = {
+        .kind = GS_OP_INCREMENT_ONCE, .path = gs_change_names_path, .member = preparing->stamp->once};
     int error = gs_change_name_use(find_markers(preparing->root), &name, preparing->arena, &marker.once);
     return error != 0 ? error : gs_preparing_emit(preparing, &marker);
 }

@@ -102,4 +102,7 @@ int gs_preparing_create(struct gs_preparing *preparing, const struct gs_op *op, 
 int gs_preparing_create_wanted(struct gs_preparing *preparing, const struct gs_path *path, const struct gs_place *place,
                                const struct gs_schema_field *wanted, int64_t initial);
 
+/* The counter that holds the markers of named changes. */
+extern const struct gs_path gs_change_names_path;
+
 #endif

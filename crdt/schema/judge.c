@@ -638,6 +638,10 @@ static int judge_delta(const struct gs_schema *schema, const struct gs_aggregate
         unnamed.count--;
         delta = &unnamed;
     }
+    while (unnamed.count > 0 && gs_change_is_marker(&unnamed.changes[unnamed.count - 1])) { /* imported names */
+        unnamed.count--;
+        delta = &unnamed;
+    }
     if (delta->count == 0 || takes_all(delta)) {
         return 0;
     }

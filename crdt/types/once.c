@@ -14,8 +14,7 @@ static int compare_lines(const struct gs_line *line, bool series, const gs_origi
     return line->series != series ? (series ? 1 : -1) : gs_origin_compare(&line->id, id);
 }
 
-/* Index of the first line that does not come before. */
-static uint32_t find_index(const struct gs_once *once, bool series, const gs_origin *id) {
+uint32_t gs_once_lower_bound(const struct gs_once *once, bool series, const gs_origin *id) {
     uint32_t low = 0;
     uint32_t high = once->count;
     while (low < high) {
@@ -30,7 +29,7 @@ static uint32_t find_index(const struct gs_once *once, bool series, const gs_ori
 }
 
 const struct gs_line *gs_once_find(const struct gs_once *once, bool series, const gs_origin *id) {
-    uint32_t index = once ? find_index(once, series, id) : 0;
+    uint32_t index = once ? gs_once_lower_bound(once, series, id) : 0;
     return once && index < once->count && compare_lines(&once->lines[index], series, id) == 0 ? &once->lines[index]
                                                                                               : NULL;
 }
@@ -176,7 +175,7 @@ static int join_into(struct gs_once *once, struct gs_line *line, struct gs_memor
 }
 
 int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const struct gs_line *line) {
-    uint32_t index = find_index(once, line->series, &line->id);
+    uint32_t index = gs_once_lower_bound(once, line->series, &line->id);
     once->is_summed = once->is_summed || once->count == 0;
     if (index < once->count && compare_lines(&once->lines[index], line->series, &line->id) == 0) {
         return join_into(once, &once->lines[index], memory, line);

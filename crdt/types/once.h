@@ -66,6 +66,8 @@ int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const stru
 /* A copy that lives in the arena, or NULL. */
 const struct gs_once *gs_once_copy(const struct gs_once *once, struct gs_arena *arena);
 
+/* The index of the first line that does not come before the given one. */
+uint32_t gs_once_lower_bound(const struct gs_once *once, bool series, const gs_origin *id);
 /* The line, or NULL; `once` may be NULL. */
 const struct gs_line *gs_once_find(const struct gs_once *once, bool series, const gs_origin *id);
 /* The step that `at` is in, or NULL; `line` may be NULL. */

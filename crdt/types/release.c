@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* A derived id is the prefix of the name's series, two bytes that say what it is, and a number, big-endian. */
-enum { PREFIX_SIZE = 10, TAG_AT = PREFIX_SIZE + 1, NUMBER_AT = PREFIX_SIZE + 2, NUMBER_SIZE = 4 };
+enum { PREFIX_SIZE = GS_SERIES_PREFIX_SIZE, TAG_AT = PREFIX_SIZE + 1, NUMBER_AT = PREFIX_SIZE + 2, NUMBER_SIZE = 4 };
 enum tag { TAG_GENERATION = 1, TAG_MARKER = 2 };
 enum marker { MARKER_RELEASES = 0, MARKER_RESERVATIONS = 1, MARKER_BOUNDED = 2 /* added to either */ };
 enum { MARKER_CHANGE = 4 }; /* of the name of a whole change */
@@ -194,19 +194,19 @@ static int use_again(const gs_origin *series, bool bounded, struct run run, cons
     return add_run(&change->grants, &next.series, run, 1, each);
 }
 
-static int invert_series(const struct gs_names *now, const struct gs_names *past, const struct gs_line *line,
+static int invert_series(const struct gs_names *now, const struct gs_names *past, const gs_origin *series,
                          struct gs_names_change *change) {
-    struct gs_once_name name = {.series = line->id, .place = 1};
+    struct gs_once_name name = {.series = *series, .place = 1};
     int error = 0;
-    while (error == 0 && name.place <= line->steps[line->count - 1].to.seq) {
+    while (error == 0 && name.place <= GS_PLACE_MAX) {
         const struct usage is = read_usage(now, &name);
         const struct usage was = read_usage(past, &name);
         const struct run run = {.first = name.place, .last = is.last < was.last ? is.last : was.last};
         if (is_used(&is) && !is_used(&was)) {
-            error = add_marker(&change->releases, marker_id(&line->id, MARKER_RELEASES, now->bounded), run,
+            error = add_marker(&change->releases, marker_id(series, MARKER_RELEASES, now->bounded), run,
                                is.uses + is.reservations);
         } else if (!is_used(&is) && is_used(&was) && !was.on) {
-            error = use_again(&line->id, now->bounded, run, &is, was.amount, change);
+            error = use_again(series, now->bounded, run, &is, was.amount, change);
         }
         name.place = run.last + 1;
     }
@@ -236,11 +236,41 @@ static bool is_named(const struct gs_line *line) {
     return line->series && !is_generation && !is_any_marker(line) && !gs_origin_equal(&line->id, &gs_once_restored);
 }
 
+static gs_origin prefix_of(const gs_origin *id) {
+    gs_origin prefix = {{0}};
+    memcpy(prefix.bytes, id->bytes, PREFIX_SIZE);
+    return prefix;
+}
+
+/* The series of the names that `id` is related to; or its prefix, if none of these names has counted. */
+static gs_origin find_series(const struct gs_once *uses, const gs_origin *id) {
+    const gs_origin prefix = prefix_of(id);
+    for (uint32_t i = uses ? gs_once_lower_bound(uses, true, &prefix) : 0;
+         uses && i < uses->count && gs_series_are_related(&uses->lines[i].id, id); i++) {
+        if (is_named(&uses->lines[i])) {
+            return uses->lines[i].id;
+        }
+    }
+    return prefix;
+}
+
+/* True for exactly one line of each series in `names->uses`. Imported names may have only reservations. */
+static bool represents_series(const struct gs_names *names, const struct gs_line *line, gs_origin *ret_series) {
+    const gs_origin reservations = marker_id(&line->id, MARKER_RESERVATIONS, false);
+    if (!line->series || !gs_origin_equal(&line->id, &reservations)) {
+        *ret_series = line->id;
+        return is_named(line);
+    }
+    *ret_series = find_series(names->uses, &line->id);
+    return gs_once_find(names->uses, true, ret_series) == NULL;
+}
+
 int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change) {
     int error = 0;
     for (uint32_t i = 0; now->uses && i < now->uses->count && error == 0; i++) {
         const struct gs_line *line = &now->uses->lines[i];
-        error = is_named(line) ? invert_series(now, past, line, change) : 0;
+        gs_origin series;
+        error = represents_series(now, line, &series) ? invert_series(now, past, &series, change) : 0;
         error = error == 0 && is_change_marker(line) ? invert_change_names(now, past, line, change) : error;
     }
     return error;
@@ -250,4 +280,52 @@ void gs_names_change_close(struct gs_names_change *change) {
     gs_once_close(&change->releases, libc);
     gs_once_close(&change->reservations, libc);
     gs_once_close(&change->grants, libc);
+}
+
+/* The number that a marker needs to make the name used, or 0 if it is used. The same holds up to `*ret_last`. */
+static uint32_t number_to_use(const struct gs_names *names, bool of_changes, const struct gs_once_name *name,
+                              uint64_t *ret_last) {
+    struct usage usage = {.last = GS_PLACE_MAX};
+    uint32_t number = 0;
+    if (of_changes) {
+        number = read_change_number(names->markers, name, &usage);
+        number = number % 2 == 1 ? 0 : number + 1;
+    } else {
+        usage = read_usage(names, name);
+        number = is_used(&usage) ? 0 : usage.releases - usage.uses + 1;
+    }
+    *ret_last = usage.last;
+    return number;
+}
+
+int gs_names_collect(const struct gs_names *names, bool of_changes, struct gs_once *set) {
+    struct gs_once found = {0};
+    int error = 0;
+    for (uint32_t i = 0; names->uses && i < names->uses->count && error == 0; i++) {
+        const struct gs_line *line = &names->uses->lines[i];
+        const gs_origin id = prefix_of(&line->id);
+        struct gs_once_name name = {.series = line->id, .place = 1};
+        bool is_wanted = of_changes ? is_change_marker(line) : represents_series(names, line, &name.series);
+        for (uint64_t last = 0; is_wanted && error == 0 && name.place <= GS_PLACE_MAX; name.place = last + 1) {
+            if (number_to_use(names, of_changes, &name, &last) == 0) {
+                error = add_run(&found, &id, (struct run){name.place, last}, 1, 0);
+            }
+        }
+    }
+    error = error != 0 ? error : gs_once_join(set, libc, &found);
+    gs_once_close(&found, libc);
+    return error;
+}
+
+int gs_names_reserve(const struct gs_names *plain, bool of_changes, const struct gs_once_name *first, uint64_t last,
+                     struct gs_once *markers) {
+    struct gs_once_name name = {.series = find_series(plain->uses, &first->series), .place = first->place};
+    const gs_origin id = of_changes ? derive(&name.series, TAG_MARKER, MARKER_CHANGE)
+                                    : marker_id(&name.series, MARKER_RESERVATIONS, false);
+    int error = 0;
+    for (uint64_t end = 0; error == 0 && name.place <= last; name.place = end + 1) {
+        uint32_t number = number_to_use(plain, of_changes, &name, &end);
+        error = number > 0 ? add_marker(markers, id, (struct run){name.place, end < last ? end : last}, number) : 0;
+    }
+    return error;
 }

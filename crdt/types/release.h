@@ -4,7 +4,7 @@
  *
  * - *uses*: how often it has counted. In a counter that follows from the turn of its place (once.h). In a bounded
  *   counter each use is a grant of its own (pool.h), in the series of the next *generation*.
- * - *reservations*: how often a rollback has made it used without an amount.
+ * - *reservations*: how often a rollback or an import has made it used without an amount.
  * - *releases*: the sum of the other two, as the last rollback that released the name saw it.
  *
  * A name is used while uses + reservations > releases. Replicas that release it concurrently write the same number, and
@@ -65,5 +65,17 @@ struct gs_names_change {
  * past needs nothing here: the counter's inverse turns it on. 0 or GS_ENOMEM; close `change` in both cases. */
 int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change);
 void gs_names_change_close(struct gs_names_change *change);
+
+enum { GS_SERIES_PREFIX_SIZE = 10 }; /* the bytes that related ids share */
+
+/* A *name set* is a gs_once in libc's memory. Its ids have zeros after the prefix, and its names are at turn 1. */
+
+/* Adds the used names of grants to a name set; or, with `of_changes`, those of whole changes. 0 or GS_ENOMEM. */
+int gs_names_collect(const struct gs_names *names, bool of_changes, struct gs_once *set);
+/* Adds to `markers` (in libc's memory) what makes the names from `first` up to the place `last` used in a plain
+ * counter. `first->series` is an id of a name set. Calls for one series must be in ascending order of places and must
+ * not overlap. 0 or GS_ENOMEM. */
+int gs_names_reserve(const struct gs_names *plain, bool of_changes, const struct gs_once_name *first, uint64_t last,
+                     struct gs_once *markers);
 
 #endif

@@ -29,6 +29,7 @@ struct exporting {
     struct gs_shards shards;
     const char *type;
     bool is_table;
+    bool values_only; /* without the used names */
     struct gs_export_style style;
     FILE *out;
     uint64_t count;
@@ -80,20 +81,55 @@ static int keep(struct exporting *exporting, struct gs_slice item, struct gs_sli
     return error != 0 ? complain(exporting, error) : 0;
 }
 
-static int take_items(struct exporting *exporting, struct gs_slice page) {
-    struct gs_slice items = gs_map_get(page, "items");
+/* Appends a copy of the item whose state has the used names as one more field. */
+static void add_names(struct gs_slice item, struct gs_slice names, struct gs_buffer *out) {
+    const struct gs_slice id = gs_map_get(item, "aggregateId");
+    const struct gs_slice state = state_of(item);
     struct gs_reader reader;
-    gs_reader_init(&reader, items.bytes, items.length);
+    gs_reader_init(&reader, state.bytes, state.length);
     reader.nodes_left = UINT32_MAX;
+    gs_write_map(out, 2);
+    gs_write_str(out, "aggregateId", strlen("aggregateId"));
+    gs_buffer_append(out, id.bytes, id.length);
+    gs_write_str(out, "state", strlen("state"));
+    gs_write_map(out, gs_read_map(&reader, UINT32_MAX) + 1);
+    gs_buffer_append(out, reader.at, (size_t)(reader.end - reader.at));
+    gs_write_str(out, GS_IMPORT_NAMES, strlen(GS_IMPORT_NAMES));
+    gs_buffer_append(out, names.bytes, names.length);
+}
+
+/* Returns the length of the page's array `name`, or 0 if there is none. */
+static uint32_t open_array(struct gs_slice page, const char *name, struct gs_reader *ret_reader) {
+    struct gs_slice array = gs_map_get(page, name);
+    gs_reader_init(ret_reader, array.bytes, array.length);
+    ret_reader->nodes_left = UINT32_MAX;
+    return array.length > 0 && gs_value_kind(array) == GS_KIND_ARRAY ? gs_read_array(ret_reader, UINT32_MAX) : 0;
+}
+
+static int take_items(struct exporting *exporting, struct gs_slice page) {
+    struct gs_reader reader;
+    struct gs_reader lists;
+    struct gs_buffer extended = {0};
+    bool has_names = open_array(page, "usedNames", &lists) > 0;
     int status = 0;
-    for (uint32_t left = gs_value_kind(items) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
-         left > 0 && status == 0; left--) {
+    for (uint32_t left = open_array(page, "items", &reader); left > 0 && status == 0; left--) {
         struct gs_slice item = gs_skip_value(&reader);
+        struct gs_slice names = has_names ? gs_skip_value(&lists) : (struct gs_slice){0};
+        if (names.length > 1) {
+            extended.length = 0;
+            add_names(item, names, &extended);
+            item = gs_slice_make(extended.bytes, extended.length);
+        }
+        if (extended.failed != 0) {
+            status = complain(exporting, GS_ENOMEM);
+            break;
+        }
         struct gs_slice state = state_of(item);
         exporting->count++;
         status = exporting->is_table ? keep(exporting, item, state)
                                      : write_line(exporting, gs_map_text(item, "aggregateId"), state);
     }
+    gs_buffer_close(&extended);
     return status;
 }
 
@@ -133,6 +169,15 @@ static int parse(struct gs_slice text, int depth, struct gs_buffer *out, struct 
     return error;
 }
 
+/* True if the node rejected the request because it is older than release 0.4. */
+static bool lacks_names(const struct gs_http_answer *answer) {
+    char why[GS_PROBLEM_DETAIL_MAX] = "";
+    if (answer->status == 400) {
+        gs_http_answer_refusal(answer, why, sizeof why);
+    }
+    return strstr(why, "usedNames") != NULL; /* its problem has no field */
+}
+
 /* All pages. */
 static int fetch(struct exporting *exporting) {
     struct gs_http_answer answer = {0};
@@ -140,15 +185,24 @@ static int fetch(struct exporting *exporting) {
     struct gs_buffer page = {0};
     struct gs_slice next = {0};
     int status = 0;
+    bool wants_names = !exporting->values_only;
+    bool repeats = false;
     do {
         struct gs_problem problem = {0};
         path.length = 0;
         gs_buffer_printf(&path, "/state/%s?limit=%d%s%.*s", exporting->type, PAGE, next.length > 0 ? "&cursor=" : "",
                          (int)next.length, next.length > 0 ? (const char *)next.bytes : "");
+        gs_buffer_text(&path, wants_names ? "&usedNames=true" : "");
         gs_buffer_byte(&path, '\0');
+        repeats = false;
         page.length = 0;
         if (path.failed != 0 || ask(exporting, (const char *)path.bytes, next.length == 0, &answer, &problem) != 0) {
             status = gs_cli_fail("export-state", "%s", problem.detail);
+        } else if (wants_names && lacks_names(&answer)) {
+            gs_print_to(stderr, "warning: this node is too old to export used `once` names, so players could claim "
+                                "their one-time rewards again after an import\n");
+            wants_names = false;
+            repeats = true;
         } else if (answer.status != 200) {
             char why[GS_PROBLEM_DETAIL_MAX];
             gs_http_answer_refusal(&answer, why, sizeof why);
@@ -159,7 +213,7 @@ static int fetch(struct exporting *exporting) {
             status = take_items(exporting, gs_slice_make(page.bytes, page.length));
             next = gs_map_text(gs_slice_make(page.bytes, page.length), "next");
         }
-    } while (status == 0 && next.length > 0);
+    } while (status == 0 && (repeats || next.length > 0));
     gs_buffer_close(&answer.body);
     gs_buffer_close(&path);
     gs_buffer_close(&page);
@@ -273,6 +327,8 @@ static bool read_style(const char *format, const char *sheet, struct exporting *
     return true;
 }
 
+enum { VALUES_ONLY = 1 }; /* the index of that option */
+
 int gs_cli_export_state(int argc, char **argv) {
     struct exporting exporting = {.shards = {.command = "export-state"}, .style = {.id = "id"}};
     const char *url = "http://127.0.0.1:8087";
@@ -282,6 +338,7 @@ int gs_cli_export_state(int argc, char **argv) {
     const char *out = NULL;
     struct gs_option options[] = {
         {"type", &exporting.type, 1, 0, "aggregate type (required)"},
+        {"values-only", NULL, 1, 0, "omit the used `once` names, which keep rewards from being paid again"},
         {"format", &format, 1, 0, "csv (default) or jsonl"},
         {"excel", &sheet, 1, 0, "format for Excel in a locale whose decimal mark is point (1.5) or comma (1,5)"},
         {"id", &exporting.style.id, 1, 0, "name of the id column (default: id)"},
@@ -303,6 +360,7 @@ int gs_cli_export_state(int argc, char **argv) {
     if (!read_style(format, sheet, &exporting)) {
         return 2;
     }
+    exporting.values_only = options[VALUES_ONLY].count > 0;
     struct gs_buffer token = {0};
     if (gs_region_token("export-state", token_file, &token) != 0) {
         return 1;

@@ -1,5 +1,6 @@
 /* `globalstate import`: a table as people save it becomes state. The file is read twice: what a column means is known
  * when all of it was seen. */
+#include "node/model/import.h"
 #include "node/base/clock.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
@@ -31,6 +32,7 @@ enum {
 struct import {
     const char *path;
     const char *type;
+    const char *event_type;
     const char *url;
     struct gs_buffer token;
     bool json, dry, again, has_dialect;
@@ -172,7 +174,7 @@ static int survey(struct import *import) {
 }
 
 /* Appends a row as an event: 1; 0 if it has nothing but an id; GS_EINVAL with the reason; GS_ENOMEM. */
-static int write_event(const struct import *import, const struct gs_sheet_row *row, struct gs_buffer *out,
+static int write_event(struct import *import, const struct gs_sheet_row *row, struct gs_buffer *out,
                        struct gs_problem *problem) {
     size_t begin = out->length;
     uint32_t count = 0;
@@ -187,10 +189,16 @@ static int write_event(const struct import *import, const struct gs_sheet_row *r
     gs_buffer_text(out, import->type);
     gs_buffer_text(out, "\",\"aggregateId\":\"");
     gs_buffer_append(out, id.bytes, id.length);
-    gs_buffer_text(out, "\",\"eventType\":\"state.import\",\"ops\":[");
+    gs_buffer_text(out, "\",\"eventType\":\"");
+    gs_buffer_text(out, import->event_type);
+    gs_buffer_text(out, "\",\"ops\":[");
     error = gs_import_fields_write(&import->fields, &import->sheet, row, out, &count, problem);
-    gs_buffer_text(out, "]}");
-    if (error != 0 || count == 0) {
+    gs_buffer_byte(out, ']');
+    const size_t ops_end = out->length;
+    error = error != 0 ? error : gs_import_fields_write_names(&import->fields, row, out, problem);
+    const bool is_bare = count == 0 && out->length == ops_end;
+    gs_buffer_byte(out, '}');
+    if (error != 0 || is_bare) {
         out->length = begin;
         return error;
     }
@@ -306,8 +314,8 @@ static int check_replaced(struct import *import) {
     while (gs_shards_next(shards)) {
         struct gs_problem problem = {0};
         struct gs_import_replaced *replaced = &import->replaced[shards->current.index];
-        if (gs_import_replaced_find(replaced, shards->url, shards->token, shards->current, import->type, &problem) !=
-            0) {
+        if (gs_import_replaced_find(replaced, shards->url, shards->token, shards->current, import->type,
+                                    import->event_type, &problem) != 0) {
             gs_print_to(stderr, "warning: cannot determine whether another import has changed the skipped rows: %s\n",
                         problem.detail);
         }
@@ -352,6 +360,9 @@ static int run(struct import *import) {
     import->totals.is_dry = import->dry;
     int error = transfer(import);
     import->totals.seconds = (double)(gs_mono_ms() - begun) / 1000.0;
+    for (uint32_t i = 0; i < import->fields.count; i++) {
+        gs_import_warnings_print(&import->fields.fields[i].warnings, import->sheet.names[i]);
+    }
     gs_import_show_totals(import->type, &import->totals, import->json);
     if (import->totals.sent.failed_shards != 0) {
         return report_failure(import);
@@ -427,7 +438,7 @@ static bool is_name(const char *text) {
 }
 
 /* Places of those options that are counted. */
-enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, NUMBERS = 5, TRUST_IDS = 12, AGAIN = 13, JSON = 16 };
+enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, NUMBERS = 5, TRUST_IDS = 12, AGAIN = 13, SKIP_RULES = 14, JSON = 17 };
 
 int gs_cli_import(int argc, char **argv) {
     struct import import = {
@@ -455,6 +466,7 @@ int gs_cli_import(int argc, char **argv) {
         {"empty", &import.options.empty, 1, 0, "value that means an empty cell, like n/a"},
         {"trust-ids", NULL, 1, 0, "accept ids that a spreadsheet may have altered"},
         {"again", NULL, 1, 0, "also write the rows that were imported from this file in the last 24 hours"},
+        {"skip-rules", NULL, 1, 0, "skip transitions, maxGain and the check (needs the scope admin)"},
         {"url", &import.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT"},
         {"json", NULL, 1, 0, "print JSON"},
@@ -487,6 +499,7 @@ int gs_cli_import(int argc, char **argv) {
     import.wishes.number_count = options[NUMBERS].count;
     import.ids.is_trusted = options[TRUST_IDS].count > 0;
     import.again = options[AGAIN].count > 0;
+    import.event_type = options[SKIP_RULES].count > 0 ? GS_IMPORT_EVENT_TYPE : "state.import";
     import.json = options[JSON].count > 0;
     int status = gs_region_token("import", token_file, &import.token) != 0 ? 1 : run(&import);
     close_import(&import);

@@ -1,6 +1,7 @@
 #include "node/cli/import_fields.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 #include <globalstate/traits.h>
 
 #include <stdlib.h>
@@ -44,25 +45,6 @@ void gs_import_pointer(const char *name, bool is_exact, struct gs_buffer *out) {
     }
 }
 
-/* "Max Level", "max_level" and "maxLevel" are one name to people. */
-static bool is_alike(const char *a, const char *b) {
-    for (;;) {
-        while (*a != '\0' && strchr(" _-", *a) != NULL) {
-            a++;
-        }
-        while (*b != '\0' && strchr(" _-", *b) != NULL) {
-            b++;
-        }
-        char x = *a >= 'A' && *a <= 'Z' ? (char)(*a | 32) : *a;
-        char y = *b >= 'A' && *b <= 'Z' ? (char)(*b | 32) : *b;
-        if (x != y || x == '\0') {
-            return x == y;
-        }
-        a++;
-        b++;
-    }
-}
-
 /* What the schema says of a field. A column whose name is alike only gives its name up for the field's. */
 static const struct gs_schema_field *find(const struct gs_schema *schema, struct gs_buffer *pointer, bool may_differ) {
     struct gs_arena arena = {0};
@@ -77,7 +59,8 @@ static const struct gs_schema_field *find(const struct gs_schema *schema, struct
         struct gs_buffer name = {0};
         gs_path_write(&schema->fields[i].path, &name);
         gs_buffer_byte(&name, '\0');
-        if (name.failed == 0 && is_alike((const char *)name.bytes, (const char *)pointer->bytes)) {
+        if (name.failed == 0 && gs_import_is_alike(gs_slice_make(name.bytes, name.length),
+                                                   gs_slice_make(pointer->bytes, pointer->length))) {
             alike++;
             gs_buffer_close(&other);
             other = name;
@@ -199,12 +182,14 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
         return GS_ENOMEM;
     }
     gs_import_pointer(wish != NULL ? wish : unmarked, sheet->is_json && wish == NULL, &field->pointer);
+    gs_import_pointer(unmarked, sheet->is_json, &field->source);
     free(unmarked);
     gs_buffer_byte(&field->pointer, '\0');
-    if (field->pointer.failed != 0) {
+    if (field->pointer.failed != 0 || field->source.failed != 0) {
         return GS_ENOMEM;
     }
-    if (is_empty_mark(field)) {
+    field->has_names = strcmp((const char *)field->pointer.bytes, "/" GS_IMPORT_NAMES) == 0;
+    if (is_empty_mark(field) || field->has_names) {
         return 0;
     }
     apply_schema(field, schema, wishes->names, sheet->is_json);
@@ -271,6 +256,7 @@ static uint32_t find_twin(const struct gs_import_fields *fields, uint32_t number
 int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_schema *schema, const struct gs_import_wishes *wishes,
                             struct gs_problem *problem) {
+    fields->schema = schema;
     if (fields->count == sheet->count) {
         return 0;
     }
@@ -405,15 +391,16 @@ static bool write_empty(const struct gs_import_field *field, const struct gs_she
     return false;
 }
 
-int gs_import_fields_write(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
+int gs_import_fields_write(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                            const struct gs_sheet_row *row, struct gs_buffer *out, uint32_t *ret_count,
                            struct gs_problem *problem) {
     *ret_count = 0;
     for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
-        const struct gs_import_field *field = &fields->fields[i];
+        struct gs_import_field *field = &fields->fields[i];
         const struct gs_sheet_cell *cell = &row->cells[i];
         bool is_null = cell->kind == GS_SHEET_JSON && !field->takes_null && gs_slice_is(cell->text, "null");
-        if (i == sheet->id || field->left_out != NULL || is_null || !gs_sheet_column_has_value(&field->column, cell)) {
+        if (i == sheet->id || field->left_out != NULL || field->has_names || is_null ||
+            !gs_sheet_column_has_value(&field->column, cell)) {
             continue;
         }
         const struct gs_sheet_cell *twin = field->twin > 0 ? &row->cells[field->twin - 1] : cell;
@@ -438,14 +425,75 @@ int gs_import_fields_write(const struct gs_import_fields *fields, const struct g
         if (error != 0) {
             return gs_problem_set(problem, GS_EINVAL, "", "%s: %s", sheet->names[i], found.detail);
         }
+        if (out->failed == 0) {
+            const struct gs_slice json = gs_slice_make(out->bytes + begin, out->length - begin);
+            gs_import_warnings_see_value(&field->warnings, &field->column, cell, json, row->line);
+            gs_import_warnings_see_keys(&field->warnings, field->alike.length == 0 ? fields->schema : NULL,
+                                        gs_slice_make(field->pointer.bytes, field->pointer.length - 1), json);
+        }
         gs_buffer_byte(out, '}');
     }
     return out->failed;
 }
 
+/* Appends the pointer under which the file's field at `path` is imported. */
+static void map_path(const struct gs_import_fields *fields, struct gs_slice path, struct gs_buffer *out) {
+    for (uint32_t i = 0; i < fields->count; i++) {
+        const struct gs_import_field *field = &fields->fields[i];
+        const size_t length = field->source.length;
+        if (length > 0 && length <= path.length && memcmp(path.bytes, field->source.bytes, length) == 0 &&
+            (length == path.length || path.bytes[length] == '/')) {
+            gs_buffer_text(out, (const char *)field->pointer.bytes);
+            path = gs_slice_make(path.bytes + length, path.length - length);
+            break;
+        }
+    }
+    gs_buffer_append(out, path.bytes, path.length);
+}
+
+static int write_names(const struct gs_import_fields *fields, struct gs_slice list, struct gs_buffer *out) {
+    struct gs_buffer path = {0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, list.bytes, list.length);
+    gs_json_array(out, "usedNames");
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
+        const struct gs_slice item = gs_skip_value(&reader);
+        path.length = 0;
+        map_path(fields, gs_map_text(item, "path"), &path);
+        gs_json_object(out, NULL);
+        gs_json_slice(out, "path", gs_slice_make(path.bytes, path.length));
+        gs_json_slice(out, "names", gs_map_text(item, "names"));
+        gs_json_end_object(out);
+    }
+    gs_json_end_array(out);
+    int error = reader.error != 0 ? GS_EINVAL : path.failed;
+    gs_buffer_close(&path);
+    return error;
+}
+
+int gs_import_fields_write_names(const struct gs_import_fields *fields, const struct gs_sheet_row *row,
+                                 struct gs_buffer *out, struct gs_problem *problem) {
+    int error = 0;
+    for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
+        if (fields->fields[i].has_names && row->cells[i].kind != GS_SHEET_EMPTY) {
+            const struct gs_slice text = row->cells[i].text;
+            struct gs_buffer list = {0};
+            struct gs_problem ignored = {0};
+            error = gs_json_parse((const char *)text.bytes, text.length, GS_VALUE_DEPTH_MAX, &list, &ignored);
+            error = error != 0 ? error : write_names(fields, gs_slice_make(list.bytes, list.length), out);
+            gs_buffer_close(&list);
+        }
+    }
+    return error == 0 || error == GS_ENOMEM
+               ? error
+               : gs_problem_set(problem, GS_EINVAL, "", GS_IMPORT_NAMES " is damaged; export the file again");
+}
+
 void gs_import_fields_close(struct gs_import_fields *fields) {
     for (uint32_t i = 0; i < fields->count; i++) {
         gs_buffer_close(&fields->fields[i].pointer);
+        gs_buffer_close(&fields->fields[i].source);
+        gs_import_warnings_close(&fields->fields[i].warnings);
         gs_buffer_close(&fields->fields[i].op);
         gs_buffer_close(&fields->fields[i].alike);
     }

@@ -85,7 +85,8 @@ static bool see_event(struct gs_import_replaced *replaced, struct gs_slice event
 }
 
 int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
-                            struct gs_shard shard, const char *type, struct gs_problem *problem) {
+                            struct gs_shard shard, const char *type, const char *event_type,
+                            struct gs_problem *problem) {
     struct gs_http_client *client = gs_http_client_new(url, token);
     gs_http_client_name_shard(client, shard);
     struct gs_buffer page = {0};
@@ -96,7 +97,7 @@ int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url
         char path[PATH_SIZE];
         long status = 0;
         struct gs_reader reader;
-        (void)snprintf(path, sizeof path, "/history?eventType=state.import&limit=1000&type=%s%s%.*s", type,
+        (void)snprintf(path, sizeof path, "/history?eventType=%s&limit=1000&type=%s%s%.*s", event_type, type,
                        next.length > 0 ? "&cursor=" : "", (int)next.length, (const char *)next.bytes);
         page.length = 0;
         error = gs_import_ask(client, url, path, &page, &status, problem);

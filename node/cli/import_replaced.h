@@ -25,7 +25,8 @@ void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slic
 /* Reads the type's import events, newest first, back to the oldest remembered one, and sets `count` and `first`.
  * Returns an error, with the reason in `problem`, if the history cannot be read. */
 int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
-                            struct gs_shard shard, const char *type, struct gs_problem *problem);
+                            struct gs_shard shard, const char *type, const char *event_type,
+                            struct gs_problem *problem);
 void gs_import_replaced_close(struct gs_import_replaced *replaced);
 
 #endif

@@ -65,6 +65,10 @@ static void show_column(const char *name, const struct gs_import_field *field) {
         gs_print("  %-20s skipped: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
         return;
     }
+    if (field->has_names) {
+        gs_print("  %-20s used `once` names\n", name);
+        return;
+    }
     if (field->column.filled == 0) {
         gs_print("  %-20s %-20s empty\n", name, (const char *)field->pointer.bytes);
         return;

@@ -31,6 +31,7 @@ globalstate_exe = executable(
     'import_replaced.c',
     'import_send.c',
     'import_show.c',
+    'import_warnings.c',
     'keygen.c',
     'lanes.c',
     'refusals.c',

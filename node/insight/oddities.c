@@ -3,6 +3,8 @@
 #include "node/insight/paid.h"
 #include "node/insight/usual.h"
 
+#include <globalstate/once.h>
+
 #include <math.h>
 #include <string.h>
 
@@ -16,6 +18,8 @@ enum {
     WHOLE = 1000,    /* in a day's sum, what an event of the greatest usual size counts */
     FILLED_MAX = 8   /* sets and lists that one event puts elements into and that are looked at */
 };
+
+enum { CLAIMS = 32768 }; /* slots for recent grants */
 
 /* What is measured of a field, beside enum gs_measure_kind. */
 enum { IN_A_DAY = 16, MOVED = 32 };
@@ -56,6 +60,7 @@ struct gs_oddities {
     struct sum_set *sums[SUM_SETS];
     struct gs_oddity *items; /* owned; a ring */
     uint64_t count;          /* ever */
+    uint64_t *claims;        /* owned; NULL before the first grant */
 };
 
 /* What is known of an event while it is looked at, and the oddest of it. */
@@ -103,6 +108,7 @@ void gs_oddities_free(struct gs_oddities *oddities) {
     for (int i = 0; i < SUM_SETS; i++) {
         gs_memory_free(oddities->memory, oddities->sums[i], sizeof *oddities->sums[i]);
     }
+    gs_memory_free(oddities->memory, oddities->claims, CLAIMS * sizeof *oddities->claims);
     gs_memory_free(oddities->memory, oddities->items, GS_ODD_KEPT * sizeof *oddities->items);
     gs_memory_free(oddities->memory, oddities, sizeof *oddities);
 }
@@ -326,6 +332,22 @@ static bool is_same_path(const struct gs_path *a, const struct gs_path *b) {
     return same;
 }
 
+/* True if another region has recently made the same grant, which counts once. Records the grant. */
+static bool is_duplicate(struct look *look, uint64_t field, const struct gs_change *change) {
+    struct gs_oddities *oddities = look->oddities;
+    uint64_t claim = gs_change_claim(change);
+    if (claim != 0 && oddities->claims == NULL) {
+        oddities->claims = gs_memory_zalloc(oddities->memory, CLAIMS * sizeof *oddities->claims);
+    }
+    if (claim == 0 || oddities->claims == NULL) {
+        return false;
+    }
+    claim = gs_hash_mix(gs_hash_mix(look->subject.aggregate, field), claim);
+    bool is_known = oddities->claims[claim % CLAIMS] == claim;
+    oddities->claims[claim % CLAIMS] = claim;
+    return is_known;
+}
+
 static void look_at_change(struct look *look, uint64_t field, const struct gs_change *change, bool gives) {
     uint32_t aggregate = (uint32_t)(look->change - look->event->changes);
     double size = 0;
@@ -339,7 +361,7 @@ static void look_at_change(struct look *look, uint64_t field, const struct gs_ch
     double part = gs_paid_has_moved(&look->paid, aggregate, kind, size)
                       ? judge_moved(look, thing, size)
                       : judge_made(look, thing, size, gives && !is_loss ? PAID_LEEWAY : 1, is_loss);
-    if (part > 0) {
+    if (part > 0 && !is_duplicate(look, field, change)) {
         add_up(look, gs_hash_mix(field, kind + IN_A_DAY), DAY_MS, GS_ODD_SUM, part, size);
     }
 }

@@ -3,6 +3,7 @@ model_lib = static_library(
   'gs_model',
   files(
     'ban.c',
+    'claims.c',
     'command.c',
     'erasure.c',
     'heads.c',

@@ -175,6 +175,30 @@ static bool is_phone(struct gs_slice text) {
     return digits >= 9 && digits < text.length;
 }
 
+/* True for an IPv4 address, or for a plus sign with the eight or more digits of an international phone number. */
+static bool is_address(struct gs_slice text) {
+    const bool has_plus = text.bytes[0] == '+';
+    size_t digits = 0;
+    size_t dots = 0;
+    unsigned part = 0;
+    for (size_t i = has_plus; i < text.length; i++) {
+        const uint8_t byte = text.bytes[i];
+        const bool is_digit = byte >= '0' && byte <= '9';
+        part = is_digit && !has_plus ? part * 10 + (unsigned)(byte - '0') : 0;
+        if (is_digit ? !has_plus && (part == 0 || part > UINT8_MAX) : byte != (has_plus ? ' ' : '.')) {
+            return false; /* a part with a leading zero belongs to an amount: 1.000.000.000 */
+        }
+        digits += is_digit;
+        dots += byte == '.';
+    }
+    return has_plus ? digits >= 8 : dots == 3;
+}
+
+/* True if at least half of the cells that can be read as numbers are addresses or phone numbers. */
+static bool has_addresses(const struct gs_sheet_column *column) {
+    return column->addresses > 0 && column->addresses * 2 >= column->numbers;
+}
+
 /* A number from 30000 on, which is a day of 1982, up to 60000, which is one of 2064; what is behind a mark is a time.
  */
 bool gs_sheet_is_serial(struct gs_slice text) {
@@ -237,6 +261,7 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
         if (!is_plain) {
             see_long(column, cell->text);
             column->phones += is_phone(cell->text);
+            column->addresses += is_address(cell->text);
         }
     } else {
         note(&column->odd, cell, line);
@@ -249,7 +274,7 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
 
 void gs_sheet_column_tell(const struct gs_sheet_column *column, struct gs_sheet_said *said) {
     uint64_t open = column->filled - column->exact;
-    bool are_numbers = column->numbers * 2 > open;
+    bool are_numbers = column->numbers * 2 > open && !has_addresses(column);
     bool are_dates = column->dates == open;
     for (int i = 0; i < 2; i++) {
         said->shows_mark[i] |= are_numbers && column->has_grouped[i];
@@ -335,7 +360,7 @@ static int decide_order(struct gs_sheet_column *column, struct gs_sheet_said sai
 /* What the cells are, where nobody says. All of them, or, of numbers, most: the others are mistakes, and are named. */
 static enum gs_sheet_kind guess(const struct gs_sheet_column *column) {
     uint64_t open = column->filled - column->exact;
-    if (open == 0 || column->codes > 0 || column->phones == open) {
+    if (open == 0 || column->codes > 0 || column->phones == open || has_addresses(column)) {
         return GS_SHEET_TEXT;
     }
     if (column->switches == open) {

@@ -37,6 +37,7 @@ struct gs_sheet_column {
     uint64_t short_dates;        /* 31.01.26 */
     bool has_spelled_date;       /* one that is not written as 2026-01-31 */
     uint64_t phones;             /* 612 345 678, all with blanks */
+    uint64_t addresses;          /* of `numbers`: 192.168.100.200, +4915112345678 */
     uint64_t serials;            /* 46053: what a spreadsheet has for a day of our time */
     uint64_t long_numbers;       /* of more digits than a spreadsheet keeps, which is 15 */
     uint64_t rounded;            /* of these, with nothing but zeros behind the 15th */

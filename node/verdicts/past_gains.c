@@ -1,5 +1,7 @@
 #include "node/verdicts/past_gains.h"
 
+#include "node/model/claims.h"
+#include "node/model/import.h"
 #include "node/verdicts/survivors.h"
 #include "node/verdicts/verdict.h"
 
@@ -11,6 +13,7 @@ struct summing {
     struct gs_arena arena;
     struct gs_event_name *compensated; /* by the events that were visited; a compensation follows its event */
     uint32_t count, capacity;
+    struct gs_claims claims;
     int64_t sum;
 };
 
@@ -42,11 +45,16 @@ static int add_event(struct summing *summing, const struct gs_event *event, cons
         }
         return error;
     }
-    if (!gs_delta_precedes(delta, &summing->gains->change->delta) || is_compensated(summing, delta)) {
+    if (!gs_delta_precedes(delta, &summing->gains->change->delta) || is_compensated(summing, delta) ||
+        gs_is_admin_import(event->event_type)) {
         return 0;
     }
     for (uint32_t i = 0; i < delta->count; i++) {
-        int64_t gain = same_path(&delta->changes[i].path, summing->path) ? gs_change_gain(&delta->changes[i]) : 0;
+        int64_t gain = 0;
+        if (same_path(&delta->changes[i].path, summing->path) &&
+            gs_claims_add(&summing->claims, 0, &delta->changes[i], &gain) != 0) {
+            return GS_ENOMEM;
+        }
         if (__builtin_add_overflow(summing->sum, gain, &summing->sum)) {
             summing->sum = INT64_MAX;
         }
@@ -92,6 +100,7 @@ int64_t gs_past_gains_sum(void *context, const struct gs_schema_field *rule, con
         }
         count = goes_on ? count : 0;
     }
+    gs_claims_close(&summing.claims);
     gs_arena_close(&summing.arena);
     gains->error = gains->error != 0 ? gains->error : error;
     return summing.sum;

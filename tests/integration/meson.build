@@ -66,6 +66,7 @@ process_tests = [
   ['grants', files('ownership/test_grants.py'), [], 240],
   ['local_play', files('ownership/test_local_play.py'), [], 240],
   ['once', files('types/test_once.py'), [], 240],
+  ['reward_moves', files('types/test_reward_moves.py'), [], 240],
   ['rewards', files('types/test_rewards.py'), [], 240],
   ['waits', files('ownership/test_waits.py'), [], 120],
   ['index', files('api/test_index.py'), [], 300],

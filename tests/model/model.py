@@ -403,16 +403,14 @@ class Writer(ListWriter):
         kind = self.typed(path, COUNTER, BOUNDED)
         key, place = once.place_of(name)
         granted, grants = once.usage(name, self.view.lines(path), self.view.grants.get(path, {}))
+        used, uses = once.usage(name, self.view.lines(path))
         if kind == BOUNDED:
             if by <= 0:
                 raise Refused("invalid_argument", path)
-            if not granted:
+            if not granted and not used:
                 self.grant(path, by, name, {once.generation(key, grants): once.single(place, 1, by)})
             return
-        if granted and not self.view.types(path):  # > nor does it make a field of another type
-            return
-        used, uses = once.usage(name, self.view.lines(path))
-        if used:
+        if granted or used:  # > Names belong to a path, not to a type
             return
         after = self.view.exact_sum(path) + by
         if (after > INT_MAX and by > 0) or (after < INT_MIN and by < 0):

@@ -299,6 +299,9 @@ class Everything(unittest.TestCase):
         path = "/state/player/" + self.new_id()
         problem = self.call("PATCH", path, {"once": "daily-1", "ops": []}).json
         self.assertEqual((problem["code"], problem["field"]), ("region_too_old", "/once"))
+        for members in ({"eventType": "gs.import"}, {"eventType": "moved", "usedNames": []}):
+            body = {"aggregateType": "player", "aggregateId": self.new_id(), **members}
+            self.assertEqual(self.call("POST", "/events", body).json["code"], "region_too_old")
         guard = {"op": "require", "path": "", "exists": True, "reason": "no_such_player"}
         self.assertEqual(self.call("PATCH", path, {"ops": [guard]}).json["reason"], "no_such_player")
 

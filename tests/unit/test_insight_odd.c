@@ -1,4 +1,5 @@
 /* What is odd, and what is not: a cheat that is repeated stays odd, a game that changes does not. */
+#include "crdt/types/once.h"
 #include "node/insight/oddities.h"
 
 #include <setjmp.h>
@@ -221,6 +222,33 @@ static void test_sums_in_a_festival(void **state) {
     gs_oddities_free(world.oddities);
 }
 
+static void test_a_grant_is_summed_once(void **state) {
+    struct world world = open_world();
+    struct gs_arena arena = {0};
+    uint32_t odd[2] = {0};
+    (void)state;
+    for (uint64_t day = 0; day < 6; day++) {
+        for (uint32_t i = 0; i < 10 * PLAYERS; i++) {
+            world.now_ms = BEGIN_MS + day * 86400000 + i * 100000;
+            assert_false(gain(&world, i % PLAYERS, i % PLAYERS, (i % 9 + 1) * 30));
+        }
+    }
+    for (uint32_t i = 0; i < 200; i++) { /* player 0 repeats one name, and player 1 uses new ones */
+        const uint32_t player = i % 2;
+        struct gs_change change = add_gold(0);
+        change.kind = GS_OP_INCREMENT_ONCE;
+        assert_int_equal(gs_once_make(&(struct gs_once_name){.place = 1 + i * player}, 1, 250, &arena, &change.once),
+                         0);
+        world.now_ms += 30000;
+        odd[player] +=
+            act(&world, "fight.won", player, player, &(struct gs_delta){.count = 1, .changes = &change}, NULL);
+    }
+    assert_int_equal(odd[0], 0);
+    assert_true(odd[1] > 0);
+    gs_arena_close(&arena);
+    gs_oddities_free(world.oddities);
+}
+
 /* Fifty things at once, whatever else the event does between them. */
 static void test_elements_are_counted(void **state) {
     enum { THINGS = 50 };
@@ -262,6 +290,7 @@ int main(void) {
         cmocka_unit_test(test_scripts_are_not_learned), cmocka_unit_test(test_what_moves_is_not_made),
         cmocka_unit_test(test_a_rare_thing_is_sold),    cmocka_unit_test(test_sums_in_a_festival),
         cmocka_unit_test(test_elements_are_counted),    cmocka_unit_test(test_nothing_is_odd_at_first),
+        cmocka_unit_test(test_a_grant_is_summed_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,7 +39,8 @@ enum gs_form {
     GS_FORM_ACCESS = 18,        /* the schema member `access`: node/core/rules/access.h */
     GS_FORM_SIZES = 19,         /* the field rule `maxBytes`, and `maxLength` for elements: crdt/schema/sizes.h */
     GS_FORM_ENTRIES = 20,       /* log entries that are updated, or restored under their ids: GS_PART_IDS */
-    GS_FORM_NEWEST = GS_FORM_ENTRIES
+    GS_FORM_IMPORTS = 21,       /* imported `once` names, and administrators' imports: node/model/import.h */
+    GS_FORM_NEWEST = GS_FORM_IMPORTS
 };
 
 struct gs_core;

@@ -1,5 +1,7 @@
 #include "node/core/rules/gains.h"
 
+#include "node/model/import.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -78,7 +80,10 @@ static void add(struct gs_gain *gain, uint64_t slot, int64_t by) {
 }
 
 int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
-                  const struct gs_delta *delta) {
+                  struct gs_slice event_type, const struct gs_delta *delta) {
+    if (gs_is_admin_import(event_type)) {
+        return 0;
+    }
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         int64_t by = gs_change_gain(change);
@@ -89,7 +94,7 @@ int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct
         struct gs_buffer key = make_key(aggregate, &change->path);
         struct gs_gain *gain = key.length > 0 ? obtain(gains, gs_slice_make(key.bytes, key.length)) : NULL;
         gs_buffer_close(&key);
-        if (gain == NULL) {
+        if (gain == NULL || gs_claims_add(&gains->claims, gain->entry.hash, change, &by) != 0) {
             return GS_ENOMEM;
         }
         add(gain, slot_of(rule, gs_hlc_ms(delta->clock)), by);
@@ -120,5 +125,6 @@ void gs_gains_close(struct gs_gains *gains) {
         free(gain);
     }
     gs_table_close(&gains->table);
+    gs_claims_close(&gains->claims);
     gains->newest = NULL;
 }

@@ -7,6 +7,7 @@
 #define GS_NODE_CORE_GAINS_H
 
 #include "node/base/table.h"
+#include "node/model/claims.h"
 
 #include <globalstate/aggregate.h>
 
@@ -17,12 +18,13 @@ struct gs_gain;
 struct gs_gains {
     struct gs_table table; /* by aggregate and path */
     struct gs_gain *oldest, *newest;
+    struct gs_claims claims;
 };
 
 /* A delta was applied to the aggregate, whose type has this schema. `aggregate`: whatever
  * name its caller knows it by. 0 or GS_ENOMEM. */
 int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
-                  const struct gs_delta *delta);
+                  struct gs_slice event_type, const struct gs_delta *delta);
 /* What the counter at `path` of the aggregate has gained within the rule's span before `now_ms`. */
 int64_t gs_gains_sum(const struct gs_gains *gains, struct gs_slice aggregate, const struct gs_path *path,
                      const struct gs_schema_field *rule, uint64_t now_ms);

@@ -345,10 +345,11 @@ bool gs_rules_are_current(const struct gs_core *core) {
     return count == core->rules.types.count;
 }
 
-int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {
+int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, struct gs_slice event_type,
+                   const struct gs_delta *delta) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     return rules != NULL && rules->counts_gains
-               ? gs_gains_note(&core->rules.gains, &rules->schema, cell->entry.key, delta)
+               ? gs_gains_note(&core->rules.gains, &rules->schema, cell->entry.key, event_type, delta)
                : 0;
 }
 

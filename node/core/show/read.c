@@ -11,6 +11,8 @@
 #include "node/model/render/document.h"
 #include "node/model/view.h"
 
+#include <globalstate/once.h>
+
 #include <string.h>
 
 enum { LIST_MAX = 1000, LIST_BYTES_MAX = 4 * 1024 * 1024 /* the item that goes past it is the last */ };
@@ -228,7 +230,31 @@ uint32_t gs_list_limit(const struct gs_command *command) {
 
 static int begin_page(struct gs_command *command, uint32_t capacity) {
     command->result.list.views = gs_arena_alloc(&command->arena, capacity * sizeof(struct gs_view *));
-    return command->result.list.views != NULL ? 0 : GS_ENOMEM;
+    command->result.list.used_names = gs_arena_alloc(&command->arena, capacity * sizeof(struct gs_slice));
+    return command->result.list.views != NULL && command->result.list.used_names != NULL ? 0 : GS_ENOMEM;
+}
+
+static int list_used_names(struct gs_core *core, struct gs_command *command, struct gs_slice id,
+                           struct gs_slice *ret_json) {
+    const struct gs_slice type = command->request.list.type;
+    const struct gs_rules *rules = gs_rules_find(core, type);
+    const struct gs_aggregate *aggregate = NULL;
+    if (gs_volatile_ttl_ms(core, type) > 0) {
+        const struct gs_volatile_cell *cell = gs_volatile_find(core, type, id);
+        aggregate = cell != NULL ? cell->aggregate : NULL;
+    } else {
+        const struct gs_cell *cell = gs_cell_find(core, type, id);
+        aggregate = cell != NULL ? cell->aggregate : NULL;
+    }
+    struct gs_buffer json = {0};
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    int error = gs_aggregate_write_used_names(aggregate != NULL ? aggregate : core->cells.empty,
+                                              rules != NULL ? &rules->schema : NULL, &json);
+    if (error == 0) {
+        *ret_json = gs_report_slice(&report, gs_slice_make(json.bytes, json.length));
+    }
+    gs_buffer_close(&json);
+    return error != 0 ? error : report.error;
 }
 
 static int add_item(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint64_t *group) {
@@ -237,7 +263,9 @@ static int add_item(struct gs_core *core, struct gs_command *command, struct gs_
     uint8_t level = 0;
     int error = take_view(core, request->type, id, &request->fields, &page->views[page->view_count], group, &level);
     page->view_count += error == 0 ? 1 : 0;
-    return error;
+    return error == 0 && request->with_names
+               ? list_used_names(core, command, id, &page->used_names[page->view_count - 1])
+               : error;
 }
 
 int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
@@ -272,6 +300,7 @@ static int add_items(struct gs_core *core, struct gs_command *command, uint64_t 
             return error;
         }
         bytes += page->views[page->view_count - 1]->json.length + (page->view_count > 1 ? 1 : 0);
+        bytes += command->request.list.with_names ? page->used_names[page->view_count - 1].length : 0;
         last = id;
         id = id_in(command, gs_order_next(listed, &place));
     }

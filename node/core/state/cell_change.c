@@ -52,7 +52,8 @@ int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
     return follow(core, cell, NULL);
 }
 
-int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, struct gs_slice event_type,
+                  const struct gs_delta *delta) {
     GS_ASSERT(cell->aggregate != NULL);
     gs_priors_note(core, cell);
     struct gs_delta absorbed;
@@ -75,7 +76,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     gs_turns_notice(core, cell, delta);
     gs_takeover_notice(core, delta);
     gs_keepers_notice(core, cell, delta);
-    if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, delta) != 0 ||
+    if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event_type, delta) != 0 ||
         gs_homes_notice(core, cell, delta) != 0) {
         return GS_ENOMEM;
     }

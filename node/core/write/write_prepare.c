@@ -12,9 +12,11 @@
 #include "node/core/write/transfer.h"
 #include "node/core/write/write_expired.h"
 #include "node/model/ban.h"
+#include "node/model/import.h"
 
 #include <globalstate/entries.h>
 #include <globalstate/expiry.h>
+#include <globalstate/once.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -246,6 +248,30 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
     return error;
 }
 
+static int add_used_names(const struct gs_write_change *change, const struct gs_aggregate *aggregate,
+                          struct gs_arena *arena, const struct gs_op **ops, uint32_t *count,
+                          struct gs_problem *problem) {
+    int error = gs_aggregate_use_names(aggregate, change->used_names, arena, ops, count);
+    if (error != GS_EINVAL) {
+        return error;
+    }
+    char field[GS_PROBLEM_FIELD_MAX];
+    name_member(change->prefix, "usedNames", field);
+    return gs_problem_set(problem, error, field, "must be a list of used names, exactly as an export returns it");
+}
+
+/* Removes the violations from `first` on that do not apply to an administrator's import. */
+static void exempt_import(struct gs_violations *violations, uint32_t first) {
+    uint32_t count = first;
+    for (uint32_t i = first; i < violations->count; i++) {
+        const char *rule = violations->items[i].rule;
+        if (strcmp(rule, "transitions") != 0 && strcmp(rule, "maxGain") != 0) {
+            violations->items[count++] = violations->items[i];
+        }
+    }
+    violations->count = count;
+}
+
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
                             const struct gs_write_target *target, struct gs_stamp *stamp,
                             struct gs_violations *violations, struct gs_delta *ret_delta,
@@ -263,6 +289,9 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
     if (error == 0) {
         error = gs_write_resolve_ops(core, target->write, aggregate, change, arena, &ops, &count, &result->problem);
+    }
+    if (error == 0 && change->used_names.length > 0) {
+        error = add_used_names(change, aggregate, arena, &ops, &count, &result->problem);
     }
     if (error == 0) {
         error = gs_spend_unset_ops(core, target->write, change, aggregate, arena, &ops, &count, &numbers);
@@ -284,7 +313,12 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
     if (error == 0 && rules != NULL) {
+        const uint32_t earlier = violations->count;
         error = gs_rules_judge(core, change, aggregate, ret_delta, target->rehearsed, violations);
+        if (gs_is_admin_import(target->write->event_type)) {
+            exempt_import(violations, earlier);
+            return error;
+        }
         error = error != 0 ? error : gs_check_judge(core, change, target, ret_delta, violations, &result->problem);
     }
     return error;

@@ -15,6 +15,7 @@ struct gs_list_request {
     const struct gs_slice *where; /* filters and order in the API's syntax (node/core/index/where.h) */
     uint32_t where_count;
     struct gs_slice order;
+    bool with_names; /* also return `used_names` */
     bool count_only; /* return `count`; with an empty `type`, of all types except the internal ones */
     bool types_only; /* return `types`, without the internal ones */
 };
@@ -28,7 +29,8 @@ struct gs_type_count {
 struct gs_list_result {
     struct gs_view **views; /* the page: one reference for each aggregate */
     uint32_t view_count;
-    struct gs_slice next; /* the `after` of the next page; empty: this is the last page */
+    struct gs_slice *used_names; /* for each view, the JSON of gs_aggregate_write_used_names */
+    struct gs_slice next;        /* the `after` of the next page; empty: this is the last page */
     uint64_t count;
     struct gs_type_count *types; /* at most GS_TYPES_MAX */
     uint32_t type_count;

@@ -45,6 +45,7 @@ struct gs_write_change {
     struct gs_aggregate *base;
     const char *prefix; /* where the ops stand in the request, for errors: "/ops", "/changes/2/ops" */
     struct gs_precondition precondition;
+    struct gs_slice used_names; /* GS_WRITE_OPS: a list for gs_aggregate_use_names, or empty */
     bool leaves_shares; /* set by the core: other regions spend their own shares of the counters that it drops */
 };
 

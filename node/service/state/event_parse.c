@@ -1,5 +1,7 @@
 #include "node/service/state/event_item.h"
 
+#include "node/core/peers/forms.h"
+#include "node/model/import.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
@@ -7,10 +9,11 @@
 #include <stdio.h>
 
 /* Names of an item's members, in the order of `enum member`. A change of several has the first four. */
-static const char *const member_names[] = {
-    "aggregateType", "aggregateId", "ops", "expectedVersion", "eventType", "changes", "data", "metadata", "once"};
+static const char *const member_names[] = {"aggregateType", "aggregateId", "ops",  "expectedVersion",
+                                           "eventType",     "changes",     "data", "metadata",
+                                           "once",          "usedNames"};
 
-enum member { TYPE, ID, OPS, EXPECTED_VERSION, EVENT_TYPE, CHANGES, DATA, METADATA, ONCE, MEMBER_COUNT };
+enum member { TYPE, ID, OPS, EXPECTED_VERSION, EVENT_TYPE, CHANGES, DATA, METADATA, ONCE, USED_NAMES, MEMBER_COUNT };
 
 enum { CHANGE_MEMBER_COUNT = EXPECTED_VERSION + 1 };
 
@@ -146,11 +149,43 @@ static int parse_name(const struct parsing *parsing, const struct gs_event_item 
     return gs_change_name_read(value, item->prefix, &change->once, parsing->problem);
 }
 
+static int parse_used_names(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
+                            struct gs_write *write) {
+    struct gs_write_change *change = (struct gs_write_change *)write->changes; /* in the parser's arena */
+    if (value.bytes == NULL) {
+        return 0;
+    }
+    if (item->several || change->once.length > 0) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, item->prefix, gs_text_slice(member_names[USED_NAMES]));
+        return gs_problem_set(parsing->problem, GS_EINVAL, field, "cannot be combined with \"changes\" or \"once\"");
+    }
+    change->used_names = value;
+    write->feature_level = GS_FORM_IMPORTS;
+    return 0;
+}
+
+static int parse_event_type(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
+                            struct gs_write *write) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    if (value.bytes == NULL || !gs_is_admin_import(gs_read_str(&reader, SIZE_MAX))) {
+        return gs_event_type_read(value, item->prefix, &write->event_type, parsing->problem);
+    }
+    if ((parsing->request->principal->scopes & GS_SCOPE_ADMIN) == 0) {
+        return gs_problem_set(parsing->problem, GS_EFORBIDDEN, item->prefix,
+                              "an import that skips rules needs the scope admin");
+    }
+    write->event_type = gs_text_slice(GS_IMPORT_EVENT_TYPE);
+    write->feature_level = GS_FORM_IMPORTS;
+    return 0;
+}
+
 static int parse_item(const struct parsing *parsing, struct gs_event_item *item, struct gs_write *write) {
     struct gs_slice members[MEMBER_COUNT];
     int error = gs_members_read(item->value, item->prefix, member_names, MEMBER_COUNT, members, parsing->problem);
     if (error == 0) {
-        error = gs_event_type_read(members[EVENT_TYPE], item->prefix, &write->event_type, parsing->problem);
+        error = parse_event_type(parsing, item, members[EVENT_TYPE], write);
     }
     if (error != 0) {
         return error;
@@ -171,6 +206,7 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
         }
     }
     error = error != 0 ? error : parse_name(parsing, item, members[ONCE], write);
+    error = error != 0 ? error : parse_used_names(parsing, item, members[USED_NAMES], write);
     item->data = members[DATA];
     item->metadata = members[METADATA];
     return error != 0 ? error

@@ -108,9 +108,14 @@ NewEvent:
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
-    eventType: {$ref: "#/components/schemas/Name"}
+    eventType:
+      allOf: [{$ref: "#/components/schemas/Name"}]
+      description: >-
+        Types that begin with `gs.` are reserved. A token with the `admin` scope may use `gs.import`, which skips
+        `transitions`, `maxGain` and the check.
     ops: {$ref: "#/components/schemas/Ops"}
     once: {$ref: "#/components/schemas/ChangeName"}
+    usedNames: {$ref: "#/components/schemas/UsedNames"}
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     expectedVersion: {$ref: "#/components/schemas/Count"}

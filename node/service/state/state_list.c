@@ -40,6 +40,7 @@ static struct gs_command *make_command(const struct gs_request *request, struct 
     command->request.list.limit = (uint32_t)gs_query_uint(request, "limit");
     command->request.list.fields = request->fields;
     command->request.list.count_only = gs_query_is(request, "count", "true");
+    command->request.list.with_names = gs_query_is(request, "usedNames", "true");
     if (copy(&command->arena, type, &command->request.list.type) &&
         copy(&command->arena, gs_query_text(request, "cursor"), &command->request.list.after) &&
         copy(&command->arena, gs_query_text(request, "prefix"), &command->request.list.prefix) &&

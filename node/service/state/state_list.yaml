@@ -49,6 +49,10 @@
         in: query
         description: If `true`, the response has only the number of matching aggregates.
         schema: {type: string, enum: ["true", "false"]}
+      - name: usedNames
+        in: query
+        description: If `true`, the response also lists the `once` names that each aggregate has used.
+        schema: {type: string, enum: ["true", "false"]}
       - {$ref: "#/components/parameters/Limit"}
       - name: cursor
         in: query

@@ -372,6 +372,33 @@ class Import(unittest.TestCase):
         self.load('id,moves\na,"1,2,3"\nb,4\n', type, "--numbers", "moves")
         self.assertEqual(self.states(type), {"a": {"moves": [1, 2, 3]}, "b": {"moves": [4]}})
 
+    def test_addresses_stay_text(self):
+        type = self.new_type()
+        self.load("id,host,phone,sum,change\na,192.168.100.200,+4915112345678,1.000.000.000,+5\n", type)
+        self.assertEqual(self.states(type)["a"],
+                         {"host": "192.168.100.200", "phone": "+4915112345678", "sum": 10**9, "change": 5})
+        self.assertIn("--decimal", self.load("id,host,rate\na,192.168.100.200,1.250\n", type, status=1)[1])
+
+    def test_no_cell_is_rewritten_silently(self):
+        for first, cell in (("7", "1e5"), ("7", "1.100.200"), ("7", "2.100"), ("7", "(12)"), ("7", "12-"), ("7", "+49"),
+                            ("7", "0.12345678901234567890123"), ("7", "$5"), ("7", "123 456"), ("true", "WAHR"),
+                            ("2026-01-31", "1.2.2026"), ("2026-01-31", "2026-1-2")):
+            with self.subTest(cell):
+                mark = "comma" if cell == "1.100.200" else "point"
+                err = self.load(f"id,v\na,{first}\nb,{cell}\n", "unused", "--dry-run", "--decimal", mark)[1]
+                self.assertRegex(err, re.escape(cell) + r" \(line 3\) becomes .*--text 'v'")
+        unchanged = "id,a,b,c,d,e,f\nx,007,1.5,76561198000000001,2026-01-31,TRUE,1.2.3\n"
+        self.assertEqual(self.load(unchanged, self.new_type())[1], "")
+
+    def test_nested_keys_that_almost_match(self):
+        type = self.new_type({"fields": {"/stats/wins": {"type": "counter"}, "/pets/*/maxHp": {"type": "counter"}}})
+        for text, field in (('{"id":"a","stats":{"Wins":3}}', "/stats/wins"),
+                            ('{"id":"a","Stats":{"wins":3}}', "/stats/wins"),
+                            ('{"id":"a","pets":{"x":{"max_hp":1},"y":{"max_hp":2}}}', "/pets/*/maxHp"),
+                            ("id,pets.x.MaxHP\na,3\n", "/pets/*/maxHp")):
+            self.assertEqual(self.load(text, type, "--dry-run")[1].count(field), 1, text)
+        self.assertEqual(self.load('{"id":"a","stats":{"wins":3,"losses":1}}', type)[1], "")
+
     def test_an_older_file_again(self):
         """Its rows are not written again, which must not pass for a success once another import has changed them."""
         for schema in (None, {"fields": {"/price": {"type": "counter"}}}):

@@ -110,9 +110,9 @@ export interface Operations {
         }; result: Api.StateCut };
     /** List or query aggregates: `GET /state/{type}`. */
     listStates: { arguments: { type: Api.Name; where?: string | string[] | undefined; order?: string | undefined;
-        prefix?: Api.Name | undefined; count?: "true" | "false" | undefined; limit?: number | undefined; cursor?: string
-        | undefined; fields?: string | string[] | undefined; outline?: number | undefined }; result: Api.StateList | {
-        count: number } };
+        prefix?: Api.Name | undefined; count?: "true" | "false" | undefined; usedNames?: "true" | "false" | undefined;
+        limit?: number | undefined; cursor?: string | undefined; fields?: string | string[] | undefined;
+        outline?: number | undefined }; result: Api.StateList | { count: number } };
     /** Create an aggregate under a new ID: `POST /state/{type}`. */
     createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
         wait?: number | undefined; storedIn?: number | undefined; fields?: string | string[] | undefined;
@@ -258,8 +258,8 @@ export const ROUTES = {
     putSchema: ["PUT", "/schema/{type}", ["dryRun", "force"], ["If-Match", "If-None-Match"], true],
     listTypes: ["GET", "/state", [], [], false],
     readStates: ["POST", "/state/read", ["fields", "outline"], [], true],
-    listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "limit", "cursor", "fields", "outline"],
-        [], false],
+    listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "usedNames", "limit", "cursor", "fields",
+        "outline"], [], false],
     createState: ["POST", "/state/{type}", ["prefix", "fields"], ["Idempotency-Key", "Wait", "Stored-In", "Prefer"],
         true],
     deleteState: ["DELETE", "/state/{type}/{id}", [], ["Base-Version", "If-Match", "If-None-Match", "Idempotency-Key",

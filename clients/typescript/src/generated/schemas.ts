@@ -114,7 +114,7 @@ export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
 export type NewEvent = { aggregateType: Name; aggregateId: Name; eventType: Name; ops?: Ops; once?: ChangeName;
-    data?: Free; metadata?: Free; expectedVersion?: Count };
+    usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
 export type NewEventOverSeveral = { eventType: Name; changes: NewChange[]; once?: ChangeName; data?: Free;
     metadata?: Free };
@@ -219,7 +219,7 @@ export type StateExport = { aggregateType: Name; aggregateId: Name; region: Regi
     [key: string]: unknown } | null; events: PastEvent[]; conflicts: LedgerEntry[]; violations: EventViolation[];
     audit: AuditEntry[]; next: string | null };
 export type StateKey = { type?: Name; id?: Name; aggregateType?: Name; aggregateId?: Name };
-export type StateList = { items: State[]; next: string | null };
+export type StateList = { items: State[]; next: string | null; usedNames?: UsedNames[] };
 export type StateRead = { aggregates: StateKey[] };
 export type StateShown = State | PastState;
 export type StreamTicket = { ticket: string; expiresAt: Time };
@@ -258,6 +258,7 @@ export type Time = string;
 export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
     }> };
 export type UnbanRequest = { reason?: BanReason };
+export type UsedNames = Array<{ path: string; names: string }>;
 export type VectorClock = { [key: string]: Count };
 export type Violation = { rule: string; path: string; detail: string };
 export type ViolationPage = { items: EventViolation[]; next: string | null };

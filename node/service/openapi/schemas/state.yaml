@@ -148,6 +148,21 @@ StateList:
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/State"}}
     next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
+    usedNames:
+      type: array
+      description: Present with `usedNames=true`. Has one element for each element of `items`, in the same order.
+      items: {$ref: "#/components/schemas/UsedNames"}
+UsedNames:
+  type: array
+  description: >-
+    The used `once` names of an aggregate, as `GET /state/{type}` returns them. An event with this list makes the names
+    used in its own aggregate, without changing a value. Such an event cannot have `once`.
+  items:
+    type: object
+    required: [path, names]
+    properties:
+      path: {type: string, description: "The JSON Pointer of a counter, or an empty string for the names of changes."}
+      names: {type: string, description: "Opaque text. The node stores hashes of the names, not the names themselves."}
 StateKey:
   type: object
   additionalProperties: false

@@ -1,0 +1,32 @@
+/* Collects what an import may have misread in one column: cells that a guess has rewritten, and keys that almost match
+ * a declared field. It compares input with output, so it covers every notation that the parser accepts. */
+#ifndef GS_NODE_CLI_IMPORT_WARNINGS_H
+#define GS_NODE_CLI_IMPORT_WARNINGS_H
+
+#include "node/sheet/column.h"
+
+#include <globalstate/schema.h>
+
+/* Zero-initialize. */
+struct gs_import_warnings {
+    uint64_t rewritten;       /* cells */
+    struct gs_buffer example; /* describes the first of them */
+    struct gs_buffer keys;    /* the warnings about keys, each followed by a NUL */
+    struct gs_buffer missed;  /* one byte for each field of the schema: 1 if a key has almost matched it */
+    bool has_checked_path;
+};
+
+/* True if two names differ at most in case and in spaces, underscores and hyphens: "Max Level" and "maxLevel". */
+bool gs_import_is_alike(struct gs_slice a, struct gs_slice b);
+
+/* `json` is what the cell is imported as. */
+void gs_import_warnings_see_value(struct gs_import_warnings *warnings, const struct gs_sheet_column *column,
+                                  const struct gs_sheet_cell *cell, struct gs_slice json, uint64_t line);
+/* Compares the column's pointer, and the keys of `json` at any depth, with the schema, which may be NULL. */
+void gs_import_warnings_see_keys(struct gs_import_warnings *warnings, const struct gs_schema *schema,
+                                 struct gs_slice pointer, struct gs_slice json);
+/* Prints the warnings to stderr. */
+void gs_import_warnings_print(const struct gs_import_warnings *warnings, const char *column);
+void gs_import_warnings_close(struct gs_import_warnings *warnings);
+
+#endif
