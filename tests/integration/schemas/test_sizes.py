@@ -50,6 +50,13 @@ class OneRegion(unittest.TestCase):
         self.expect("maxLength", op("append", "/f", value=LONG), op("append", "/f", value="a"))
         self.expect("maxLength", op("append", "/f", value=LONG), op("delete", "/f", index=0))
 
+    def test_update_of_a_log_entry(self):
+        self.declare("log", maxLength=3)
+        self.expect(None, op("append", "/f", value="a"))
+        entry, = self.node.call("GET", f"/state/{self.type}/a/entries?path=/f").json["entries"]
+        for rule, value in (("maxLength", "four"), ("maxLength", ["a"]), (None, "two")):
+            self.expect(rule, op("update", "/f", id=entry["id"], value=value))
+
     def test_nested_maps(self):
         for pattern, path in (("/f", "/f"), ("/g/*", "/g/ada")):
             self.declare("map", pattern, maxBytes=len('{"a":{"b":"12345"}}'))
