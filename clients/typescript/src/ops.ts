@@ -54,13 +54,11 @@ export const op = {
     /** Appends to a log. `keep` limits the log to its last entries. */
     append: (path: string, value: unknown, options: { keep?: number } = {}): Op =>
         ({ op: "append", path, value, ...options }),
-    /** Deletes entries of a list or log. */
-    delete: (path: string, options: { index?: number; count?: number } = {}): Op =>
+    /** Deletes entries of a list or log. With `id`, the write fails if that entry does not exist. */
+    delete: (path: string, options: { index?: number; count?: number; id?: string } = {}): Op =>
         ({ op: "delete", path, ...options }),
     /** Replaces the value of a log entry. The write fails if the entry does not exist. */
-    updateEntry: (path: string, id: string, value: unknown): Op => ({ op: "update", path, id, value }),
-    /** Deletes an entry of a log or list. The write fails if the entry does not exist. */
-    deleteEntry: (path: string, id: string): Op => ({ op: "delete", path, id }),
+    update: (path: string, id: string, value: unknown): Op => ({ op: "update", path, id, value }),
     enable: (path: string): Op => ({ op: "enable", path }),
     disable: (path: string): Op => ({ op: "disable", path }),
 };
