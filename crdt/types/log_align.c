@@ -8,7 +8,7 @@
 #include <string.h>
 
 enum {
-    CELLS_MAX = 1 << 22, /* of the table in match_most */
+    CELLS_MAX = 1 << 20, /* of the table in match_most */
     CANDIDATES_MAX = 64  /* entries that an edited value is compared with */
 };
 
