@@ -66,6 +66,7 @@ function frontend(text,    rules) {
     text = replace(text, "\"Retry-After, X-Request-Id\"", "\"Retry-After, X-Request-Id, Shard\"")
     text = replace(text, "nbsrv(serving)", "var(txn.serving),nbsrv")
     text = replace(text, "use_backend stream ", "use_backend stream_%[var(txn.shard)] ")
+    text = replace(text, "use_backend replays ", "use_backend replays_%[var(txn.shard)] ")
     text = replace(text, "use_backend waits ", "use_backend waits_%[var(txn.shard)] ")
     text = replace(text, "default_backend node", "use_backend %[var(txn.backend)]\n    default_backend anywhere")
     # Varnish fetches through the router, so its own requests must not return to it.

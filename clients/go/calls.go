@@ -59,9 +59,9 @@ func (c *Client) Delete(ctx context.Context, aggregateType, id string, options .
 	return err
 }
 
-// Write writes one event.
+// Write writes one event. With NewID, the event can create aggregates.
 func (c *Client) Write(ctx context.Context, event NewEvent, options ...Option) (*Event, error) {
-	r, err := newRequest("POST", "/events", event, options)
+	r, err := newRequest("POST", "/events", toSent(event)[0], options)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (c *Client) Write(ctx context.Context, event NewEvent, options ...Option) (
 func (c *Client) WriteBatch(
 	ctx context.Context, events []NewEvent, atomic bool, options ...Option,
 ) ([]BatchResult, error) {
-	body := map[string]any{"events": events, "atomic": atomic}
+	body := map[string]any{"events": toSent(events...), "atomic": atomic}
 	result, err := decoded[struct{ Events []BatchResult }](c.Do(ctx, "POST", "/events", body, options...))
 	if err != nil {
 		return nil, err

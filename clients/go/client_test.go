@@ -93,6 +93,7 @@ func TestRepeatableWrites(t *testing.T) {
 		{"PATCH", "/state/a/b", Patch{Ops: []op.Op{op.Add("/a", 1), op.Increment("/n", 1)}}, false},
 		{"PATCH", "/state/a/b", Patch{Ops: []op.Op{op.Set("/n", 1)}}, false},
 		{"PATCH", "/state/a/b", Patch{Ops: []op.Op{op.Append("/log", 1)}}, false},
+		{"POST", "/events", toSent(NewEvent{Changes: []NewChange{{ID: NewID("")}}})[0], false},
 		{"POST", "/events", NewEvent{Changes: []NewChange{{Ops: []op.Op{op.Enable("/a")}}}}, true},
 		{"POST", "/events", JSON(`{"events":[{"changes":[{"ops":[{"op":"increment"}]}]}]}`), false},
 		{"POST", "/state/a", JSON(`{"once":"a field of the new state"}`), false},

@@ -118,6 +118,15 @@ func TestBadRequests(t *testing.T) {
 	})
 }
 
+func TestNewIDs(t *testing.T) {
+	onNode(t, func(t *testing.T, client *Client, kind string) {
+		changes := []NewChange{{Type: kind, ID: "ada"}, {Type: kind, ID: NewID("")}}
+		event := must(client.Write(background, NewEvent{EventType: "craft", Changes: changes}))
+		drops := must(client.WriteBatch(background, []NewEvent{{EventType: "drop", Type: kind, ID: NewID("a-")}}, true))
+		equal(t, []int{len(event.Changes[0].ID), len(event.Changes[1].ID), len(drops[0].ID)}, []int{3, 32, 34})
+	})
+}
+
 func TestEvents(t *testing.T) {
 	onNode(t, func(t *testing.T, client *Client, kind string) {
 		pay := func(id string, by int64) NewChange { return NewChange{kind, id, []op.Op{op.Increment("/n", by)}, nil} }

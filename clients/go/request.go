@@ -146,8 +146,9 @@ func (r *request) isRepeatable() bool {
 }
 
 type writeBody struct {
-	Once string
-	Ops  []struct {
+	Once   string
+	Prefix *string
+	Ops    []struct {
 		Op, Once string
 		Value    any
 	}
@@ -155,6 +156,9 @@ type writeBody struct {
 }
 
 func (b writeBody) isRepeatable() bool {
+	if b.Prefix != nil { // Each region would create an aggregate of its own.
+		return false
+	}
 	if b.Once != "" {
 		return true
 	}

@@ -64,16 +64,21 @@ func (c *Client) shardForRequest(r *request, key string) (*Client, error) {
 }
 
 type idsOfBody struct {
-	AggregateID, ID             string
+	AggregateID, ID, Prefix     string
 	Changes, Events, Aggregates []idsOfBody
 }
 
-// first returns "", which belongs to shard 0, if the body has no id.
+// first returns "", which belongs to shard 0, if the body has neither an id nor a prefix with "::".
 func (b idsOfBody) first() string {
 	for _, parts := range [...][]idsOfBody{b.Changes, b.Events, b.Aggregates} {
-		if len(parts) > 0 {
-			return parts[0].first()
+		for _, part := range parts {
+			if id := part.first(); id != "" {
+				return id
+			}
 		}
+	}
+	if strings.Contains(b.Prefix, "::") {
+		return b.Prefix
 	}
 	if b.AggregateID != "" {
 		return b.AggregateID

@@ -18,11 +18,13 @@ func TestRoutesNameTheirShard(t *testing.T) {
 	client, id := echoShard(t, 64), "realm7::ada"
 	equal(t, []int{client.ShardCount(), client.ShardOf(id), client.ShardOf("123456789")},
 		[]int{64, client.ShardOf("realm7"), 0x26})
+	craft := NewEvent{Changes: []NewChange{{ID: NewID("a")}, {ID: NewID("realm7::")}}}
 	batch := map[string][]NewEvent{"events": {{Changes: []NewChange{{ID: id}}}}}
 	for _, response := range []*Response{
 		must(client.Do(background, "GET", "/events/player/realm7%3A%3Aada", nil)),
 		must(client.Do(background, "GET", "/public/player/"+id, nil)),
 		must(client.Do(background, "POST", "/state/player/"+id+"/erase", nil)),
+		must(client.Do(background, "POST", "/events", toSent(craft)[0])),
 		must(client.Do(background, "POST", "/events?x=1", batch)),
 		must(client.Do(background, "POST", "/state/player?prefix=realm7%3A%3A", nil)),
 		must(client.Shard(0).Shard(client.ShardOf(id)).Do(background, "GET", "/state/player", nil)),

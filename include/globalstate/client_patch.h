@@ -41,7 +41,7 @@ void gs_patch_free(struct gs_patch *patch);
  * argument was invalid: a NULL path, a number that is not finite, or malformed JSON. */
 const char *gs_patch_json(struct gs_patch *patch);
 
-/* Adds a member beside `ops`, such as "once", "eventType", "data", "expectedVersion" or "aggregateId". */
+/* Adds a member beside `ops`, such as "once", "eventType", "data", "expectedVersion", "aggregateId" or "prefix". */
 void gs_patch_member(struct gs_patch *patch, const char *name, struct gs_operand value);
 /* Adds an optional member to the last operation, such as "force" for an unset. */
 void gs_patch_option(struct gs_patch *patch, const char *name, struct gs_operand value);

@@ -7,12 +7,12 @@
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/index/indexes.h"
 #include "node/core/jobs/jobs.h"
-#include "node/core/log/away.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -29,17 +29,24 @@
 enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store gets its commit */ };
 
 static int begin_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    gs_write_begin(core, command);
+    if (gs_write_is_retry(core, command)) {
+        return gs_write_command(core, command, update);
+    }
+    if (command->request.write.only_replays) {
+        command->error = gs_import_is_pending(core, command) ? GS_EUNCERTAIN : GS_ENOTFOUND;
+        return gs_update_answer(update, command);
+    }
     if (gs_catch_up_admit(core, command) != 0) {
         command->error = GS_EBUSY;
         return gs_update_answer(update, command);
     }
-    gs_write_begin(core, command);
     gs_new_id_choose(core, command);
     if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
         return gs_volatile_command(core, command, update);
     }
     if (core->mode.store_away) {
-        return gs_away_answer(command, update);
+        return gs_write_command(core, command, update); /* which rejects it, without a wait in the backlog */
     }
     if (core->backlog.count >= GS_CORE_COMMANDS_MAX || gs_idempotency_is_full(core, command)) {
         command->error = GS_EOVERLOADED;
@@ -139,7 +146,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (command->kind != GS_COMMAND_WRITE) {
         return gs_commands_run(core, command, update);
     }
-    return core->mode.store_away ? gs_away_answer(command, update) : gs_write_command(core, command, update);
+    return gs_write_command(core, command, update);
 }
 
 /* Commands first, so that none of them waits behind what others have written. */

@@ -75,5 +75,7 @@ void gs_command_free(struct gs_command *command) {
 }
 
 int gs_command_abandon_error(const struct gs_command *command, int cause) {
-    return command->kind == GS_COMMAND_WRITE && command->progress.write.next > 0 ? GS_EUNCERTAIN : cause;
+    return command->kind == GS_COMMAND_WRITE && (command->progress.write.next > 0 || command->progress.write.is_retry)
+               ? GS_EUNCERTAIN
+               : cause;
 }

@@ -47,6 +47,7 @@ struct gs_route {
     bool may_lack_it; /* without a body the handler gets an empty object */
     enum gs_pattern_policy patterns;
     bool needs_current_state;   /* it is not served while the node catches up (access/readiness.h) */
+    bool takes_key;             /* it has the parameter Idempotency-Key */
     const char *const *filters; /* `x-filter`: JSON Pointers with "*" for any element; ends with NULL, or is NULL */
     const struct gs_query_parameter *parameters;
     size_t parameter_count;

@@ -8,6 +8,7 @@
 #include "node/service/access/patterns.h"
 #include "node/service/access/player.h"
 #include "node/service/access/readiness.h"
+#include "node/service/access/retry.h"
 #include "node/service/access/role.h"
 #include "node/service/access/shard_guard.h"
 #include "node/service/history/erasure.h"
@@ -129,6 +130,10 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
 static int guard_and_handle(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     int error = gs_shard_guard(request, fault);
     error = error != 0 ? error : gs_route_check_erased(request, fault);
+    if (error == GS_EERASED && gs_retry_is_possible(request)) { /* it is rejected after the lookup of its key */
+        *fault = (struct gs_fault){0};
+        error = 0;
+    }
     if (error == 0 && (request->route->scopes & WRITES) != 0) {
         error = gs_readiness_check_write(request, fault);
     }

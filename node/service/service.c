@@ -7,6 +7,7 @@
 #include "node/service/access/audit_reason.h"
 #include "node/service/access/handshake.h"
 #include "node/service/access/provider.h"
+#include "node/service/access/retry.h"
 #include "node/service/context.h"
 #include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
@@ -200,6 +201,7 @@ static void finish(struct gs_request *request, int error) {
     if (error != 0 && request->response.streamed) {
         request->fault = (struct gs_fault){0};
     } else if (error != 0) {
+        gs_retry_correct_fault(request);
         gs_fault_respond(request, &request->fault, &request->response);
         gs_router_write_allow(request);
     }

@@ -154,6 +154,8 @@ static class Cases
             var patch = new Patch(Op.Increment("/n", 2));
             await gs.PostEventsAsync(Json.Map().With("eventType", "trade")
                 .With("changes", Json.List(patch.For(type, "a"), patch.For(type, "b"))));
+            await gs.PostEventsAsync(patch.ForNew(type + "-new", "a-").With("eventType", "drop"));
+            Equal(34, (await gs.ListStatesAsync(type + "-new")).Items.Single().Id.Length);
             StatePage first = await gs.ListStatesAsync(type, new CallOptions().Query("limit", 1));
             StatePage rest = await gs.ListStatesAsync(type, new CallOptions().Query("cursor", first.Next));
             Equal($"a b {made.Id}", string.Join(" ", first.Items.Concat(rest.Items).Select(state => state.Id)));
@@ -296,6 +298,9 @@ static class Cases
                 await Throws<ArgumentException>(() => { gs.AddCausalToken(token); return null; });
             Equal(null, gs.CausalToken);
             Equal("shard_required", (await Fails<ProblemException>(() => gs.ListStatesAsync("member"))).Code);
+            var gem = new Patch(Op.Enable("/cut"));
+            await gs.PostEventsAsync(Json.Map().With("eventType", "craft")
+                .With("changes", Json.List(gem.ForNew("gem"), gem.ForNew("gem", "realm7::"))));
             gs.Shard(gs.ShardOf("realm7")).Dispose();
             await gs.PatchStateAsync("member", "realm7::ada", Op.Add("/tags", "a"));
             gs.ClearCausalTokens();

@@ -77,6 +77,7 @@ class Sharded(unittest.TestCase):
                     ("GET", "/state/player/realm7::ada/entries"), ("GET", "/events/player/realm7?limit=1"),
                     ("GET", "/public/player/realm7"), ("POST", "/state/player?a=b&prefix=realm7%3A%3A", "{}"),
                     ("POST", "/events", '{"data":{"aggregateId":"other"},"changes":[%s]}' % change),
+                    ("POST", "/events", '{"changes":[{"prefix":"a"},{"prefix":"realm7::"}]}'),
                     ("POST", "/events?a=b", '{"events":[{"changes":[%s]}]}' % change),
                     ("POST", "/state/read", '{"aggregates":[{"type":"player","id":"realm7::ada"}]}')]
         self.assertEqual([client.send(*request)[0] for request in requests], [0] * len(requests))
@@ -143,10 +144,10 @@ class Mocked(unittest.TestCase):
             near, far = Region(self, LOST), Region(self)
             Client(self, near, far).send("POST", "/events", json.dumps(body))
             self.assertEqual(len(far.heard), 1, body)
-            unsafe = json.dumps(body).replace("once", "twice")
-            near, far = Region(self, LOST), Region(self)
-            Client(self, near, far).send("POST", "/events", unsafe)
-            self.assertEqual(len(far.heard), 0, body)
+            for old, new in (("once", "twice"), ("aggregateId", "prefix")):
+                near, far = Region(self, LOST), Region(self)
+                Client(self, near, far).send("POST", "/events", json.dumps(body).replace(old, new))
+                self.assertEqual(len(far.heard), 0, body)
 
     def test_named_change_is_repeatable(self):
         named = {**json.loads(INCREMENT), "once": "daily-1"}

@@ -26,9 +26,10 @@ class Node(http.server.BaseHTTPRequestHandler):
 
     def respond(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        name, health = self.path.split("/")[-1], self.server.health
+        target, health = self.path.split("/")[-1], self.server.health
+        name = target.split("?")[0]
         if self.command == "PATCH":
-            self.server.writes.append(name)
+            self.server.writes.append(target)
         if name == "hold":
             self.server.may_respond.wait()
         if name == "reset":
@@ -40,7 +41,8 @@ class Node(http.server.BaseHTTPRequestHandler):
         body = health if name == "ready" else {"for": self.headers.get_all("X-Forwarded-For"),
                                                "proto": self.headers["X-Forwarded-Proto"]}
         text, status = json.dumps(body, separators=(",", ":")), 200 if body.get("status", "ok") == "ok" else 503
-        self.wfile.write(f"HTTP/1.1 {status} X\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
+        replayed = "Idempotency-Replayed: true\r\n" if name == "known" else ""
+        self.wfile.write(f"HTTP/1.1 {status} X\r\n{replayed}Content-Length: {len(text)}\r\n\r\n{text}".encode())
 
     do_GET = do_PATCH = respond
 
@@ -73,10 +75,10 @@ class Cases:
         response = connection.getresponse()
         return response.status, json.load(response)
 
-    def write(self, name, connection=None):
+    def write(self, name, connection=None, **headers):
         connection = connection or self.connect()
         with contextlib.suppress(ConnectionError):
-            connection.request("PATCH", "/state/player/" + name, "{}")
+            connection.request("PATCH", "/state/player/" + name, "{}", headers)
             response = connection.getresponse()
             return response.status, json.load(response).get("code")
 
@@ -128,6 +130,22 @@ class Cases:
             self.assertEqual(self.proxy.call("GET", "/health").status, 200)
             self.node.may_respond.set()
             self.assertEqual((held.result(PATIENCE), self.node.writes), ((200, None), ["hold"]))
+
+    def test_a_node_that_is_not_ready_replays_writes(self):
+        for has_standby in (False, True):
+            self.start(has_standby)
+            self.set_health({"status": "draining", "problems": [{"code": "draining"}]})
+            connection, key = self.connect(), {"Idempotency-Key": "k"}
+            for name in ("new", "close", "reset", "hold"):
+                self.assertEqual(self.write("known?fields=a", connection, **key), (200, None))
+                self.assertEqual(self.write(name, connection, **key), NOT_APPLIED, name)
+                self.assertEqual(self.node.writes[-2:], ["known?replayOnly=true&fields=a", name + "?replayOnly=true"])
+                connection.close()
+            self.assertEqual(self.get("/subscriptions/mail/done")[0], 200)
+            self.assertEqual(self.write("known", connection, **key), (200, None))
+            self.node.shutdown()
+            self.node.socket.close()
+            self.assertEqual(self.write("known", connection, **key), NOT_APPLIED)
 
     def test_a_stopping_proxy_forwards_its_last_requests(self):
         self.start()

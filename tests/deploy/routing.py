@@ -134,6 +134,8 @@ class Rules(unittest.TestCase):
         large = {"ops": [{"value": "x" * 100}] * 2000}
         for body in (first, {**first, **large}, {"data": decoy, "changes": [first, second], **large},
                      {"events": [first, second]}, {"events": [{"data": decoy, "changes": [first, second]}]},
+                     {"data": decoy, "changes": [{"prefix": "a"}, first]},
+                     {"changes": [{"prefix": "a"}, {"prefix": self.ids[5] + "::b::"}]},
                      {"events": [{}, {"aggregateId": self.ids[5]}, second, large]}):
             for indent in (None, "\t"):
                 self.expect(5, "POST", "/events", json.dumps(body, indent=indent).replace("\n", "\r\n").encode())

@@ -110,6 +110,8 @@ process_tests = [
   ['checkpoint_rows', files('storage/test_checkpoint_rows.py'), [], 300],
   ['repair', files('storage/test_repair.py'), [], 600],
   ['keep', files('storage/test_keep.py'), [], 120],
+  ['retries', files('api/test_retries.py'), [], 240],
+  ['new_ids', files('api/test_new_ids.py'), [], 240],
   ['late_retries', files('api/test_late_retries.py'), [], 120],
   ['truncation', files('history/test_truncation.py'), [], 120],
   ['store_commands', files('cli/test_store_commands.py'), [], 120],

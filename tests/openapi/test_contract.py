@@ -496,6 +496,14 @@ class Everything(unittest.TestCase):
                 self.contract.schema.check({"$ref": "#/components/schemas/Op"}, op)
                 self.assertEqual(self.call(method, path, {**body, "ops": [op]}).json["code"], "region_too_old")
 
+    def test_5_rollback_retry_after_an_erasure(self):
+        path = "/state/player/rolled-back-and-erased"
+        rollback = "POST", path + "/rollback", {"toVersion": 0}, {"Idempotency-Key": path}
+        self.call("PUT", path, {"name": "Ada"})
+        self.assertEqual(self.call(*rollback).status, 201)
+        self.call("POST", path + "/erase", {"reason": "test"})
+        self.assertEqual(self.call(*rollback).status, 204)
+
     def test_5_rollback(self):
         id, key = self.new_id(), {"Idempotency-Key": self.new_id()}
         path = f"/state/player/{id}/rollback"

@@ -20,7 +20,7 @@ ALLOWED = {
     "getState": ({"fields", "outline"}, "", None),
     "getEntries": (ENTRIES, "?path=/friends", None),
     "readStates": ({"fields", "outline"}, "", {"aggregates": [{"type": "player", "id": "ada"}]}),
-    "patchState": ({"fields"}, "", {"ops": [op("set", "/name", value="Ada")]}),
+    "patchState": ({"fields", "replayOnly"}, "", {"ops": [op("set", "/name", value="Ada")]}),
     "postStreamTicket": (set(), "", None),
 }
 

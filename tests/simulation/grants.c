@@ -65,15 +65,15 @@ static void fill_change(struct gs_write_change *change, const char *ops, struct 
     change->ops = parsed;
 }
 
-static void ask_for_id(struct sim_world *world, struct gs_command *command, struct gs_write *write,
-                       struct gs_write_change *change) {
+static void ask_for_id(struct sim_world *world, struct gs_command *command, struct gs_write_change *change) {
     struct gs_new_id *new_id = gs_arena_alloc(&command->arena, sizeof *new_id);
     const uint64_t random[2] = {sim_random(&world->rng), sim_random(&world->rng)};
-    *new_id = (struct gs_new_id){.digits = gs_arena_alloc(&command->arena, GS_NEW_ID_DIGITS),
-                                 .idempotency = &write->idempotency};
-    memset(new_id->digits, '0', GS_NEW_ID_DIGITS);
+    char *digits = gs_arena_alloc(&command->arena, GS_NEW_ID_DIGITS);
+    *new_id = (struct gs_new_id){0};
+    memset(digits, '0', GS_NEW_ID_DIGITS);
     memcpy(new_id->random, random, sizeof new_id->random);
-    change->aggregate_id = gs_slice_make(new_id->digits, GS_NEW_ID_DIGITS);
+    change->aggregate_id = gs_slice_make(digits, GS_NEW_ID_DIGITS);
+    change->has_new_id = true;
     command->request.write.new_id = new_id;
 }
 
@@ -92,7 +92,7 @@ static const struct call *send(struct sim_world *world, uint32_t node, struct pl
                                .changes = change};
     fill_change(change, ops, &command->arena);
     if (player->id[0] == '\0') {
-        ask_for_id(world, command, write, change);
+        ask_for_id(world, command, change);
     } else {
         change->aggregate_id = sim_copy_text(&command->arena, player->id);
     }
@@ -142,7 +142,7 @@ bool sim_grants_answered(struct sim_world *world, const struct gs_command *comma
     call->error = result != NULL ? result->error : command->error;
     snprintf(call->detail, sizeof call->detail, "%s", result != NULL ? result->problem.detail : "");
     if (call->error == 0 && command->request.write.new_id != NULL) {
-        memcpy(call->player->id, command->request.write.new_id->digits, GS_NEW_ID_DIGITS);
+        memcpy(call->player->id, command->request.write.writes[0].changes[0].aggregate_id.bytes, GS_NEW_ID_DIGITS);
     }
     sim_tell(world, call->node, "answers for player '%s': %s %s", call->player->id, gs_error_name(call->error),
              call->detail);

@@ -27,6 +27,11 @@ def change(aggregate: str, *ops: Json, **members: Any) -> Json:
     return {"aggregateType": kind, "aggregateId": name, **patch(*ops, **members)}
 
 
+def creation(kind: str, prefix: str, *ops: Json, **members: Any) -> Json:
+    """A change of a new aggregate, whose id the node chooses."""
+    return {"aggregateType": kind, "prefix": prefix, **patch(*ops, **members)}
+
+
 def event(aggregate: str, *ops: Json, **members: Any) -> Json:
     """An event that changes one aggregate."""
     return change(aggregate, *ops, **{"eventType": "test.event", **members})

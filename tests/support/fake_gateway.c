@@ -3,6 +3,7 @@
 #include "tests/support/fake_quarantine.h"
 
 #include "node/core/home/home.h"
+#include "node/core/write/write.h"
 #include "node/insight/feed.h"
 #include "node/model/erasure.h"
 #include "node/runtime/gateway/bans.h"
@@ -256,6 +257,7 @@ static int command_fault(struct gs_gateway *gateway, const struct gs_command *co
 
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_lock(&gateway->lock);
+    command->error = 0; /* as gs_gateway_submit does, because a command may be submitted again */
     int error = command_fault(gateway, command);
     if (command->kind == GS_COMMAND_HOME) { /* the other regions never agree to homes here, and would bar every move */
         command->request.home.move_to.length = 0;
@@ -264,6 +266,9 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     if (command->kind == GS_COMMAND_WRITE && command->request.write.count == 1 &&
         gs_slice_is(command->request.write.writes[0].event_type, GS_ERASE_EVENT_TYPE)) {
         gateway->trust.count = 1; /* the other regions never declare a feature level, and would prevent every erasure */
+    }
+    if (error == GS_ENOTSTORED && command->kind == GS_COMMAND_WRITE && gs_write_allocate_results(command) != 0) {
+        abort(); /* the core returns this error only with the results */
     }
     if (error != 0) {
         command->error = error;
@@ -380,6 +385,10 @@ bool gs_gateway_is_overloaded(struct gs_gateway *gateway) {
 void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
     (void)gateway;
     (void)since_ms;
+}
+
+bool gs_gateway_is_recovering(const struct gs_gateway *gateway) {
+    return gateway->is_catching_up;
 }
 
 uint64_t gs_gateway_catching_up_since(const struct gs_gateway *gateway) {

@@ -64,6 +64,40 @@ static void test_everybody_is_told(void **state) {
     assert_shows(fixture, "a", "{'n':4}");
 }
 
+static struct gs_command *write_keyed(struct core_fixture *fixture, const char *id, int *answered) {
+    *answered = 0;
+    struct gs_command *command = core_write_new(1, answered);
+    core_write_set(command, 0, id, ONE_MORE)->idempotency =
+        (struct gs_idempotency){.present = true, .key = {(uint8_t)id[0]}};
+    core_ask(fixture, command);
+    return command;
+}
+
+static void test_a_retry_is_never_reported_as_not_applied(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = write_keyed(fixture, "a", &answered);
+    core_settle(fixture);
+    expect_answer(command, &answered, 0);
+    command = write_keyed(fixture, "b", &answered);
+    step(fixture, GS_CORE_STORE_AWAY);
+    expect_answer(command, &answered, GS_EUNCERTAIN);
+    expect_answer(write_keyed(fixture, "a", &answered), &answered, 0);
+    expect_answer(write_keyed(fixture, "b", &answered), &answered, GS_EUNCERTAIN);
+    expect_answer(write_keyed(fixture, "c", &answered), &answered, GS_ESTORE);
+    step(fixture, GS_CORE_STORE_BACK);
+    core_settle(fixture);
+
+    for (uint32_t i = 0; i < 2; i++) {
+        core_link(fixture, i, NULL, 0);
+        core_tell_time(fixture, i, fixture->now_ms - 180000);
+    }
+    expect_answer(write_keyed(fixture, "c", &answered), &answered, GS_ECLOCK);
+    expect_answer(write_keyed(fixture, "b", &answered), &answered, 0);
+    assert_shows(fixture, "a", "{'n':1}");
+    assert_shows(fixture, "b", "{'n':1}");
+}
+
 static struct gs_command *read_one(struct core_fixture *fixture, const char *id, int *answered) {
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
     static struct gs_read_key key;
@@ -112,7 +146,7 @@ static void test_same_key_again(void **state) {
     core_ask(fixture, commands[2]);
     assert_true(commands[2]->result.write.items[0].replayed);
     expect_answer(commands[0], &answered[0], GS_EUNCERTAIN);
-    expect_answer(commands[1], &answered[1], GS_ESTORE);
+    expect_answer(commands[1], &answered[1], GS_EUNCERTAIN);
     expect_answer(commands[2], &answered[2], 0);
     assert_shows(fixture, "a", "{'n':1}");
 }
@@ -196,6 +230,7 @@ static void test_no_polling_during_an_outage(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_retry_is_never_reported_as_not_applied, open_core, close_core),
         cmocka_unit_test_setup_teardown(test_everybody_is_told, open_core, close_core),
         cmocka_unit_test_setup_teardown(test_no_polling_during_an_outage, open_core, close_core),
         cmocka_unit_test_setup_teardown(test_reads_go_on, open_core, close_core),

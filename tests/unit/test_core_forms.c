@@ -48,6 +48,39 @@ static void test_a_form_waits_for_every_member(void **state) {
     assert_true(gs_forms_may_write(fixture->core, 2)); /* the log says so */
 }
 
+static int create_aggregates(struct core_fixture *fixture, uint8_t count) {
+    char ids[2][GS_NEW_ID_DIGITS] = {0};
+    struct gs_write_change changes[2];
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    struct gs_write *write = core_write_set(command, 0, "a", "[{'op':'increment','path':'/n','by':1}]");
+    for (uint32_t i = 0; i < count; i++) {
+        changes[i] = write->changes[0];
+        changes[i].aggregate_id = gs_slice_make(ids[i], sizeof ids[i]);
+        changes[i].has_new_id = true;
+    }
+    write->changes = changes;
+    write->change_count = count;
+    command->request.write.new_id = &(struct gs_new_id){.random = {count}};
+    core_ask(fixture, command);
+    core_settle(fixture);
+    assert_int_equal(answered, 1);
+    int error = command->result.write.items[0].error;
+    gs_command_free(command);
+    return error;
+}
+
+static void test_several_new_ids_wait_for_every_member(void **state) {
+    struct core_fixture *fixture = *state;
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, i == 0 ? GS_FORM_ACCESS : GS_FORM_NEW_IDS);
+    }
+    assert_int_equal(create_aggregates(fixture, 1), 0);
+    assert_int_equal(create_aggregates(fixture, 2), GS_EOLDREGION);
+    core_declare(fixture, 0, GS_FORM_NEW_IDS);
+    assert_int_equal(create_aggregates(fixture, 2), 0);
+}
+
 static void test_a_member_that_went_back_counts_as_old(void **state) {
     struct core_fixture *fixture = *state;
     for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
@@ -395,6 +428,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_new_cluster_declares_itself_without_a_write, open_fixture,
                                         close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_declares_itself, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_several_new_ids_wait_for_every_member, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_node_says_where_it_is, open_fixture, close_fixture),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,8 +19,12 @@ static bool is_harmless(struct gs_json_part op) {
            (gs_json_is_text(name, "set") && value.at != NULL && strchr("\"tfn", *value.at) != NULL);
 }
 
-static bool are_harmless(struct gs_json_part ops) {
-    struct gs_json_items items = gs_json_items(ops);
+/* For a change with `prefix`, each region would create an aggregate of its own. */
+static bool is_harmless_change(struct gs_json_part change) {
+    if (gs_json_at(change, "/prefix").at != NULL) {
+        return false;
+    }
+    struct gs_json_items items = gs_json_items(gs_json_at(change, "/ops"));
     while (gs_json_next(&items)) {
         if (!is_harmless(items.value)) {
             return false;
@@ -43,11 +47,11 @@ static bool are_all(struct gs_json_part list) {
         }
         struct gs_json_items changes = gs_json_items(gs_json_at(items.value, "/changes"));
         while (gs_json_next(&changes)) {
-            if (!are_harmless(gs_json_at(changes.value, "/ops"))) {
+            if (!is_harmless_change(changes.value)) {
                 return false;
             }
         }
-        if (!are_harmless(gs_json_at(items.value, "/ops"))) {
+        if (!is_harmless_change(items.value)) {
             return false;
         }
     }
@@ -56,6 +60,6 @@ static bool are_all(struct gs_json_part list) {
 
 bool gs_is_repeatable(const char *body) {
     struct gs_json_part event = gs_json_whole(body);
-    return has_name(event) || (are_harmless(gs_json_at(event, "/ops")) && are_all(gs_json_at(event, "/changes")) &&
+    return has_name(event) || (is_harmless_change(event) && are_all(gs_json_at(event, "/changes")) &&
                                are_all(gs_json_at(event, "/events")));
 }

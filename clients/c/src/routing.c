@@ -52,18 +52,27 @@ static void decode(const char *text, const char *ends, char ret_text[ID_MAX]) {
     ret_text[length] = '\0';
 }
 
-/* Finds the first id in an event, a batch or a read of several aggregates. `depth` limits the recursion. */
-static bool find_id(struct gs_json_part json, const char *pointer, int depth, struct gs_json_part *ret_id) {
+static bool read_text(struct gs_json_part json, char ret_text[ID_MAX]) {
+    char quoted[ID_MAX] = "";
+    if (json.at == NULL || *json.at != '"' || json.length >= sizeof quoted) {
+        return false;
+    }
+    memcpy(quoted, json.at, json.length);
+    return gs_json_find_text(quoted, "", ret_text, ID_MAX);
+}
+
+/* Finds the first id, or prefix with "::", in an event, a batch or a read of several aggregates. `depth` limits the
+ * recursion. */
+static bool find_id(struct gs_json_part json, const char *pointer, int depth, char id[ID_MAX]) {
     static const char *const lists[][2] = {
         {"/changes", "/aggregateId"}, {"/events", "/aggregateId"}, {"/aggregates", "/id"}};
-    struct gs_json_part id = gs_json_at(json, pointer);
-    if (id.at != NULL && *id.at == '"') {
-        *ret_id = id;
+    if (read_text(gs_json_at(json, pointer), id) ||
+        (read_text(gs_json_at(json, "/prefix"), id) && strstr(id, "::") != NULL)) {
         return true;
     }
     for (size_t i = 0; depth > 0 && i < sizeof lists / sizeof lists[0]; i++) {
         for (struct gs_json_items items = gs_json_items(gs_json_at(json, lists[i][0])); gs_json_next(&items);) {
-            if (find_id(items.value, lists[i][1], depth - 1, ret_id)) {
+            if (find_id(items.value, lists[i][1], depth - 1, id)) {
                 return true;
             }
         }
@@ -72,13 +81,8 @@ static bool find_id(struct gs_json_part json, const char *pointer, int depth, st
 }
 
 static int shard_of_body(const char *body, uint32_t count) {
-    struct gs_json_part found = {0};
-    char quoted[ID_MAX] = "", id[ID_MAX] = "";
-    if (body != NULL && find_id(gs_json_whole(body), "/aggregateId", 2, &found) && found.length < sizeof quoted) {
-        memcpy(quoted, found.at, found.length);
-        gs_json_find_text(quoted, "", id, sizeof id);
-    }
-    return (int)gs_route_id(id, count);
+    char id[ID_MAX] = "";
+    return body != NULL && find_id(gs_json_whole(body), "/aggregateId", 2, id) ? (int)gs_route_id(id, count) : 0;
 }
 
 /* Returns the value of a header of the request, or NULL. `name` includes the colon. */

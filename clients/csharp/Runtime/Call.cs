@@ -99,7 +99,7 @@ namespace GlobalState
         }
 
         private static bool IsRepeatableChange(Json change) =>
-            change["once"].Text != null || (change["ops"].Items.All(IsRepeatableOp) &&
+            change["once"].Text != null || (change["prefix"].IsNull && change["ops"].Items.All(IsRepeatableOp) &&
                 change["changes"].Items.All(IsRepeatableChange) && change["events"].Items.All(IsRepeatableChange));
 
         // A set of a number, array or map may become an increment or an insertion, depending on the field's type.

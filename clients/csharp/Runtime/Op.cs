@@ -158,5 +158,9 @@ namespace GlobalState
 
         /// <summary>Returns an event for PostEventsAsync, or an item for the member "changes" of an event.</summary>
         public Json For(string type, string id) => ToJson().With("aggregateType", type).With("aggregateId", id);
+
+        /// <summary>Like For, but for a new aggregate. The node chooses an id that begins with the prefix.</summary>
+        public Json ForNew(string type, string prefix = "") =>
+            ToJson().With("aggregateType", type).With("prefix", prefix);
     }
 }

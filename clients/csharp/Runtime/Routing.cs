@@ -89,8 +89,9 @@ namespace GlobalState
             return tokens;
         }
 
-        private static IEnumerable<string> IdsIn(Json body) =>
+        private IEnumerable<string> IdsIn(Json body) =>
             body["aggregates"].Items.Select(aggregate => aggregate["id"].Text).Prepend(body["aggregateId"].Text)
+                .Append(OfPrefix(body["prefix"].Text) != null ? body["prefix"].Text : null)
                 .Concat(body["changes"].Items.Concat(body["events"].Items).SelectMany(IdsIn));
 
         private int? OfPrefix(string prefix) =>

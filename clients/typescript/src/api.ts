@@ -167,6 +167,26 @@ export interface NewEventBatch<N extends Int = number> {
     atomic?: boolean;
 }
 
+/** Creates an aggregate. The node chooses its id, which begins with `prefix`; the prefix may be empty. */
+export interface CreatingChange<N extends Int = number> extends Omit<NewChange<N>, "aggregateId"> {
+    prefix: string;
+}
+
+/** An event that creates one aggregate. */
+export interface CreatingEvent<N extends Int = number> extends Omit<NewEvent<N>, "aggregateId" | "once"> {
+    prefix: string;
+}
+
+/** An event on several aggregates, some of which it may create. */
+export interface CreatingEventOverSeveral<N extends Int = number> extends Omit<NewEventOverSeveral<N>, "changes"> {
+    changes: (NewChange<N> | CreatingChange<N>)[];
+}
+
+/** A batch whose events may create aggregates. */
+export interface CreatingEventBatch<N extends Int = number> extends Omit<NewEventBatch<N>, "events"> {
+    events: (NewEvent<N> | CreatingEvent<N> | CreatingEventOverSeveral<N>)[];
+}
+
 export interface ProblemDocument {
     type: string;
     title: string;
@@ -184,6 +204,8 @@ export interface ProblemDocument {
     rights?: { [region: string]: number };
     home?: { region: string; heard?: string };
     storedIn?: number;
+    /** For `not_yet_stored`: the aggregates whose ids the node chose. */
+    created?: { aggregateType: string; aggregateId: string }[];
     violations?: { rule: string; path: string; detail: string }[];
     /** For `wrong_shard`: the shard that owns the aggregate, and the number of shards. */
     shard?: number;

@@ -1,4 +1,5 @@
 import type {
+    CreatingEvent, CreatingEventBatch, CreatingEventOverSeveral,
     Entries, EntriesWanted, Event, EventBatch, EventOverSeveral, Feed, Free, History, Int, NewEvent, NewEventBatch,
     NewEventOverSeveral, Op, Patch, State, StateList, Subscribe,
 } from "./api.js";
@@ -191,6 +192,9 @@ export class GlobalState {
     /** Writes an event of one aggregate, an event of several aggregates, or a batch. */
     postEvents(events: NewEvent<Int>, options?: WriteOptions): Promise<Event>;
     postEvents(events: NewEventOverSeveral<Int>, options?: WriteOptions): Promise<EventOverSeveral>;
+    postEvents(events: CreatingEvent<Int>, options?: WriteOptions): Promise<Event>;
+    postEvents(events: CreatingEventOverSeveral<Int>, options?: WriteOptions): Promise<EventOverSeveral>;
+    postEvents(events: CreatingEventBatch<Int>, options?: WriteOptions): Promise<EventBatch>;
     postEvents(events: NewEventBatch<Int>, options?: WriteOptions): Promise<EventBatch>;
     async postEvents(events: object, options: WriteOptions = {}): Promise<unknown> {
         return (await this.#invoke("postEvents", options, { body: events })).body;

@@ -20,5 +20,8 @@ function isHarmless(op: Op): boolean {
  * of POST /events. */
 export function isRepeatable(body: unknown): boolean {
     const { once, ops, changes, events } = body as { once?: string; ops?: Op[]; changes?: unknown[]; events?: unknown[] };
+    if ((body as { prefix?: string }).prefix !== undefined) {
+        return false; // each region would create an aggregate of its own
+    }
     return once !== undefined || (ops ?? []).every(isHarmless) && [...(changes ?? []), ...(events ?? [])].every(isRepeatable);
 }

@@ -105,11 +105,12 @@ export class Shards {
     }
 }
 
-/** Returns "", which belongs to shard 0, if the body has no id. */
+/** Returns "", which belongs to shard 0, if the body has neither an id nor a prefix with "::". */
 function firstId(body: unknown): string {
-    const { aggregateId, id, changes, events, aggregates } = (body ?? {}) as Record<string, unknown>;
+    const { aggregateId, id, prefix, changes, events, aggregates } = (body ?? {}) as Record<string, unknown>;
     const parts = changes ?? events ?? aggregates;
-    return Array.isArray(parts) ? firstId(parts[0]) : String(aggregateId ?? id ?? "");
+    return Array.isArray(parts) ? parts.map(firstId).find(Boolean) ?? ""
+        : String(aggregateId ?? id ?? (String(prefix).includes("::") ? prefix : ""));
 }
 
 function crc32(text: string): number {

@@ -1,7 +1,7 @@
 /* After a start, the node is not ready until it has stored what its reachable peers had when they connected.
  *
  * The first version vector of each peer is merged into a target. While core->mode.catching_up is set, the core rejects
- * the writes of clients, and the background tasks that decide on the basis of state write nothing. Replication runs in
+ * new writes of clients, and the background tasks that decide on the basis of state write nothing. Replication runs in
  * both directions, so regions that start together never wait for each other. No new message is involved.
  *
  * The node then imports the events that a fork resolution or a salvage took out of its log (forks/fork_import.h). They

@@ -40,7 +40,8 @@ enum gs_form {
     GS_FORM_SIZES = 19,         /* the field rule `maxBytes`, and `maxLength` for elements: crdt/schema/sizes.h */
     GS_FORM_ENTRIES = 20,       /* log entries that are updated, or restored under their ids: GS_PART_IDS */
     GS_FORM_IMPORTS = 21,       /* imported `once` names, and administrators' imports: node/model/import.h */
-    GS_FORM_NEWEST = GS_FORM_IMPORTS
+    GS_FORM_NEW_IDS = 22,       /* events with several IDs that the node chose: node/core/write/new_id.h */
+    GS_FORM_NEWEST = GS_FORM_NEW_IDS
 };
 
 struct gs_core;

@@ -2,6 +2,7 @@
 #include "node/base/table.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/write/new_id.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -226,9 +227,13 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
     struct gs_idempotency_entry entry = {
         .origin = *origin, .seq = event->seq, .clock = event->clock, .version_count = event->change_count};
     uint64_t answer = 0;
+    uint64_t packed[GS_EVENT_AGGREGATES_MAX];
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        packed[i] = gs_new_id_pack_version(event, i, versions[i]);
+    }
     gs_idempotency_name(&event->idempotency, entry.name);
     memcpy(entry.request, event->idempotency.request, sizeof entry.request);
-    return remember(core, &entry, names_answer(event, &answer) ? &answer : versions);
+    return remember(core, &entry, names_answer(event, &answer) ? &answer : packed);
 }
 
 int gs_idempotency_tick(struct gs_core *core, struct gs_update *update) {

@@ -8,7 +8,13 @@
  * these bits, which leaves at least 96, or 90 with 64 shards. The seed replaces the first 13 bytes of the request
  * hash in the write's idempotency record, so every region that has the record derives the same ID. The other 3 bytes
  * detect a key that is reused for another request. Volatile writes have no such record, so their seed is derived
- * from the key, if there is one. */
+ * from the key, if there is one.
+ *
+ * A search for one seed that suits k IDs would take (n * s)^k tries. Each further ID of an event therefore consists of
+ * 112 bits that the seed determines and a suffix of 16 bits, for which the node searches separately. A region that
+ * applies the event recognizes these IDs by the seed, and stores each suffix in the top bits of that change's version
+ * in its idempotency entry. A retry thus depends neither on the current members nor on the aggregates. A region without
+ * GS_FORM_NEW_IDS would not store the suffixes, so such an event needs that level. */
 #ifndef GS_NODE_CORE_WRITE_NEW_ID_H
 #define GS_NODE_CORE_WRITE_NEW_ID_H
 
@@ -16,8 +22,13 @@
 
 struct gs_core;
 
-/* Sets the ID of a write command if it has `new_id`. A later call changes the ID only if the command's idempotency key
- * has become known meanwhile. */
+/* Sets the IDs of a write command if it has `new_id`. A later call changes the IDs of a write only if its idempotency
+ * key has become known meanwhile. */
 void gs_new_id_choose(const struct gs_core *core, struct gs_command *command);
+
+/* What an idempotency entry stores for the change `index` of the event, which led to `version`. */
+uint64_t gs_new_id_pack_version(const struct gs_event *event, uint32_t index, uint64_t version);
+/* The version in such a value. */
+uint64_t gs_new_id_unpack_version(uint64_t packed);
 
 #endif

@@ -171,9 +171,6 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
                        "the key was already used for a different request");
         return fail_write(result, GS_EIDEMPOTENCY);
     }
-    if (gs_erasure_admit(core, write, &result->problem) != 0) {
-        return fail_write(result, GS_EERASED);
-    }
     result->replayed = true;
     gs_home_show_replayed(core, write, &known->origin, result);
     if (no_event) {
@@ -192,7 +189,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
         struct gs_report report = {.core = core, .arena = arena};
-        result->changes[i].version = known->versions[i];
+        result->changes[i].version = gs_new_id_unpack_version(known->versions[i]);
         result->changes[i].is_purged = cell == NULL;
         if (cell != NULL) {
             result->changes[i].vector = gs_report_context(&report, gs_aggregate_context(cell->aggregate));
@@ -398,7 +395,7 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
 }
 
 /* How many of the writes have a key that is known, and the first of them. */
-static uint32_t count_known(struct gs_core *core, const struct gs_command *command, uint32_t *ret_first) {
+static uint32_t count_known(const struct gs_core *core, const struct gs_command *command, uint32_t *ret_first) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         if (gs_idempotency_known(core, command, i) != NULL) {
@@ -494,7 +491,7 @@ static void pass_over_moves(const struct gs_core *core, struct gs_command *comma
 
 /* The command as a whole; what of it is carried out already may be stored. */
 static int refuse(struct gs_command *command, int error, struct gs_update *update) {
-    command->error = command->progress.write.next > 0 ? GS_EUNCERTAIN : error;
+    command->error = gs_command_abandon_error(command, error);
     return gs_update_answer(update, command);
 }
 
@@ -655,7 +652,8 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         if (delayed != 0 || *ret_waits) {
             return delayed;
         }
-        if (gs_volatile_concerns(core, &command->request.write.writes[i])) {
+        if (gs_volatile_concerns(core, &command->request.write.writes[i]) &&
+            gs_idempotency_known(core, command, i) == NULL) {
             int failed = gs_volatile_write(core, command, i, update);
             if (failed != 0) {
                 return failed;
@@ -716,30 +714,96 @@ static bool can_be_stored(const struct gs_core *core, struct gs_command *command
     return false;
 }
 
-/* An undecided fork can keep every region drained, so a drained region accepts the decision. */
-static bool decides_fork(const struct gs_command *command) {
+/* An undecided fork can keep every region drained, so a drained region accepts the decision. It also records the
+ * progress of its subscriptions, which needs none of the authority that it has lent. */
+static bool passes_drain(const struct gs_command *command) {
     const struct gs_write *write = &command->request.write.writes[0];
     return command->request.write.count == 1 && write->internal && write->change_count == 1 &&
-           gs_slice_is(write->changes[0].aggregate_type, GS_FORK_TYPE);
+           (gs_slice_is(write->changes[0].aggregate_type, GS_FORK_TYPE) ||
+            gs_slice_is(write->changes[0].aggregate_type, GS_SUBSCRIPTION_TYPE));
+}
+
+static int answer_when_stored(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        if (command->result.write.items[i].replayed || command->result.write.items[i].error != 0) {
+            wait_for_shown(core, &command->request.write.writes[i], &command->progress.write.group);
+        }
+    }
+    return gs_group_answer(core, command, command->progress.write.group, update);
+}
+
+static bool has_begun(const struct gs_command *command) {
+    return command->progress.write.next > 0 || command->progress.write.in_parts;
+}
+
+bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *command) {
+    bool is_retry = command->request.write.count > 0 && !has_begun(command);
+    for (uint32_t i = 0; is_retry && i < command->request.write.count; i++) {
+        is_retry = gs_idempotency_known(core, command, i) != NULL;
+    }
+    return is_retry;
+}
+
+/* Writes nothing. Each write with a known key gets its earlier result, and any other fails with `error`. */
+static int replay_command(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update) {
+    int failed = 0;
+    command->progress.write.is_retry = true;
+    gs_new_id_choose(core, command);
+    if (gs_cold_holds_write(core, command, update, &failed) || failed != 0) {
+        return failed;
+    }
+    command->progress.write.in_line = false;
+    if (open_results(core, command) != 0) {
+        return refuse(command, GS_ENOMEM, update);
+    }
+    for (uint32_t i = 0; i < command->request.write.count; i++) {
+        const struct gs_idempotency_entry *known = gs_idempotency_known(core, command, i);
+        struct gs_write_result *result = &command->result.write.items[i];
+        if (known != NULL) {
+            (void)replay_write(core, known, &command->request.write.writes[i], command, result,
+                               &command->progress.write.group);
+        } else {
+            fail_write(result, error);
+        }
+    }
+    gs_turns_finish(core, command);
+    return answer_when_stored(core, command, update);
+}
+
+/* The region accepts no writes until further notice. A batch that was applied in part still reports that part. */
+static int reject_new_writes(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update) {
+    uint32_t first = 0;
+    const bool is_partly_known = !command->request.write.atomic && !has_begun(command) &&
+                                 count_known(core, command, &first) > 0 && !gs_import_is_pending(core, command);
+    return is_partly_known ? replay_command(core, command, error, update) : refuse(command, error, update);
 }
 
 static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    if (gs_write_is_retry(core, command)) {
+        return replay_command(core, command, GS_EUNCERTAIN, update);
+    }
+    if (core->mode.store_away) {
+        return reject_new_writes(core, command, GS_ESTORE, update);
+    }
+    if (command->progress.write.is_retry && (command->request.write.only_replays || core->mode.catching_up)) {
+        return refuse(command, GS_EUNCERTAIN, update); /* its key expired while it waited for an aggregate */
+    }
     if (command->request.write.count == 0 || command->request.write.count > WRITES_PER_COMMIT_MAX ||
         !can_be_stored(core, command)) {
         return refuse(command, GS_EINVAL, update);
     }
     if (core->mode.retired) {
-        return refuse(command, GS_ERETIRED, update);
+        return reject_new_writes(core, command, GS_ERETIRED, update);
     }
-    if (gs_drain_is_on(core) && !decides_fork(command)) {
+    if (gs_drain_is_on(core) && !passes_drain(command)) {
         int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);
-        return refuse(command, error, update);
+        return reject_new_writes(core, command, error, update);
     }
     if (core->left_behind.is_stale) {
         return refuse(command, gs_left_behind_refuse(command), update);
     }
     if (gs_clocks_are_off(core) && !core->mode.waiting_for_peers) {
-        return refuse(command, GS_ECLOCK, update);
+        return reject_new_writes(core, command, GS_ECLOCK, update);
     }
     if (!core->mode.waiting_for_peers && gs_clocks_life_is_ahead(core)) {
         int failed = gs_clocks_tick(core, update);
@@ -818,12 +882,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (unremembered != 0) {
         return fail(command, unremembered, update);
     }
-    for (uint32_t i = 0; i < command->request.write.count; i++) {
-        if (command->result.write.items[i].replayed || command->result.write.items[i].error != 0) {
-            wait_for_shown(core, &command->request.write.writes[i], &command->progress.write.group);
-        }
-    }
-    return gs_group_answer(core, command, command->progress.write.group, update);
+    return answer_when_stored(core, command, update);
 }
 
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

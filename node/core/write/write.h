@@ -9,6 +9,8 @@ struct gs_update;
 
 /* A command has come: its time begins. */
 void gs_write_begin(const struct gs_core *core, struct gs_command *command);
+/* True if the keys of all its writes are known. gs_write_command then replays it, in any condition of the node. */
+bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *command);
 /* Carries it out, or goes on with it; or puts it where it waits. */
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Carries out waiting writes as far as there is room for them. */

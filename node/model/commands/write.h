@@ -47,6 +47,7 @@ struct gs_write_change {
     struct gs_precondition precondition;
     struct gs_slice used_names; /* GS_WRITE_OPS: a list for gs_aggregate_use_names, or empty */
     bool leaves_shares; /* set by the core: other regions spend their own shares of the counters that it drops */
+    bool has_new_id;    /* the core overwrites the last GS_NEW_ID_DIGITS bytes of `aggregate_id` (struct gs_new_id) */
 };
 
 /* The records in which regions claim the turn to roll back an aggregate: node/core/turns/turns.h. */
@@ -136,12 +137,11 @@ struct gs_write_order {
 
 enum { GS_NEW_ID_DIGITS = 32 };
 
-/* Lets the core choose the ID of the command's only change (node/core/write/new_id.h). The pointers are borrowed. */
+/* Lets the core choose the IDs of the changes with `has_new_id` (node/core/write/new_id.h). The core also modifies the
+ * request hash and the feature level of their writes. */
 struct gs_new_id {
-    uint8_t random[16];                 /* from the system's random source */
-    char *digits;                       /* the last GS_NEW_ID_DIGITS bytes of the change's ID, which the core sets */
-    struct gs_idempotency *idempotency; /* the write's; the core changes its `request` */
-    struct gs_shard shard;              /* to which the ID must belong */
+    uint8_t random[16];    /* from the system's random source */
+    struct gs_shard shard; /* to which the IDs must belong */
     bool is_chosen;
 };
 
@@ -152,6 +152,7 @@ struct gs_write_request {
     /* NULL, or for each write the shell's stored entry for its key, or NULL (node/core/state/idempotency.h). */
     const struct gs_idempotency_entry *const *recalled;
     bool atomic;                  /* all writes or none */
+    bool only_replays;            /* write nothing: the command fails with GS_ENOTFOUND unless all its keys are known */
     bool want_views;              /* fill in gs_change_result.view */
     bool want_tags;               /* the same, but with views that lack the document, which may be large */
     struct gs_view_fields fields; /* of the views */
@@ -178,6 +179,7 @@ struct gs_write_progress {
     uint32_t need_count;
     uint32_t next; /* the first write that has not been carried out */
     bool in_line;  /* the command is queued for the homes of all writes from `next` on */
+    bool is_retry; /* its keys are known, so a failure must not report it as not applied */
     bool in_parts; /* the first parts of a large write are written (node/core/write/write_parts.c) */
 };
 

@@ -33,6 +33,7 @@ struct gs_gateway {
     struct gs_pulse pulse;
     struct gs_node_status status;
     _Atomic uint64_t catching_up_since_ms;
+    _Atomic bool is_recovering;
     struct gs_view_cache *cache;
     _Atomic uint64_t reads_from[4]; /* aggregates that commands have read, by level */
     struct gs_causal_gate *causal_gate;
@@ -387,6 +388,14 @@ struct gs_history_pool *gs_gateway_history(struct gs_gateway *gateway) {
 
 uint64_t gs_gateway_catching_up_since(const struct gs_gateway *gateway) {
     return atomic_load(&gateway->catching_up_since_ms);
+}
+
+bool gs_gateway_is_recovering(const struct gs_gateway *gateway) {
+    return atomic_load(&gateway->is_recovering);
+}
+
+void gs_gateway_set_recovering(struct gs_gateway *gateway, bool is_recovering) {
+    atomic_store(&gateway->is_recovering, is_recovering);
 }
 
 void gs_gateway_set_catching_up(struct gs_gateway *gateway, bool is_catching_up) {

@@ -114,5 +114,7 @@ void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_st
 /* The monotonic time in milliseconds since which the node is catching up after a start, or 0 if its state may be
  * served. Takes no lock. The signal of gs_gateway_news is raised when the catch-up ends. */
 uint64_t gs_gateway_catching_up_since(const struct gs_gateway *gateway);
+/* True while the loop replays the log, and so takes no commands. Takes no lock. */
+bool gs_gateway_is_recovering(const struct gs_gateway *gateway);
 
 #endif

@@ -46,5 +46,6 @@ struct gs_view_cache *gs_gateway_cache(struct gs_gateway *gateway);
 void gs_gateway_set_status(struct gs_gateway *gateway, const struct gs_node_status *status);
 /* Sets what gs_gateway_catching_up_since reports: the current time, or 0. */
 void gs_gateway_set_catching_up(struct gs_gateway *gateway, bool is_catching_up);
+void gs_gateway_set_recovering(struct gs_gateway *gateway, bool is_recovering);
 
 #endif

@@ -216,7 +216,9 @@ int gs_node_start_store(struct gs_node *node, struct gs_problem *problem) {
     /* Requests that queue up during the recovery would otherwise reach the new core before it has caught up. */
     gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0);
     gs_outage_unwatch(node);
+    gs_gateway_set_recovering(node->gateway, true);
     int error = recover(node, &store, problem);
+    gs_gateway_set_recovering(node->gateway, false);
     gs_gateway_set_catching_up(node->gateway, node->config.core.catch_up_timeout_ms > 0 && node->core != NULL);
     if (error != 0) {
         return error;

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/caller.h"
+#include "node/service/access/retry.h"
 #include "node/service/context.h"
 #include "node/service/route.h"
 
@@ -20,7 +21,7 @@ int gs_readiness_check_write(const struct gs_request *request, struct gs_fault *
         return 0;
     }
     return gs_problem_set(&fault->problem, GS_EBUSY, NULL,
-                          "the node is stopping and did not apply this request: use another region, or retry later");
+                          "the node is stopping and did not apply this attempt: use another region, or retry later");
 }
 
 static int await_catch_up(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -32,7 +33,8 @@ static int await_catch_up(struct gs_request *request, struct gs_response *respon
     (void)response;
     if (since_ms == 0 || gs_mono_ms() >= deadline_ms || gs_request_is_pipelined(request) ||
         request->woken == GS_WAKE_STOPPING || gs_signal_is_closed(signal)) {
-        return gs_readiness_check(request, fault);
+        request->only_replays = since_ms != 0 && gs_retry_is_possible(request) && !gs_gateway_is_recovering(gateway);
+        return request->only_replays ? 0 : gs_readiness_check(request, fault);
     }
     return gs_await_signal(request, signal, seen, deadline_ms, await_catch_up);
 }
@@ -46,5 +48,5 @@ int gs_readiness_admit(struct gs_request *request, gs_step_fn next) {
 }
 
 bool gs_readiness_is_rejection(const struct gs_request *request, const struct gs_fault *fault) {
-    return fault != NULL && fault->problem.code == GS_EBUSY && request->principal == NULL;
+    return fault != NULL && fault->problem.code == GS_EBUSY && (request->principal == NULL || request->only_replays);
 }

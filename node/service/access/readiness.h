@@ -1,5 +1,6 @@
 /* While the node catches up after a start (node/core/identity/catch_up.h), its state may be outdated. The routes that
- * read or write state and events are then rejected with GS_EBUSY, on every front.
+ * read or write state and events are then rejected with GS_EBUSY, on every front. A write with an idempotency key
+ * passes, but can only be replayed (retry.h).
  *
  * An ordinary restart catches up within a few round trips. HTTP requests are therefore suspended, and not rejected,
  * during the first GS_READINESS_HOLD_MS of a catch-up. */
@@ -17,10 +18,10 @@ int gs_readiness_admit(struct gs_request *request, gs_step_fn next);
 int gs_readiness_check(const struct gs_request *request, struct gs_fault *fault);
 
 /* For a write whose handler has not begun: GS_EBUSY if the node is stopping, or 0. Unlike GS_ESHUTDOWN, that error
- * tells clients that the write was not applied. */
+ * tells clients that this attempt was not applied. */
 int gs_readiness_check_write(const struct gs_request *request, struct gs_fault *fault);
 
-/* True for a rejection during a catch-up. It precedes authentication, and is not audited. */
+/* True for a rejection during a catch-up, which is not audited. */
 bool gs_readiness_is_rejection(const struct gs_request *request, const struct gs_fault *fault);
 
 #endif

@@ -5,7 +5,9 @@
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
  * other aggregates share an event with them: those are not rolled back. */
 #include "node/runtime/gateway/renames.h"
+#include "node/service/access/retry.h"
 #include "node/service/handlers.h"
+#include "node/service/history/erasure.h"
 #include "node/service/history/look.h"
 #include "node/service/history/rollback_show.h"
 #include "node/service/request/members.h"
@@ -212,7 +214,8 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
     return error == 0 ? out->failed : error;
 }
 
-/* Disk step: returns the event as the history shows it. A replayed request gets its earlier event. */
+/* Disk step: returns the event as the history shows it. A replayed request gets its earlier event, or 204 if
+ * retention or an erasure has removed it. */
 static int answer_event(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct rollback *rollback = request->state;
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
@@ -228,15 +231,17 @@ static int answer_event(struct gs_request *request, struct gs_response *response
     if (error == 0) {
         error = look.past.reader->methods->entries(look.past.reader, only.type, only.id, &range, &entry, 1, &count);
     }
-    if (error == 0) {
+    const bool is_removed =
+        result->replayed && (count == 0 || gs_request_check_erased(request, &(struct gs_fault){0}) != 0);
+    if (error == 0 && !is_removed) {
         error = count == 1 ? gs_past_record_load(&look.past, entry.position, &record, &fault->problem) : GS_ECORRUPT;
     }
-    if (error == 0) {
+    if (error == 0 && !is_removed) {
         error = gs_past_event_write(&look.past, &record, entry.event, &only, &filter, &response->body, &shown);
     }
     gs_past_record_close(&record);
     gs_look_close(&look);
-    response->status = result->replayed ? 200 : 201;
+    response->status = is_removed ? 204 : result->replayed ? 200 : 201;
     if (result->replayed) {
         gs_response_header(response, "Idempotency-Replayed", "true");
     }
@@ -287,28 +292,38 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
     return error != 0 ? error : gs_await_write(request, rollback->command, check_written);
 }
 
-static int answer_if_replayed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct rollback *rollback = request->state;
-    const struct gs_command *command = rollback->command;
-    (void)response;
-    /* A key is also recorded for a rollback that had nothing to do, and so has no event. */
-    if (command->error != 0 || !command->result.write.items[0].replayed || command->result.write.items[0].unchanged) {
-        *fault = rollback->rejection;
-        return fault->problem.code;
+/* Completes the response if an earlier attempt wrote the rollback. `next` runs in any case, and catches the errors. */
+static int await_replay(struct rollback *rollback, gs_step_fn next, struct gs_fault *fault) {
+    int error = make_write(rollback, fault);
+    if (error != 0) {
+        return error;
     }
-    gs_request_name_homes(request, command);
-    return gs_await_look(request, answer_event);
+    rollback->command->request.write.only_replays = true;
+    gs_step_catch(rollback->request, next);
+    return gs_await_write(rollback->request, rollback->command, check_written);
 }
 
-/* Fails with `fault`, unless the idempotency key shows that an earlier attempt of this request wrote the rollback. */
+static bool is_key_unknown(const struct rollback *rollback, const struct gs_fault *fault) {
+    return rollback->command->error == GS_ENOTFOUND && fault->problem.code == GS_ENOTFOUND;
+}
+
+static int restore_rejection(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct rollback *rollback = request->state;
+    (void)response;
+    if (is_key_unknown(rollback, fault)) {
+        *fault = rollback->rejection;
+    }
+    return fault->problem.code;
+}
+
+/* Fails with `fault`, unless a concurrent attempt of this request has written the rollback meanwhile. */
 static int reject_unless_replayed(struct rollback *rollback, struct gs_fault *fault) {
-    struct gs_fault ignored = {0};
-    rollback->plan.current = UINT64_MAX; /* no aggregate has this version, so only a replay can succeed */
-    if (make_write(rollback, &ignored) != 0 || !rollback->command->request.write.writes[0].idempotency.present) {
+    if (!gs_retry_is_possible(rollback->request)) {
         return fault->problem.code;
     }
     rollback->rejection = *fault;
-    return gs_await_command(rollback->request, rollback->command, answer_if_replayed);
+    *fault = (struct gs_fault){0};
+    return await_replay(rollback, restore_rejection, fault);
 }
 
 static int end_attempt(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
@@ -377,6 +392,28 @@ static int delete_if_expired(struct gs_request *request, struct gs_response *res
     return gs_await_command(request, command, await_home);
 }
 
+static int begin_rollback(struct rollback *rollback, struct gs_fault *fault) {
+    struct gs_request *request = rollback->request;
+    int error = gs_request_check_erased(request, fault);
+    error = error != 0 ? error : gs_catch_volatile(request, rollback->type, rollback->id);
+    if (error != 0) {
+        return error;
+    }
+    gs_step_catch(request, delete_if_expired);
+    return gs_await_view(request, rollback->type, rollback->id, NULL, NULL);
+}
+
+static int begin_unless_replayed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct rollback *rollback = request->state;
+    (void)response;
+    if (!is_key_unknown(rollback, fault)) {
+        return fault->problem.code;
+    }
+    *fault = (struct gs_fault){0};
+    rollback->command->request.write.only_replays = false;
+    return begin_rollback(rollback, fault);
+}
+
 static void close_rollback(void *state) {
     gs_rollback_plan_close(&((struct rollback *)state)->plan);
 }
@@ -394,10 +431,10 @@ int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *re
     rollback->dry = gs_query_is(request, "dryRun", "true");
     int error = gs_request_aggregate(request, &rollback->type, &rollback->id, fault);
     error = error != 0 ? error : read_body(rollback, fault);
-    error = error != 0 ? error : gs_catch_volatile(request, rollback->type, rollback->id);
     if (error != 0) {
         return error;
     }
-    gs_step_catch(request, delete_if_expired);
-    return gs_await_view(request, rollback->type, rollback->id, NULL, NULL);
+    return gs_retry_is_possible(request) || gs_retry_is_required(request)
+               ? await_replay(rollback, begin_unless_replayed, fault)
+               : begin_rollback(rollback, fault);
 }

@@ -35,6 +35,7 @@
         description: If `true`, the response describes the effect of the rollback, and nothing is written.
         schema: {type: string, enum: ["true", "false"]}
       - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
     requestBody:
@@ -53,7 +54,10 @@
       "201":
         description: The rollback event that was written.
         content: {application/json: {schema: {$ref: "#/components/schemas/PastEvent"}}}
-    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type]
+      "204":
+        description: An earlier request with the same `Idempotency-Key` wrote an event that is no longer in the history.
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Rollback:

@@ -25,7 +25,7 @@ WITH_TOKEN = [("unauthorized", 401), ("forbidden", 403), ("banned", 403), ("not_
               ("out_of_memory", 503), ("shutting_down", 503), ("standby", 503)]
 HEADERS = {401: {"WWW-Authenticate": "Authenticate"}, 429: {"Retry-After": "RetryAfter"},
            503: {"Retry-After": "RetryAfter"}, 409: {"ETag": "PresentETag", "Retry-After": "RetryUnreachable"},
-           412: {"ETag": "PresentETag"}}
+           412: {"ETag": "PresentETag"}, 504: {"Location": "CreatedPath"}}
 RATE = {name: {"$ref": f"#/components/headers/{name}"}
         for name in ("RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset")}
 # How an operation treats a token with aggregate patterns (`x-aggregates`), and the sentence that documents it.

@@ -121,6 +121,10 @@ def needs_current_state(operation: dict[str, Any]) -> bool:
     return bool(operation.get("x-current-state", operation.get("x-scope", "").startswith(("state:", "events:"))))
 
 
+def takes_key(operation: dict[str, Any]) -> bool:
+    return {"$ref": "#/components/parameters/IdempotencyKey"} in operation.get("parameters", [])
+
+
 def write_row(route: Route, parameters: str) -> str:
     filters = "".join(text(path) + ", " for path in route.operation.get("x-filter", []))
     methods = "GS_METHOD_GET | GS_METHOD_HEAD" if route.method == "get" else "GS_METHOD_" + route.method.upper()
@@ -133,6 +137,7 @@ def write_row(route: Route, parameters: str) -> str:
             f" .takes_body = {str(body).lower()}, .may_lack_it = {str(optional).lower()},\n"
             f"     .for_players = {str('x-players' in route.operation).lower()},\n"
             f"     .needs_current_state = {str(needs_current_state(route.operation)).lower()},\n"
+            f"     .takes_key = {str(takes_key(route.operation)).lower()},\n"
             f"     .patterns = GS_PATTERNS_{route.operation['x-aggregates'].upper()},"
             f" .filters = {'(const char *const[]){' + filters + 'NULL}' if filters else 'NULL'},\n"
             f"     .parameters = {parameters}, .parameter_count = {len(route.parameters)},\n"

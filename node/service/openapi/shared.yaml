@@ -210,6 +210,13 @@ parameters:
       until it reconnects or is reported to have a new disk. While a region replaces its log with a snapshot, that
       region's copy of the write is not in its active store, but only in the old log file that it has moved aside.
     schema: {type: integer, minimum: 1, maximum: 999, default: 1}
+  ReplayOnly:
+    name: replayOnly
+    in: query
+    description: >-
+      If `true`, the node writes nothing. It returns the earlier result for the `Idempotency-Key`, or 503 `starting` if
+      it has none. A proxy adds this parameter while the node is not ready.
+    schema: {type: string, enum: ["true", "false"]}
   IdempotencyKey:
     name: Idempotency-Key
     in: header
@@ -306,6 +313,9 @@ headers:
     required: true
     schema: {type: string}
     example: news news/today
+  CreatedPath:
+    description: The path of the aggregate that `POST /state/{type}` has created.
+    schema: {type: string}
   PresentETag:
     description: >-
       Identifies this exact state. Present only if the response refers to the current state of an existing aggregate.

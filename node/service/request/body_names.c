@@ -27,7 +27,12 @@ static int visit_elements(const struct walk *walk, struct gs_slice array, elemen
 }
 
 static int visit_change(const struct walk *walk, struct gs_slice value) {
-    return visit_name(walk, gs_map_text(value, "aggregateType"), gs_map_text(value, "aggregateId"));
+    struct gs_slice id = gs_map_text(value, "aggregateId");
+    if (id.length == 0) {
+        const struct gs_slice prefix = gs_map_text(value, "prefix");
+        id = prefix.length > 0 && gs_shard_tag(prefix).length < prefix.length ? prefix : id;
+    }
+    return visit_name(walk, gs_map_text(value, "aggregateType"), id);
 }
 
 static int visit_event(const struct walk *walk, struct gs_slice value) {

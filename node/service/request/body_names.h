@@ -11,7 +11,8 @@ typedef int (*gs_body_name_fn)(void *context, struct gs_slice type, struct gs_sl
 
 /* Visits the names in request->body in order, decoded as the handler decodes them. The parsed body stays in
  * request->parsed, where the handler reuses it. Invalid names and an invalid body are skipped, because the handler
- * reports them. Returns 0, GS_ENOMEM or the visitor's result. */
+ * reports them. The `prefix` of a new aggregate counts as its id if it determines the shard.
+ * Returns 0, GS_ENOMEM or the visitor's result. */
 int gs_body_names_visit(struct gs_request *request, enum gs_body_kind kind, gs_body_name_fn visit, void *context);
 
 #endif

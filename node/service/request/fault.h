@@ -73,8 +73,10 @@ struct gs_fault {
     struct gs_violations violations; /* GS_ERULE: in the request's arena */
     struct gs_home_shown home;       /* GS_EHOME; the region empty: it is not known */
     bool has_stored;
-    uint32_t stored_count; /* GS_ENOTSTORED: regions */
-    struct gs_shard shard; /* `count` is shown unless it is 0; `index` is the owner, with GS_EWRONGSHARD */
+    uint32_t stored_count;   /* GS_ENOTSTORED: regions */
+    struct gs_slice created; /* GS_ENOTSTORED: a JSON array of the chosen IDs, in the request's arena; or empty */
+    const char *location;    /* GS_ENOTSTORED: for the header Location, in the request's arena; or NULL */
+    struct gs_shard shard;   /* `count` is shown unless it is 0; `index` is the owner, with GS_EWRONGSHARD */
     bool has_lag;
     struct gs_causal_lag lag; /* GS_ENOTCAUGHTUP: what is missing */
 };

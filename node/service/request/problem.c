@@ -95,6 +95,10 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (fault->has_stored) {
         gs_json_uint(out, "storedIn", fault->stored_count);
     }
+    if (fault->created.length > 0) {
+        gs_json_name(out, "created");
+        gs_buffer_append(out, fault->created.bytes, fault->created.length);
+    }
     if (problem->code == GS_EWRONGSHARD) {
         gs_json_uint(out, "shard", fault->shard.index);
     }
@@ -135,6 +139,9 @@ void gs_fault_respond(const struct gs_request *request, const struct gs_fault *f
     }
     if (fault->current_tag != NULL) {
         gs_response_header(response, "ETag", fault->current_tag);
+    }
+    if (fault->location != NULL) {
+        gs_response_header(response, "Location", fault->location);
     }
     gs_fault_write(fault, request->id, &response->body);
 }

@@ -72,12 +72,14 @@ struct gs_request {
     struct gs_player_claim *claim;        /* of a player, until the response is complete: access/player_quota.h */
     struct gs_slice reason;               /* the decoded Audit-Reason header, or empty; in the arena */
     struct gs_view_fields fields;         /* that states in the response are to have */
+    bool only_replays;                    /* the request may return an earlier result, but not write: access/retry.h */
 
     /* Set by handlers. */
     struct gs_slice homes;          /* for the header Home: the regions that decided about the writes; in the arena */
     struct gs_slice remark;         /* gs_request_audit_remark; in the arena */
     struct gs_audit_paths *written; /* gs_request_audit_write; in the arena, or NULL */
     bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
+    bool is_applied;                /* this attempt or an earlier one has written an event */
     struct gs_arena arena;          /* lives until the release */
 
     /* For steps (steps.h). */

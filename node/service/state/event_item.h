@@ -2,7 +2,7 @@
  *
  * {"aggregateType","aggregateId","eventType","ops"?,"data"?,"metadata"?,"expectedVersion"?,"once"?}, or, over
  * several aggregates, {"eventType","changes":[{"aggregateType","aggregateId","ops"?,"expectedVersion"?},…],"data"?,
- * "metadata"?}. */
+ * "metadata"?}. With "prefix" in place of "aggregateId", the core chooses the ID. */
 #ifndef GS_NODE_SERVICE_EVENT_ITEM_H
 #define GS_NODE_SERVICE_EVENT_ITEM_H
 
@@ -21,9 +21,9 @@ struct gs_event_item {
     uint32_t write;             /* its number among the command's writes, if it is not refused */
 };
 
-/* Reads item->value into a write whose parts live in `arena`, or borrow from the item. Any code of gs_ops_parse,
- * GS_EINVAL, GS_EDEPTH, GS_ETOOBIG, GS_EFORBIDDEN, GS_ENOMEM. */
-int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_arena *arena,
+/* Reads item->value into a write whose parts live in the command's arena, or borrow from the item. Any code of
+ * gs_ops_parse, GS_EINVAL, GS_EDEPTH, GS_ETOOBIG, GS_EFORBIDDEN, GS_ENOMEM. */
+int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_command *command,
                         struct gs_write *ret_write, struct gs_fault *fault);
 
 /* Appends the event that an accepted item became, or the statement that its name was already applied. */

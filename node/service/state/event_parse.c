@@ -4,21 +4,36 @@
 #include "node/model/import.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
+#include "node/service/state/new_ids.h"
 #include "node/service/state/writing.h"
 
 #include <stdio.h>
 
-/* Names of an item's members, in the order of `enum member`. A change of several has the first four. */
-static const char *const member_names[] = {"aggregateType", "aggregateId", "ops",  "expectedVersion",
-                                           "eventType",     "changes",     "data", "metadata",
-                                           "once",          "usedNames"};
+/* Names of an item's members, in the order of `enum member`. A change of several has the first five. */
+static const char *const member_names[] = {"aggregateType",   "aggregateId", "prefix",   "ops",
+                                           "expectedVersion", "eventType",   "changes",  "data",
+                                           "metadata",        "once",        "usedNames"};
 
-enum member { TYPE, ID, OPS, EXPECTED_VERSION, EVENT_TYPE, CHANGES, DATA, METADATA, ONCE, USED_NAMES, MEMBER_COUNT };
+enum member {
+    TYPE,
+    ID,
+    ID_PREFIX,
+    OPS,
+    EXPECTED_VERSION,
+    EVENT_TYPE,
+    CHANGES,
+    DATA,
+    METADATA,
+    ONCE,
+    USED_NAMES,
+    MEMBER_COUNT
+};
 
 enum { CHANGE_MEMBER_COUNT = EXPECTED_VERSION + 1 };
 
 struct parsing {
     const struct gs_request *request;
+    struct gs_command *command;
     struct gs_arena *arena;
     struct gs_problem *problem;
 };
@@ -44,18 +59,56 @@ static int parse_ops(const struct parsing *parsing, struct gs_slice array, const
     return error;
 }
 
+static int parse_id(const struct parsing *parsing, struct gs_slice value, const char *prefix,
+                    struct gs_write_change *change) {
+    struct gs_problem *problem = parsing->problem;
+    if (value.bytes == NULL) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, prefix, gs_text_slice(member_names[ID]));
+        return gs_problem_set(problem, GS_EINVAL, field, "is missing; to let the node choose it, send \"prefix\":\"\"");
+    }
+    int error = gs_member_name(value, prefix, member_names[ID], &change->aggregate_id, problem);
+    if (error == 0 && !gs_principal_covers(parsing->request->principal, change->aggregate_type, change->aggregate_id)) {
+        error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include %.*s/%.*s",
+                               (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
+                               (int)change->aggregate_id.length, (const char *)change->aggregate_id.bytes);
+    }
+    return error;
+}
+
+static int parse_new_id(const struct parsing *parsing, const struct gs_slice members[CHANGE_MEMBER_COUNT],
+                        const char *prefix, struct gs_write_change *change) {
+    struct gs_problem *problem = parsing->problem;
+    struct gs_reader reader;
+    char field[GS_FIELD_SIZE];
+    gs_field_join(field, prefix, gs_text_slice(member_names[ID_PREFIX]));
+    gs_reader_init(&reader, members[ID_PREFIX].bytes, members[ID_PREFIX].length);
+    const struct gs_slice start = gs_read_str(&reader, GS_NEW_ID_PREFIX_MAX);
+    if (members[ID].bytes != NULL) {
+        return gs_problem_set(problem, GS_EINVAL, field, "is not allowed beside \"aggregateId\"");
+    }
+    if (reader.error != 0 || (start.length > 0 && !gs_id_valid(start))) {
+        return gs_problem_set(problem, GS_EINVAL, field,
+                              "must be a string of 0 to %d of the characters A-Z a-z 0-9 _ . : -",
+                              GS_NEW_ID_PREFIX_MAX);
+    }
+    if (!gs_principal_covers_prefix(parsing->request->principal, change->aggregate_type, start)) {
+        return gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include %.*s/%.*s*",
+                              (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
+                              (int)start.length, (const char *)start.bytes);
+    }
+    int error = gs_new_ids_add(parsing->request, parsing->command, start, change);
+    return error != 0 ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : 0;
+}
+
 static int parse_change(const struct parsing *parsing, const struct gs_slice members[CHANGE_MEMBER_COUNT],
                         const char *prefix, struct gs_write_change *change) {
     struct gs_problem *problem = parsing->problem;
     *change = (struct gs_write_change){0};
     int error = gs_member_name(members[TYPE], prefix, member_names[TYPE], &change->aggregate_type, problem);
     if (error == 0) {
-        error = gs_member_name(members[ID], prefix, member_names[ID], &change->aggregate_id, problem);
-    }
-    if (error == 0 && !gs_principal_covers(parsing->request->principal, change->aggregate_type, change->aggregate_id)) {
-        error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include %.*s/%.*s",
-                               (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
-                               (int)change->aggregate_id.length, (const char *)change->aggregate_id.bytes);
+        error = members[ID_PREFIX].bytes != NULL ? parse_new_id(parsing, members, prefix, change)
+                                                 : parse_id(parsing, members[ID], prefix, change);
     }
     if (error == 0 && members[EXPECTED_VERSION].bytes != NULL) {
         change->precondition.has_version = true;
@@ -71,8 +124,8 @@ static int check_changes(const struct gs_write_change *changes, uint32_t count, 
     uint32_t ops = 0;
     for (uint32_t i = 0; i < count; i++) {
         ops += changes[i].op_count;
-        for (uint32_t j = 0; j < i; j++) {
-            if (gs_slice_compare(changes[i].aggregate_type, changes[j].aggregate_type) == 0 &&
+        for (uint32_t j = 0; j < i && !changes[i].has_new_id; j++) {
+            if (!changes[j].has_new_id && gs_slice_compare(changes[i].aggregate_type, changes[j].aggregate_type) == 0 &&
                 gs_slice_compare(changes[i].aggregate_id, changes[j].aggregate_id) == 0) {
                 char field[GS_FIELD_SIZE];
                 snprintf(field, sizeof field, "%s/changes/%u", prefix, (unsigned)i);
@@ -146,6 +199,12 @@ static int parse_name(const struct parsing *parsing, const struct gs_event_item 
                               "\"aggregateId\":\"ada\",\"eventType\":\"reward\",\"once\":\"daily-31\",\"ops\":[…]}");
     }
     struct gs_write_change *change = (struct gs_write_change *)write->changes; /* in the parser's arena */
+    if (value.bytes != NULL && change->has_new_id) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, item->prefix, gs_text_slice(member_names[ONCE]));
+        return gs_problem_set(parsing->problem, GS_EINVAL, field,
+                              "is not allowed beside \"prefix\", because each request creates another aggregate");
+    }
     return gs_change_name_read(value, item->prefix, &change->once, parsing->problem);
 }
 
@@ -214,9 +273,10 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
                                           parsing->problem);
 }
 
-int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_arena *arena,
+int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_command *command,
                         struct gs_write *ret_write, struct gs_fault *fault) {
-    const struct parsing parsing = {.request = request, .arena = arena, .problem = &fault->problem};
+    struct gs_arena *arena = &command->arena;
+    const struct parsing parsing = {.request = request, .command = command, .arena = arena, .problem = &fault->problem};
     struct gs_write write = {0};
     int error = parse_item(&parsing, item, &write);
     if (error != 0) {

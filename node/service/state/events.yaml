@@ -52,7 +52,7 @@
     x-scope: events:write
     x-aggregates: named
     summary: Write events
-    parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/StoredIn"}]
+    parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/ReplayOnly"}, {$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/StoredIn"}]
     requestBody:
       required: true
       content:
@@ -104,10 +104,11 @@ NewEvents:
 NewEvent:
   type: object
   additionalProperties: false
-  required: [aggregateType, aggregateId, eventType]
+  required: [aggregateType, eventType]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
+    prefix: {$ref: "#/components/schemas/NewIdPrefix"}
     eventType:
       allOf: [{$ref: "#/components/schemas/Name"}]
       description: >-
@@ -134,12 +135,19 @@ NewEventOverSeveral:
 NewChange:
   type: object
   additionalProperties: false
-  required: [aggregateType, aggregateId]
+  required: [aggregateType]
   properties:
     aggregateType: {$ref: "#/components/schemas/Name"}
     aggregateId: {$ref: "#/components/schemas/Name"}
+    prefix: {$ref: "#/components/schemas/NewIdPrefix"}
     ops: {$ref: "#/components/schemas/Ops"}
     expectedVersion: {$ref: "#/components/schemas/Count"}
+NewIdPrefix:
+  type: string
+  pattern: "^[A-Za-z0-9_.:-]{0,96}$"
+  description: >-
+    Creates an aggregate whose ID is this prefix, which may be empty, followed by 32 characters that the node chooses.
+    A change must have either `aggregateId` or `prefix`. The response has the ID, also for a retry.
 NewEventBatch:
   type: object
   description: >-

@@ -90,7 +90,7 @@ static int parse_item(struct posting *posting, uint32_t index, struct gs_fault *
     struct gs_event_item *item = &posting->items[index];
     struct gs_write *write = &posting->writes[command->request.write.count];
     *write = (struct gs_write){0};
-    int error = gs_event_item_parse(posting->request, item, &command->arena, write, fault);
+    int error = gs_event_item_parse(posting->request, item, command, write, fault);
     if (error == 0) {
         error = gs_request_idempotency(posting->request, index, item->value, &write->idempotency, fault);
     }

@@ -61,6 +61,7 @@
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
       - {$ref: "#/components/parameters/BaseVersion"}
@@ -93,12 +94,13 @@
     tags: [state]
     x-scope: state:write
     x-aggregates: aggregate
-    x-players: [fields]
+    x-players: [fields, replayOnly]
     summary: Apply operations to an aggregate
     parameters:
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
       - {$ref: "#/components/parameters/Fields"}
@@ -144,6 +146,7 @@
       - {$ref: "#/components/parameters/IfMatch"}
       - {$ref: "#/components/parameters/IfNoneMatch"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
     responses:

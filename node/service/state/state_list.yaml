@@ -92,6 +92,7 @@
         schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{0,96}$"}
         example: eu-
       - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
       - {$ref: "#/components/parameters/Fields"}

@@ -3,19 +3,20 @@
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
 #include "node/base/local_memory.h"
+#include "node/service/access/audit.h"
 #include "node/service/access/player.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/request/view.h"
+#include "node/service/state/new_ids.h"
 #include "node/service/state/state_base.h"
 #include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -35,26 +36,6 @@ static int copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_s
     const void *copy = gs_arena_copy(arena, slice.bytes, slice.length);
     *ret_copy = gs_slice_make(copy, slice.length);
     return copy == NULL ? GS_ENOMEM : 0;
-}
-
-/* The ID is the prefix, followed by digits that the core replaces. */
-static int make_new_id(const struct gs_request *request, const struct making *making, struct gs_fault *fault) {
-    const struct gs_slice prefix = gs_query_text(request, "prefix");
-    struct gs_new_id *new_id = gs_arena_alloc(&making->command->arena, sizeof *new_id);
-    char *id = gs_arena_alloc(&making->command->arena, prefix.length + GS_NEW_ID_DIGITS);
-    if (new_id == NULL || id == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
-    if (prefix.length > 0) {
-        memcpy(id, prefix.bytes, prefix.length);
-    }
-    memset(id + prefix.length, '0', GS_NEW_ID_DIGITS);
-    *new_id = (struct gs_new_id){
-        .digits = id + prefix.length, .idempotency = &making->write->idempotency, .shard = request->service->shard};
-    randombytes_buf(new_id->random, sizeof new_id->random);
-    making->change->aggregate_id = gs_slice_make(id, prefix.length + GS_NEW_ID_DIGITS);
-    making->command->request.write.new_id = new_id;
-    return 0;
 }
 
 /* Address and actor. `fault` is filled in on failure. */
@@ -82,7 +63,8 @@ static int make_write(struct gs_request *request, struct gs_command *command, st
     command->request.write.writes = write;
     command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};
-    return has_id ? 0 : make_new_id(request, ret_making, fault);
+    error = has_id ? 0 : gs_new_ids_add(request, command, gs_query_text(request, "prefix"), change);
+    return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
 /* The same key with another method, address or body is another request. */
@@ -223,21 +205,21 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
     return 0;
 }
 
-/* Reports the chosen ID to the client and in the audit log. */
-static void name_new_aggregate(struct gs_request *request, const struct gs_write_change *change,
-                               struct gs_response *response) {
+/* Reports the chosen ID in the audit log, and returns the path for the header Location. NULL without memory. */
+static const char *name_new_aggregate(struct gs_request *request, const struct gs_write_change *change) {
     const struct gs_slice type = change->aggregate_type;
     const struct gs_slice id = change->aggregate_id;
-    gs_buffer_printf(&response->headers, "Location: /state/%.*s/%.*s\r\n", (int)type.length, (const char *)type.bytes,
-                     (int)id.length, (const char *)id.bytes);
-    (void)copy_slice(&request->arena, id, &request->remark);
-    request->remark.length = request->remark.bytes != NULL ? request->remark.length : 0;
+    char path[sizeof "/state//" + GS_ID_BYTES_MAX + GS_ID_BYTES_MAX];
+    snprintf(path, sizeof path, "/state/%.*s/%.*s", (int)type.length, (const char *)type.bytes, (int)id.length,
+             (const char *)id.bytes);
+    gs_request_audit_remark(request, id);
+    return gs_arena_copy(&request->arena, path, strlen(path) + 1);
 }
 
-/* A player who may write but not read gets neither the state nor its ETag. */
+/* A player who may write but not read gets neither the state nor its ETag. An erased aggregate has neither. */
 static int answer_unreadable(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)request;
-    if (fault->problem.code != GS_EACCESS) {
+    if (fault->problem.code != GS_EACCESS && fault->problem.code != GS_EERASED) {
         return fault->problem.code;
     }
     response->status = 204;
@@ -262,7 +244,11 @@ static int answer_write(struct gs_request *request, struct gs_response *response
         gs_response_header(response, "Idempotency-Replayed", "true");
     }
     if (request->method == GS_METHOD_POST) {
-        name_new_aggregate(request, change, response);
+        const char *location = name_new_aggregate(request, change);
+        if (location == NULL) {
+            return gs_fault_set(fault, GS_ENOMEM);
+        }
+        gs_response_header(response, "Location", location);
     }
     if (change->once.length > 0) {
         gs_response_header(response, "Already-Applied", result->already_applied ? "true" : "false");
@@ -291,6 +277,9 @@ static int check_result(struct gs_request *request, struct gs_response *response
     const char *tag =
         error != 0 && command->result.write.items != NULL ? command->result.write.items[0].current_tag : NULL;
     fault->current_tag = tag != NULL ? gs_arena_copy(&request->arena, tag, strlen(tag) + 1) : NULL;
+    if (error == GS_ENOTSTORED && request->method == GS_METHOD_POST) {
+        fault->location = name_new_aggregate(request, command->request.write.writes[0].changes);
+    }
     if (gs_request_is_player(request) && command->error == 0 && command->result.write.items != NULL) {
         gs_player_redact_fault(fault, command->result.write.items[0].may_read);
     }

@@ -3,11 +3,14 @@
 #include "node/model/render/render.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/causal.h"
+#include "node/service/access/retry.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/request/view.h"
+#include "node/service/route.h"
 #include "node/service/state/home.h"
+#include "node/service/state/new_ids.h"
 
 #include <globalstate/json.h>
 
@@ -84,7 +87,11 @@ static int choose_tag(struct gs_request *request, struct gs_response *response, 
     const struct tag_choice *choice = request->state;
     struct gs_slice list = choice->list;
     struct gs_slice tag;
-    (void)response, (void)fault;
+    const int error = fault->problem.code;
+    (void)response;
+    if (error != 0) { /* a retry gets its result even if the client can no longer read the aggregate */
+        return (error == GS_EACCESS || error == GS_EERASED) && gs_retry_is_possible(request) ? 0 : error;
+    }
     while (gs_slice_next(&list, ',', &tag)) {
         if (request->view->exists && tag_names(tag, request->view->etag)) {
             gs_etag_name(tag, choice->precondition->etag);
@@ -97,7 +104,8 @@ static int choose_tag(struct gs_request *request, struct gs_response *response, 
 static int read_current_tag(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct tag_choice *choice = request->state;
     (void)response, (void)fault;
-    return gs_await_view(request, choice->type, choice->id, NULL, choose_tag);
+    gs_step_catch(request, choose_tag);
+    return gs_await_view(request, choice->type, choice->id, NULL, NULL);
 }
 
 /* A tag that cannot be ours (another length, or weak: If-Match compares strongly) never matches; the core is asked
@@ -311,7 +319,17 @@ static int note_write(struct gs_request *request, struct gs_response *response, 
     for (uint32_t i = 0; i < command->request.write.count && request->leaves_no_trace; i++) {
         request->leaves_no_trace = command->result.write.items[i].is_volatile;
     }
-    return gs_command_fault(command, fault);
+    for (uint32_t i = 0; command->error == 0 && request->route->takes_key && i < command->request.write.count; i++) {
+        request->is_applied = request->is_applied || command->result.write.items[i].seq != 0;
+    }
+    if (command->error == GS_ENOTFOUND && gs_retry_is_required(request)) {
+        return gs_retry_reject_unknown(request, fault);
+    }
+    int error = gs_command_fault(command, fault);
+    if (error == GS_ENOTSTORED && command->request.write.new_id != NULL) {
+        gs_new_ids_report(request, command, fault);
+    }
+    return error;
 }
 
 int gs_await_write(struct gs_request *request, struct gs_command *command, gs_step_fn next) {
@@ -321,6 +339,7 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
     if (error != 0) {
         return error;
     }
+    command->request.write.only_replays = command->request.write.only_replays || gs_retry_is_required(request);
     command->waits_max = gs_request_long_waits(request)->max;
     gs_step_push(request, next);
     return gs_await_command(request, command, note_write);

@@ -53,7 +53,7 @@
       "201":
         description: The subscription was created.
         content: {application/json: {schema: {$ref: "#/components/schemas/Subscription"}}}
-    x-problems: [too_large, region_retired, draining]
+    x-problems: [too_large, region_retired]
   delete:
     operationId: deleteSubscription
     tags: [events]
@@ -72,7 +72,7 @@
         description: >-
           The subscription was deleted in this region, including its position and its parked (dead-lettered) events.
           Other regions are not affected.
-    x-problems: [not_found, region_retired, draining]
+    x-problems: [not_found, region_retired]
 /subscriptions/{subscription}/take:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   post:
@@ -95,7 +95,7 @@
       "200":
         description: The leased events. The list is empty if no events are available.
         content: {application/json: {schema: {$ref: "#/components/schemas/TakenEvents"}}}
-    x-problems: [not_found, region_retired, draining]
+    x-problems: [not_found, region_retired]
 /subscriptions/{subscription}/done:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   post:
@@ -117,7 +117,7 @@
     responses:
       "204":
         description: The acknowledgment was stored.
-    x-problems: [not_found, gone, region_retired, draining]
+    x-problems: [not_found, gone, region_retired]
 /subscriptions/{subscription}/parked:
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   get:
@@ -149,7 +149,7 @@
       "200":
         description: The events will be delivered next, and their attempt counts are reset.
         content: {application/json: {schema: {$ref: "#/components/schemas/RetriedEvents"}}}
-    x-problems: [not_found, region_retired, draining]
+    x-problems: [not_found, region_retired]
 
 # The documents that it takes and gives.
 SubscriptionSettings:

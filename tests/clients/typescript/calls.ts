@@ -177,12 +177,13 @@ test("a client with shards names the shard of each route that has an id, and rej
     await gs.api.getPublic({ type: "player", id });
     await gs.api.getErasure({ type: "player", id });
     await gs.request("POST", "/events?x=1", { body: { events: [{ changes: [{ aggregateId: id }] }] } });
+    await gs.postEvents({ eventType: "e", changes: ["a", id].map((prefix) => ({ aggregateType: "item", prefix })) });
     await gs.request("POST", "/state/player?prefix=realm7%3A%3A", { body: {} });
     await gs.shard(0).shard(gs.shardOf(id)).listStates("player");
     for (const call of [() => gs.listStates("player"), () => gs.getFeed(), () => gs.request("GET", "/schema/a")]) {
         await assert.rejects(call, { name: "Problem", code: "shard_required" });
     }
-    assert.deepEqual(sent.map(({ headers }) => headers["Shard"]), Array(6).fill(String(gs.shardOf(id))));
+    assert.deepEqual(sent.map(({ headers }) => headers["Shard"]), Array(7).fill(String(gs.shardOf(id))));
     assert.throws(() => gs.shard(64), RangeError);
     for (const token of ["plain", "64:a", "1:a,2:"]) {
         assert.throws(() => (gs.causalToken = token), /0:TOKEN/);

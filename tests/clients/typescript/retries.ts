@@ -72,6 +72,12 @@ test("… or anywhere, if it is the same in however many regions it is done", as
     assert.deepEqual([near.heard.length, far.heard.length], [3, 1]);
 });
 
+test("an event that creates an aggregate is retried only in its region", async (t) => {
+    const [near, far] = [await region(t, "lost"), await region(t)];
+    await client([near, far]).postEvents({ events: [{ eventType: "drop", aggregateType: "item", prefix: "" }] });
+    assert.deepEqual([near.heard.length, far.heard.length], [2, 0]);
+});
+
 test("two writes have two keys", async (t) => {
     const near = await region(t);
     const gs = client([near]);

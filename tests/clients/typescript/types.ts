@@ -7,6 +7,11 @@ type Api = components["schemas"];
 type State = Api["State"] & Required<Pick<Api["State"], "conflicts">>;
 /** True where a value of either type is one of the other. */
 type Same<A, B> = [A] extends [B] ? ([B] extends [A] ? true : false) : false;
+/** The document's types do not express that a change has either an id or a prefix. The client has a type for each. */
+type Named<T> = Omit<T, "prefix"> & { aggregateId: string };
+type Creating<T extends { prefix?: unknown }> = Omit<T, "aggregateId" | "once"> & Required<Pick<T, "prefix">>;
+type Several<Change> = Omit<Api["NewEventOverSeveral"], "changes"> & { changes: Change[] };
+type Batch<Event> = Omit<Api["NewEventBatch"], "events"> & { events: Event[] };
 type All<T extends true[]> = T;
 
 export type Checked = All<[
@@ -15,9 +20,13 @@ export type Checked = All<[
     Same<client.State, State>,
     Same<client.StateList, Omit<Api["StateList"], "items"> & { items: State[] }>,
     Same<client.Entries, Api["Entries"]>,
-    Same<client.NewEvent, Api["NewEvent"]>,
-    Same<client.NewEventOverSeveral, Api["NewEventOverSeveral"]>,
-    Same<Required<client.NewEventBatch>, Api["NewEventBatch"]>, // openapi-typescript takes what has a default as given
+    Same<client.NewEvent, Named<Api["NewEvent"]>>,
+    Same<client.CreatingEvent, Creating<Api["NewEvent"]>>,
+    Same<client.NewEventOverSeveral, Several<Named<Api["NewChange"]>>>,
+    Same<client.CreatingEventOverSeveral, Several<Named<Api["NewChange"]> | Creating<Api["NewChange"]>>>,
+    // openapi-typescript takes what has a default as given
+    Same<Required<client.NewEventBatch>, Batch<client.NewEvent | client.NewEventOverSeveral>>,
+    Required<client.CreatingEventBatch> extends Api["NewEventBatch"] ? true : false,
     Same<client.Event, Api["Event"]>,
     Same<client.EventOverSeveral, Api["EventOverSeveral"]>,
     Same<client.Feed, Api["Feed"]>,

@@ -132,8 +132,8 @@ class Erasure(unittest.TestCase):
         decision = self.erase(self.eu)
         self.assertEqual(self.erase(self.eu, reason="again"), decision)
         self.assert_hidden(self.eu)
-        self.assertEqual(self.eu.call("PATCH", ADA, {"ops": [assign("/name", MARK + "First")]},
-                                      {"Idempotency-Key": "first"}).status, 410)
+        self.assertEqual([self.eu.call("PATCH", ADA, {"ops": [assign("/name", MARK + "First")]},
+                                       {"Idempotency-Key": key}).status for key in ("first", "new")], [204, 410])
         self.write(self.us, assign("/name", MARK + "Concurrent"))
         self.network.heal()
         self.ap.start()

@@ -42,8 +42,9 @@ export interface Operations {
         wait?: number | undefined; actor?: string | undefined; prefer?: string | undefined; limit?: number | undefined
         }; result: Api.Feed };
     /** Write events: `POST /events`. */
-    postEvents: { arguments: { idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number
-        | undefined; body: Api.NewEvents }; result: Api.WrittenEvents | Api.EventBatch };
+    postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; body: Api.NewEvents }; result: Api.WrittenEvents
+        | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
     getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
         actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
@@ -115,12 +116,13 @@ export interface Operations {
         outline?: number | undefined }; result: Api.StateList | { count: number } };
     /** Create an aggregate under a new ID: `POST /state/{type}`. */
     createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; fields?: string | string[] | undefined;
-        prefer?: string | undefined; body: object }; result: Api.State | undefined };
+        replayOnly?: "true" | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined;
+        fields?: string | string[] | undefined; prefer?: string | undefined; body: object }; result: Api.State
+        | undefined };
     /** Delete an aggregate: `DELETE /state/{type}/{id}`. */
     deleteState: { arguments: { type: Api.Name; id: Api.Name; baseVersion?: string | undefined; ifMatch?: string
-        | undefined; ifNoneMatch?: "*" | undefined; idempotencyKey?: string | null | undefined; wait?: number
-        | undefined; storedIn?: number | undefined }; result: undefined };
+        | undefined; ifNoneMatch?: "*" | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true"
+        | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined }; result: undefined };
     /** Get an aggregate: `GET /state/{type}/{id}`. */
     getState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: string
         | undefined; at?: string | undefined; atVersion?: Api.Count | undefined; as?: Api.Region | undefined;
@@ -128,14 +130,14 @@ export interface Operations {
         result: Api.StateShown | undefined };
     /** Apply operations to an aggregate: `PATCH /state/{type}/{id}`. */
     patchState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*"
-        | undefined; idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number
-        | undefined; fields?: string | string[] | undefined; prefer?: string | undefined; body: Api.Patch };
-        result: Api.PatchedState | undefined };
+        | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; fields?: string | string[] | undefined;
+        prefer?: string | undefined; body: Api.Patch }; result: Api.PatchedState | undefined };
     /** Create or replace an aggregate: `PUT /state/{type}/{id}`. */
     putState: { arguments: { type: Api.Name; id: Api.Name; ifMatch?: string | undefined; ifNoneMatch?: "*" | undefined;
-        idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number | undefined;
-        baseVersion?: string | undefined; fields?: string | string[] | undefined; prefer?: string | undefined;
-        body: object }; result: Api.State | undefined };
+        idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
+        | undefined; storedIn?: number | undefined; baseVersion?: string | undefined; fields?: string | string[]
+        | undefined; prefer?: string | undefined; body: object }; result: Api.State | undefined };
     /** List an aggregate's conflicts: `GET /state/{type}/{id}/conflicts`. */
     getStateConflicts: { arguments: { type: Api.Name; id: Api.Name; actor?: string | undefined; eventType?: string
         | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
@@ -163,8 +165,9 @@ export interface Operations {
         | undefined; wait?: number | undefined; body: { region: Api.Region } }; result: Api.Home };
     /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
     rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
-        idempotencyKey?: string | null | undefined; wait?: number | undefined; storedIn?: number | undefined;
-        body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
+        idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
+        | undefined; storedIn?: number | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent
+        | undefined };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Stability };
     /** Create a WebSocket ticket: `POST /stream/ticket`. */
@@ -228,7 +231,7 @@ export const ROUTES = {
     getDashboardFile: ["GET", "/dashboard/{file}", [], ["If-None-Match"], false],
     listErasures: ["GET", "/erasures", ["type", "since", "limit", "cursor"], [], false],
     getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
-    postEvents: ["POST", "/events", [], ["Idempotency-Key", "Wait", "Stored-In"], true],
+    postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In"], true],
     getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"], [],
         false],
     listForks: ["GET", "/forks", [], [], false],
@@ -260,16 +263,16 @@ export const ROUTES = {
     readStates: ["POST", "/state/read", ["fields", "outline"], [], true],
     listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "usedNames", "limit", "cursor", "fields",
         "outline"], [], false],
-    createState: ["POST", "/state/{type}", ["prefix", "fields"], ["Idempotency-Key", "Wait", "Stored-In", "Prefer"],
-        true],
-    deleteState: ["DELETE", "/state/{type}/{id}", [], ["Base-Version", "If-Match", "If-None-Match", "Idempotency-Key",
-        "Wait", "Stored-In"], false],
+    createState: ["POST", "/state/{type}", ["prefix", "replayOnly", "fields"], ["Idempotency-Key", "Wait", "Stored-In",
+        "Prefer"], true],
+    deleteState: ["DELETE", "/state/{type}/{id}", ["replayOnly"], ["Base-Version", "If-Match", "If-None-Match",
+        "Idempotency-Key", "Wait", "Stored-In"], false],
     getState: ["GET", "/state/{type}/{id}", ["at", "atVersion", "as", "newest", "fields", "outline"], ["If-Match",
         "If-None-Match"], false],
-    patchState: ["PATCH", "/state/{type}/{id}", ["fields"], ["If-Match", "If-None-Match", "Idempotency-Key", "Wait",
-        "Stored-In", "Prefer"], true],
-    putState: ["PUT", "/state/{type}/{id}", ["fields"], ["If-Match", "If-None-Match", "Idempotency-Key", "Wait",
-        "Stored-In", "Base-Version", "Prefer"], true],
+    patchState: ["PATCH", "/state/{type}/{id}", ["replayOnly", "fields"], ["If-Match", "If-None-Match",
+        "Idempotency-Key", "Wait", "Stored-In", "Prefer"], true],
+    putState: ["PUT", "/state/{type}/{id}", ["replayOnly", "fields"], ["If-Match", "If-None-Match", "Idempotency-Key",
+        "Wait", "Stored-In", "Base-Version", "Prefer"], true],
     getStateConflicts: ["GET", "/state/{type}/{id}/conflicts", ["actor", "eventType", "from", "to", "limit", "cursor"],
         [], false],
     getEntries: ["GET", "/state/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
@@ -280,7 +283,8 @@ export const ROUTES = {
     exportState: ["GET", "/state/{type}/{id}/export", ["limit", "cursor"], [], false],
     getStateHome: ["GET", "/state/{type}/{id}/home", ["pools"], [], false],
     moveStateHome: ["POST", "/state/{type}/{id}/home", [], ["If-Match", "If-None-Match", "Wait"], true],
-    rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true],
+    rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun", "replayOnly"], ["Idempotency-Key", "Wait",
+        "Stored-In"], true],
     getStateStability: ["GET", "/state/{type}/{id}/stability", [], [], false],
     postStreamTicket: ["POST", "/stream/ticket", [], [], false],
     unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], [], true],

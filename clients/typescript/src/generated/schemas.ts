@@ -112,13 +112,15 @@ export type LedgerValue = { value: unknown; type?: string; valueBytes?: Count; r
 export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "down" | "standby" | "shutting_down";
     role?: "active" | "standby"; region: Region; shard?: Shard; version: string; problems?: HealthProblem[] };
 export type Name = string;
-export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
-export type NewEvent = { aggregateType: Name; aggregateId: Name; eventType: Name; ops?: Ops; once?: ChangeName;
-    usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
+export type NewChange = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
+    expectedVersion?: Count };
+export type NewEvent = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; eventType: Name; ops?: Ops;
+    once?: ChangeName; usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
 export type NewEventOverSeveral = { eventType: Name; changes: NewChange[]; once?: ChangeName; data?: Free;
     metadata?: Free };
 export type NewEvents = NewEvent | NewEventOverSeveral | NewEventBatch;
+export type NewIdPrefix = string;
 export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null; until?: string | null; limit?: number
     };
 export type NewSync = { mode: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
@@ -149,8 +151,8 @@ export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
     requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: { version?: Count;
     cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } }; rights?: {
-    [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number; shards?: number; storedIn?: Count;
-    violations?: Violation[] };
+    [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number; shards?: number; created?: Array<{
+    aggregateType: Name; aggregateId: Name }>; storedIn?: Count; violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"

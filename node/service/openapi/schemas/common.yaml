@@ -112,6 +112,16 @@ Problem:
       minimum: 1
       maximum: 64
       description: The number of shards. Returned with errors that concern shards, and with the errors of the router.
+    created:
+      type: array
+      description: The aggregates whose IDs the node chose, in the order of the request. Returned with 504 `not_yet_stored`.
+      items:
+        type: object
+        additionalProperties: false
+        required: [aggregateType, aggregateId]
+        properties:
+          aggregateType: {$ref: "#/components/schemas/Name"}
+          aggregateId: {$ref: "#/components/schemas/Name"}
     storedIn:
       allOf: [{$ref: "#/components/schemas/Count"}]
       description: >-

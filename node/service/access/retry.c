@@ -1,0 +1,34 @@
+#include "node/service/access/retry.h"
+
+#include "node/service/access/readiness.h"
+#include "node/service/request/query.h"
+#include "node/service/route.h"
+
+static bool has_flag(const struct gs_request *request, const char *name) {
+    return request->target.parameter_count > 0 && gs_query_is(request, name, "true");
+}
+
+bool gs_retry_is_possible(const struct gs_request *request) {
+    return request->route->takes_key && gs_request_find_header(request, "Idempotency-Key") != NULL &&
+           !has_flag(request, "dryRun");
+}
+
+bool gs_retry_is_required(const struct gs_request *request) {
+    return request->only_replays || has_flag(request, "replayOnly");
+}
+
+int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault) {
+    int error = gs_readiness_check(request, fault);
+    return error != 0
+               ? error
+               : gs_problem_set(&fault->problem, GS_EBUSY, NULL,
+                                "this region has no result for the Idempotency-Key, and did not apply this attempt");
+}
+
+void gs_retry_correct_fault(struct gs_request *request) {
+    const struct gs_fault_info info = gs_fault_info(request->fault.problem.code);
+    if (request->is_applied && info.status == 503 && request->fault.problem.code != GS_ESHUTDOWN) {
+        (void)gs_problem_set(&request->fault.problem, GS_EUNCERTAIN, NULL,
+                             "the write was applied, but the node cannot read its result now (%s)", info.name);
+    }
+}

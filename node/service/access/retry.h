@@ -1,0 +1,22 @@
+/* A retry of an applied write gets its earlier result, even from a node that rejects new writes.
+ *
+ * Only the core can look up an idempotency key. The service therefore leaves its checks of the state to the core if a
+ * request may be a retry. Authentication, authorization and load shedding still precede the lookup. */
+#ifndef GS_NODE_SERVICE_ACCESS_RETRY_H
+#define GS_NODE_SERVICE_ACCESS_RETRY_H
+
+#include "node/service/request/request.h"
+
+/* True for a write with an Idempotency-Key. The route must be known. */
+bool gs_retry_is_possible(const struct gs_request *request);
+
+/* True if the request must not write, because the node is catching up or the request has `replayOnly=true`. */
+bool gs_retry_is_required(const struct gs_request *request);
+
+/* Rejects such a request whose key is unknown. Returns GS_EBUSY. */
+int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault);
+
+/* For a request that has failed. If its write is applied, replaces an error that would deny that. */
+void gs_retry_correct_fault(struct gs_request *request);
+
+#endif
