@@ -5,8 +5,8 @@ import "strings"
 // newIDMark is not valid UTF-8, and is not part of any valid id.
 const newIDMark = "\xffnew:"
 
-// NewID returns a placeholder for the ID of a NewEvent or NewChange. Write and WriteBatch then create an aggregate under
-// an id that the node chooses, and return that id. It begins with prefix, which may be empty.
+// NewID returns a placeholder for the ID of a NewEvent or NewChange. Write and WriteBatch then create an aggregate
+// under an id that the node chooses, and return that id. It begins with prefix, which may be empty.
 func NewID(prefix string) string { return newIDMark + prefix }
 
 // sentChange and sentEvent are the JSON forms, in which the member "prefix" replaces a placeholder.
