@@ -72,7 +72,8 @@ static struct gs_op op_like(const struct gs_outline *outline, const struct gs_ch
     bool is_score = gs_type_of_kind((int)change->kind) == GS_TYPE_LEADERBOARD;
     const struct gs_field *board =
         is_score ? find_at(&outline->aggregate->root, &change->path, GS_TYPE_LEADERBOARD) : NULL;
-    bool needs_all = change->kind == GS_OP_RESET || (board && board->store.map->season != gs_season_of(change));
+    bool needs_all = change->kind == GS_OP_RESET ||
+                     (board && change->kind != GS_OP_STRIKE && board->store.map->season != gs_season_of(change));
     return (struct gs_op){.kind = needs_all ? GS_OP_CREATE : change->kind,
                           .path = change->path,
                           .value = change->value,

@@ -145,6 +145,7 @@ static int refuse_field(struct gs_preparing *preparing, const struct gs_op *op, 
         text = "has no entry with this id";
         break;
     case GS_EBOUND:
+    case GS_ESEASON:
     case GS_EINVAL:
         text = gs_error_message(error);
         break;
@@ -227,6 +228,36 @@ static int check_entries_of_now(struct gs_preparing *preparing, const struct gs_
                                    "deleted since the base version");
 }
 
+/* The scores of a whole new board get their ranks as times, so that a copy keeps the order of its ties. */
+static gs_hlc find_reached(const struct gs_preparing *preparing, const struct gs_op *op) {
+    if (op->reached > 0 || op->again) {
+        return op->reached > 0 ? op->reached : op->again->reached;
+    }
+    const struct gs_schema_field *declared = gs_schema_find(preparing->stamp->schema, &op->path);
+    if (!declared || !declared->first_wins_ties) {
+        return 0;
+    }
+    return op->position > 0 && !preparing->now ? op->position : preparing->stamp->clock;
+}
+
+enum { ATTEMPT_BYTES_MAX = 1024 }; /* of the value, which no rule of a schema limits */
+
+/* Records a change that has no effect, if `op` is the client's own and not one that another op was expanded into. */
+static int record_attempt(struct gs_preparing *preparing, const struct gs_op *op, struct gs_change *change) {
+    if (!preparing->stamp->records_attempts || !preparing->ops || op != &preparing->ops[preparing->number] ||
+        !gs_op_may_be_attempt((int)change->kind) || !gs_name_valid(change->member) ||
+        change->value.length > ATTEMPT_BYTES_MAX) {
+        return 0;
+    }
+    if (gs_arena_grow(preparing->arena, &preparing->attempts, preparing->attempt_count, &preparing->attempt_capacity, 1,
+                      sizeof(*change)) != 0) {
+        return GS_ENOMEM;
+    }
+    change->index = preparing->next_index;
+    preparing->attempts[preparing->attempt_count++] = *change;
+    return 0;
+}
+
 int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_op *op, int kind,
                                const struct gs_field *field) {
     const struct gs_kind_info *info = gs_kind_find(kind);
@@ -238,9 +269,18 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
     if (info->parts & GS_PART_KEEP) {
         change.keep = find_keep(preparing, op);
     }
+    if (info->traits & GS_KIND_SCORE) {
+        change.reached = find_reached(preparing, op);
+    }
     const struct gs_type_ops *ops = gs_type_find(info->type);
     const union gs_store *store = field ? &field->store : NULL;
     int result = ops->resolve(store, op, &preparing->stamp->origin, preparing->arena, &change);
+    if (result == 0 && store && preparing->stamp->records_attempts && (info->traits & GS_KIND_BEST) && !op->again) {
+        result = ops->resolve_runner_up(store, preparing->arena, &change);
+    }
+    if (result == 0) {
+        return record_attempt(preparing, op, &change);
+    }
     bool has_sources = preparing->stamp->draws || preparing->stamp->takes_count > 0;
     if (result <= 0 && !(result == GS_EBOUND && has_sources && field && kind != GS_OP_TAKEOVER)) {
         return refuse_field(preparing, op, result, ops, store);
@@ -284,7 +324,9 @@ static int emit_unset(struct gs_preparing *preparing, const struct gs_op *op, st
 
 static int resolve_unset(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place) {
     if (!place->shown) {
-        return 0;
+        return op->type != 0
+                   ? 0
+                   : record_attempt(preparing, op, &(struct gs_change){.kind = GS_OP_UNSET, .path = op->path});
     }
     struct gs_cleared *cleared = gs_arena_alloc(preparing->arena, GS_TYPE_COUNT * sizeof(*cleared));
     if (!cleared) {
@@ -688,7 +730,9 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
                                        .previous = previous,
                                        .clock = stamp->clock,
                                        .count = preparing.count,
-                                       .changes = preparing.changes};
+                                       .changes = preparing.changes,
+                                       .attempts = preparing.attempts,
+                                       .attempt_count = preparing.attempt_count};
     }
     return error;
 }

@@ -34,6 +34,8 @@ struct gs_preparing {
     struct gs_change *changes;
     uint32_t count;
     uint32_t capacity;
+    struct gs_change *attempts;
+    uint32_t attempt_count, attempt_capacity;
     uint32_t next_index; /* of the next change's dot */
     size_t left;         /* struct gs_collecting; SIZE_MAX unless only a part of what goes is wanted */
     const char *prefix;  /* for problems: PREFIX/NUMBER */

@@ -58,6 +58,57 @@ static bool is_later(const struct gs_season *season, const struct gs_change *cha
     return change->path.depth == season->path.depth && gs_season_of(change) > season->number;
 }
 
+/* In a rebuilt season, an empty field of this type marks a struck member. No replicated board has such a field. */
+enum { STRUCK = GS_TYPE_MAX };
+
+static bool is_in_season(const struct gs_season *season, const struct gs_change *change) {
+    bool is_in = gs_op_names_member((int)change->kind) && change->season == season->number &&
+                 change->path.depth == season->path.depth;
+    for (uint32_t i = 0; is_in && i < change->path.depth; i++) {
+        is_in = is_name(season, i, change->path.names[i]);
+    }
+    return is_in;
+}
+
+static bool is_struck(const struct gs_aggregate *aggregate, const struct gs_change *change) {
+    const struct gs_field *board =
+        gs_op_names_member((int)change->kind) ? gs_board_at(&aggregate->root, &change->path) : NULL;
+    return board && gs_dot_map_find(board->store.map, change->member, STRUCK);
+}
+
+/* `first` replaces the first name of the change's path. */
+static int strike_under(struct gs_aggregate *aggregate, struct gs_slice first, const struct gs_change *change) {
+    struct gs_memory *memory = &aggregate->memory;
+    struct gs_dot_map *map = &aggregate->root;
+    struct gs_field *field = NULL;
+    for (uint32_t i = 0; i < change->path.depth; i++) {
+        map->shown_count = 0;
+        field = gs_dot_map_obtain(map, memory, i == 0 ? first : change->path.names[i],
+                                  i + 1 < change->path.depth ? GS_TYPE_MAP : GS_TYPE_LEADERBOARD);
+        if (!field) {
+            return GS_ENOMEM;
+        }
+        map = field->store.map;
+    }
+    gs_board_enter_season(map, memory, change->season);
+    gs_board_unrank(map, memory, change->member);
+    while ((field = gs_dot_map_next_named(map, change->member, NULL))) {
+        gs_dot_map_detach(map, memory, field);
+        gs_field_free(field, memory);
+    }
+    return gs_dot_map_obtain(map, memory, change->member, STRUCK) ? 0 : GS_ENOMEM;
+}
+
+/* A renamed leaderboard may have been stored under another name during the season. */
+static int strike(const struct gs_season *season, struct gs_aggregate *aggregate, const struct gs_change *change) {
+    const struct gs_rename *rename = gs_schema_rename(season->schema, change->path.names[0]);
+    int error = rename ? 0 : strike_under(aggregate, change->path.names[0], change);
+    for (uint32_t i = 0; rename && i < rename->count && error == 0; i++) {
+        error = strike_under(aggregate, rename->names[i], change);
+    }
+    return error;
+}
+
 int gs_season_apply(const struct gs_season *season, struct gs_aggregate *aggregate, const struct gs_delta *delta,
                     bool *ret_is_later) {
     struct gs_memory memory = gs_memory_like(&aggregate->memory);
@@ -69,13 +120,20 @@ int gs_season_apply(const struct gs_season *season, struct gs_aggregate *aggrega
     }
     rest.changes = changes;
     rest.count = 0;
+    *ret_is_later = false;
     for (uint32_t i = 0; i < delta->count; i++) {
-        if (!is_later(season, &delta->changes[i])) {
+        if (is_later(season, &delta->changes[i])) {
+            *ret_is_later = true;
+        } else if (!is_struck(aggregate, &delta->changes[i])) {
             changes[rest.count++] = delta->changes[i];
         }
     }
-    *ret_is_later = rest.count < delta->count;
     int error = gs_aggregate_apply(aggregate, &rest);
+    for (uint32_t i = 0; i < rest.count && error == 0 && !aggregate->is_erased; i++) {
+        if (changes[i].kind == GS_OP_STRIKE && is_in_season(season, &changes[i])) {
+            error = strike(season, aggregate, &changes[i]);
+        }
+    }
     gs_memory_free(&memory, changes, size);
     return error;
 }

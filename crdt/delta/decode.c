@@ -24,6 +24,7 @@ struct decoding {
     size_t owed; /* bytes that elements not yet begun, of the arrays around, take at least */
     gs_origin own;
     gs_point now; /* of the change being read: its own origin's dots lie before */
+    bool is_attempt;
 };
 
 /* An array in the arena whose elements take at least `least` bytes each; NULL if it is empty or the reader failed. No
@@ -281,7 +282,7 @@ static void read_cleared(struct decoding *decoding, struct gs_change *change) {
     change->cleared = read_nodes(decoding, NULL, change->path.depth, &change->cleared_count);
     bool root_map =
         change->cleared_count == 1 && decoding->reader->error == 0 && change->cleared[0].type == GS_TYPE_MAP;
-    if (change->cleared_count == 0 || (change->path.depth == 0 && !root_map)) {
+    if ((change->cleared_count == 0 && !decoding->is_attempt) || (change->path.depth == 0 && !root_map)) {
         gs_reader_fail(decoding->reader, GS_EFORMAT);
     }
 }
@@ -379,7 +380,7 @@ static void read_parts(struct decoding *decoding, const struct gs_kind_info *inf
     if (reader->error == 0 && info->is_valid && !info->is_valid(change)) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
-    if ((info->traits & GS_KIND_TAKES) && change->dot_count == 0 && change->mark_count == 0) {
+    if ((info->traits & GS_KIND_TAKES) && change->dot_count == 0 && change->mark_count == 0 && !decoding->is_attempt) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
 }
@@ -393,10 +394,14 @@ static void read_change(struct decoding *decoding, struct gs_change *change) {
     if (reader->error != 0) {
         return;
     }
+    bool is_timed = kind >= GS_KIND_TIMED;
+    kind -= is_timed ? GS_KIND_TIMED : 0;
     bool has_season = kind >= GS_KIND_IN_SEASON;
     kind -= has_season ? GS_KIND_IN_SEASON : 0;
     length -= has_season;
     const struct gs_kind_info *info = gs_kind_find((int)kind);
+    bool adds_dots = is_timed && info && !(info->parts & GS_PART_DOTS);
+    length -= (uint32_t)is_timed + adds_dots;
     bool fresh = info && (info->parts & GS_PART_TALLY) && length == gs_kind_length(info, true);
     if (!info || length != gs_kind_length(info, fresh) || (has_season && !(info->parts & GS_PART_MEMBER))) {
         gs_reader_fail(reader, GS_EFORMAT);
@@ -409,18 +414,52 @@ static void read_change(struct decoding *decoding, struct gs_change *change) {
     if (change->path.depth == 0 && !(info->traits & GS_KIND_AT_ROOT)) {
         gs_reader_fail(reader, GS_EFORMAT);
     }
+    if (adds_dots) {
+        change->dots = read_dots(decoding, &change->dot_count);
+    }
     if (reader->error == 0) {
         read_parts(decoding, info, fresh, change);
     }
+    if (is_timed) {
+        change->reached = gs_read_uint(reader);
+        if (change->reached == 0 || change->reached > INT64_MAX || !(info->traits & GS_KIND_SCORE)) {
+            gs_reader_fail(reader, GS_EFORMAT);
+        }
+    }
+}
+
+/* An attempt supersedes nothing. */
+static const struct gs_change *read_attempts(struct decoding *decoding, uint32_t *ret_count) {
+    struct gs_reader *reader = decoding->reader;
+    uint32_t count = gs_read_array(reader, GS_CHANGES_PER_DELTA_MAX);
+    struct gs_change *attempts = allocate(decoding, count, sizeof(*attempts), CHANGE_BYTES_MIN);
+    if (count == 0) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+    decoding->is_attempt = true;
+    for (uint32_t i = 0; attempts && i < count && reader->error == 0; i++) {
+        struct gs_change *attempt = &attempts[i];
+        decoding->owed = (size_t)(count - i - 1) * CHANGE_BYTES_MIN;
+        read_change(decoding, attempt);
+        if (!gs_op_may_be_attempt((int)attempt->kind) || attempt->dot_count > 0 || attempt->mark_count > 0 ||
+            attempt->cleared_count > 0) {
+            gs_reader_fail(reader, GS_EFORMAT);
+        }
+    }
+    *ret_count = count;
+    return attempts;
 }
 
 int gs_delta_decode(struct gs_reader *reader, const struct gs_origin_table *table, struct gs_arena *arena,
                     struct gs_delta *ret_delta) {
     struct decoding decoding = {
         .reader = reader, .table = table, .arena = arena, .own = ret_delta->origin, .now = {.seq = ret_delta->seq}};
-    gs_read_array_exact(reader, 2);
+    uint32_t members = gs_read_array(reader, UINT32_MAX);
+    if (members != 2 && members != 3) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
     uint64_t previous = gs_read_uint(reader);
-    bool erases = reader->error == 0 && previous == 0 && gs_peek_kind(reader) == GS_KIND_NIL;
+    bool erases = reader->error == 0 && members == 2 && previous == 0 && gs_peek_kind(reader) == GS_KIND_NIL;
     if (erases) {
         gs_read_nil(reader);
     }
@@ -438,9 +477,13 @@ int gs_delta_decode(struct gs_reader *reader, const struct gs_origin_table *tabl
             gs_reader_fail(reader, GS_EFORMAT); /* the latter: a run past the last index there is */
         }
     }
+    uint32_t attempt_count = 0;
+    const struct gs_change *attempts = members == 3 ? read_attempts(&decoding, &attempt_count) : NULL;
     if (reader->error != 0) {
         return reader->error;
     }
+    ret_delta->attempts = attempts;
+    ret_delta->attempt_count = attempt_count;
     ret_delta->previous = previous;
     ret_delta->count = count;
     ret_delta->erases = erases;

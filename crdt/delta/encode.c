@@ -152,8 +152,11 @@ static void write_change(struct encoding *encoding, const struct gs_change *chan
         encoding->error = GS_EINVAL;
         return;
     }
-    gs_write_array(out, gs_kind_length(info, change->fresh) + (change->season > 0));
-    gs_write_uint(out, (uint64_t)change->kind + (change->season > 0 ? GS_KIND_IN_SEASON : 0));
+    const bool is_timed = (info->traits & GS_KIND_SCORE) && change->reached > 0;
+    const bool adds_dots = is_timed && !(info->parts & GS_PART_DOTS);
+    gs_write_array(out, gs_kind_length(info, change->fresh) + (change->season > 0) + is_timed + adds_dots);
+    gs_write_uint(out, (uint64_t)change->kind + (change->season > 0 ? GS_KIND_IN_SEASON : 0) +
+                           (is_timed ? GS_KIND_TIMED : 0));
     gs_write_uint(out, change->index);
     gs_write_array(out, change->path.depth);
     for (uint32_t i = 0; i < change->path.depth; i++) {
@@ -162,7 +165,10 @@ static void write_change(struct encoding *encoding, const struct gs_change *chan
     if (change->season > 0) {
         gs_write_uint(out, change->season);
     }
-    write_parts(encoding, change, info->parts);
+    write_parts(encoding, change, info->parts | (adds_dots ? GS_PART_DOTS : 0));
+    if (is_timed) {
+        gs_write_uint(out, change->reached);
+    }
 }
 
 int gs_delta_encode(const struct gs_delta *delta, struct gs_origin_table *table, struct gs_buffer *out) {
@@ -171,7 +177,7 @@ int gs_delta_encode(const struct gs_delta *delta, struct gs_origin_table *table,
         return own == UINT32_MAX ? GS_ENOMEM : GS_EINVAL;
     }
     struct encoding encoding = {.table = table, .out = out};
-    gs_write_array(out, 2);
+    gs_write_array(out, delta->attempt_count > 0 && !delta->erases ? 3 : 2);
     if (delta->erases) {
         gs_write_uint(out, 0);
         gs_write_nil(out);
@@ -181,6 +187,12 @@ int gs_delta_encode(const struct gs_delta *delta, struct gs_origin_table *table,
     gs_write_array(out, delta->count);
     for (uint32_t i = 0; i < delta->count && encoding.error == 0; i++) {
         write_change(&encoding, &delta->changes[i]);
+    }
+    if (delta->attempt_count > 0) {
+        gs_write_array(out, delta->attempt_count);
+    }
+    for (uint32_t i = 0; i < delta->attempt_count && encoding.error == 0; i++) {
+        write_change(&encoding, &delta->attempts[i]);
     }
     return encoding.error != 0 ? encoding.error : out->failed;
 }

@@ -185,6 +185,17 @@ static int read_was(const struct reading *reading, struct gs_slice value) {
     return 0;
 }
 
+static int read_ties(const struct reading *reading, struct gs_slice value) {
+    struct gs_slice name = {0};
+    if (reading->into->type != GS_TYPE_LEADERBOARD) {
+        return refuse(reading, GS_EINVAL, "ties", "applies only to leaderboards");
+    }
+    reading->into->first_wins_ties = gs_text_read(value, &name) && gs_slice_is(name, "first");
+    return reading->into->first_wins_ties
+               ? 0
+               : refuse(reading, GS_EINVAL, "ties", "must be \"first\"; omit it to rank ties by name");
+}
+
 static int read_member(const struct reading *reading, struct gs_slice name, struct gs_slice value) {
     struct gs_schema_field *into = reading->into;
     if (gs_slice_is(name, "type")) {
@@ -217,6 +228,9 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
                    ? read_cap(reading, value, "keep", &into->keep)
                    : refuse(reading, GS_EINVAL, "keep", "applies only to logs, as in {\"type\":\"log\",\"keep\":100}");
     }
+    if (gs_slice_is(name, "ties")) {
+        return read_ties(reading, value);
+    }
     if (gs_slice_is(name, "min")) {
         return read_limit(reading, value, "min", &into->min);
     }
@@ -244,7 +258,7 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
                ? refuse(reading, GS_EINVAL, member, "is not supported for individual fields")
                : refuse(reading, GS_EINVAL, member,
                         "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
-                        "maxBytes, keep, initial, maxGain, transitions, was and index");
+                        "maxBytes, keep, ties, initial, maxGain, transitions, was and index");
 }
 
 /* Every bounded counter begins once, with its least value if there is no other. */

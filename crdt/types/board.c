@@ -31,41 +31,76 @@ bool gs_board_find(const struct gs_dot_map *board, struct gs_slice name, struct 
     return ret_member->to || ret_member->by;
 }
 
-enum { PAIR = 0x92 /* msgpack: an array of two */, TAG_MAX = 1, TAG_MIN = 2, HEAD_BYTES = 2 };
+enum { PAIR = 0x92, TRIPLE = 0x93 }; /* MessagePack */
+enum { HEAD_BYTES = 2, TAGS = 4 };
+
+static const int kind_of_tag[TAGS] = {GS_OP_SCORE_TO, GS_OP_SCORE_MAX, GS_OP_SCORE_MIN, GS_OP_SCORE_BY};
 
 bool gs_board_read_write(const struct gs_entry *entry, struct gs_score_write *ret_write) {
     struct gs_slice value = gs_entry_value(entry);
-    ret_write->kind = GS_OP_SCORE_TO;
-    if (value.length > HEAD_BYTES && value.bytes[0] == PAIR &&
-        (value.bytes[1] == TAG_MAX || value.bytes[1] == TAG_MIN)) {
-        ret_write->kind = value.bytes[1] == TAG_MAX ? GS_OP_SCORE_MAX : GS_OP_SCORE_MIN;
-        value = gs_slice_make(value.bytes + HEAD_BYTES, value.length - HEAD_BYTES);
+    *ret_write = (struct gs_score_write){.kind = GS_OP_SCORE_TO};
+    if (value.length <= HEAD_BYTES || (value.bytes[0] != PAIR && value.bytes[0] != TRIPLE) || value.bytes[1] >= TAGS) {
+        return gs_integer_read(value, &ret_write->score);
     }
-    return gs_integer_read(value, &ret_write->score);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes + HEAD_BYTES, value.length - HEAD_BYTES);
+    ret_write->kind = kind_of_tag[value.bytes[1]];
+    ret_write->score = gs_read_int(&reader);
+    if (value.bytes[0] == PAIR) {
+        return gs_reader_finish(&reader) == 0 && gs_op_keeps_best(ret_write->kind);
+    }
+    ret_write->reached = gs_read_uint(&reader);
+    return gs_reader_finish(&reader) == 0 && ret_write->reached > 0 &&
+           (ret_write->kind != GS_OP_SCORE_BY || ret_write->score == 0);
 }
 
-struct gs_slice gs_board_encode_write(const struct gs_change *change, uint8_t bytes[GS_SCORE_WRITE_BYTES_MAX]) {
-    if (change->kind == GS_OP_SCORE_TO || change->value.length > GS_SCORE_WRITE_BYTES_MAX - HEAD_BYTES) {
-        return change->value;
+void gs_board_encode_write(const struct gs_change *change, struct gs_buffer *out) {
+    uint8_t tag = 0;
+    while (tag + 1 < TAGS && kind_of_tag[tag] != (int)change->kind) {
+        tag++;
     }
-    bytes[0] = PAIR;
-    bytes[1] = change->kind == GS_OP_SCORE_MAX ? TAG_MAX : TAG_MIN;
-    memcpy(bytes + HEAD_BYTES, change->value.bytes, change->value.length);
-    return gs_slice_make(bytes, HEAD_BYTES + change->value.length);
+    gs_buffer_byte(out, change->reached > 0 ? TRIPLE : PAIR);
+    gs_buffer_byte(out, tag);
+    if (change->kind == GS_OP_SCORE_BY) {
+        gs_write_uint(out, 0);
+    } else {
+        gs_buffer_append(out, change->value.bytes, change->value.length);
+    }
+    if (change->reached > 0) {
+        gs_write_uint(out, change->reached);
+    }
+}
+
+struct gs_score_write gs_board_write_of(const struct gs_entry *entry) {
+    struct gs_score_write write;
+    gs_board_read_write(entry, &write);
+    return write;
+}
+
+/* Entries are in the order of their dots, which decides between equal clocks. */
+static const struct gs_entry *find_latest_write(const struct gs_dot_fun *writes) {
+    const struct gs_entry *latest = NULL;
+    for (uint32_t i = 0; i < writes->count; i++) {
+        const struct gs_entry *entry = gs_dot_fun_at(writes, i);
+        if ((!latest || entry->clock >= latest->clock) && gs_board_write_of(entry).kind != GS_OP_SCORE_BY) {
+            latest = entry;
+        }
+    }
+    return latest;
 }
 
 const struct gs_entry *gs_board_winner(const struct gs_dot_fun *writes) {
-    const struct gs_entry *winner = gs_store_fun_latest(writes);
-    struct gs_score_write best = {.kind = GS_OP_SCORE_TO};
-    if (writes->count > 1) {
-        gs_board_read_write(winner, &best);
+    const struct gs_entry *winner = writes->count > 1 ? find_latest_write(writes) : NULL;
+    if (!winner) {
+        return gs_dot_fun_at(writes, 0);
     }
+    struct gs_score_write best = gs_board_write_of(winner);
     for (uint32_t i = 0; best.kind != GS_OP_SCORE_TO && i < writes->count; i++) {
         const struct gs_entry *entry = gs_dot_fun_at(writes, i);
-        struct gs_score_write write = {0};
-        gs_board_read_write(entry, &write);
+        const struct gs_score_write write = gs_board_write_of(entry);
         bool is_better = best.kind == GS_OP_SCORE_MAX ? write.score > best.score : write.score < best.score;
-        if (write.kind == best.kind && (is_better || (write.score == best.score && entry->clock >= winner->clock))) {
+        bool wins_tie = write.reached != best.reached ? write.reached < best.reached : entry->clock >= winner->clock;
+        if (write.kind == best.kind && (is_better || (write.score == best.score && wins_tie))) {
             best = write;
             winner = entry;
         }
@@ -81,15 +116,31 @@ gs_wide gs_board_score(const struct gs_member *member) {
     return write.score + (member->by ? gs_counter_sum(&member->by->store.counter) : 0);
 }
 
+/* A score is reached with the last of the write that counts and the increments. */
+struct gs_standing gs_board_standing(const struct gs_member *member) {
+    const struct gs_dot_fun *writes = member->to ? &member->to->store.fun : NULL;
+    struct gs_score_write best = writes ? gs_board_write_of(gs_board_winner(writes)) : (struct gs_score_write){0};
+    for (uint32_t i = 0; writes && writes->count > 1 && i < writes->count; i++) {
+        const struct gs_score_write write = gs_board_write_of(gs_dot_fun_at(writes, i));
+        if (write.kind == GS_OP_SCORE_BY && write.reached > best.reached) {
+            best.reached = write.reached;
+        }
+    }
+    gs_wide score = best.score + (member->by ? gs_counter_sum(&member->by->store.counter) : 0);
+    return (struct gs_standing){.score = gs_wide_clamp(score), .reached = best.reached, .name = member->name};
+}
+
 static struct gs_ranked ranked_of(const struct gs_member *member) {
-    return (struct gs_ranked){.score = gs_wide_clamp(gs_board_score(member)),
-                              .field = member->to ? member->to : member->by};
+    const struct gs_standing standing = gs_board_standing(member);
+    return (struct gs_ranked){
+        .score = standing.score, .reached = standing.reached, .field = member->to ? member->to : member->by};
 }
 
 void gs_board_unrank(struct gs_dot_map *board, struct gs_memory *memory, struct gs_slice name) {
     struct gs_member member;
     if (board->ranking && gs_board_find(board, name, &member)) {
-        gs_ranking_remove(board->ranking, memory, ranked_of(&member).score, name);
+        const struct gs_standing standing = gs_board_standing(&member);
+        gs_ranking_remove(board->ranking, memory, &standing);
     }
 }
 
@@ -111,8 +162,8 @@ void gs_board_unrank_all(struct gs_dot_map *board, struct gs_memory *memory) {
 }
 
 static int compare_ranked(const void *a, const void *b) {
-    const struct gs_ranked *other = b;
-    return gs_ranked_compare(a, other->score, gs_field_name(other->field));
+    const struct gs_standing other = gs_ranked_standing(b);
+    return gs_ranked_compare(a, &other);
 }
 
 /* All members in order, as many as the board's fields have room for; NULL when out of memory. */
@@ -157,15 +208,19 @@ uint32_t gs_board_count(const struct gs_dot_map *board) {
 }
 
 uint32_t gs_board_before(const struct gs_dot_map *board, int64_t score, struct gs_slice name) {
+    return gs_board_place(board, &(struct gs_standing){.score = score, .name = name});
+}
+
+uint32_t gs_board_place(const struct gs_dot_map *board, const struct gs_standing *standing) {
     struct gs_member_cursor cursor = {.fields = {.ordered = &board->fields}};
     struct gs_member member;
     uint32_t before = 0;
     if (board->ranking) {
-        return gs_ranking_before(board->ranking, score, name);
+        return gs_ranking_before(board->ranking, standing);
     }
     while (gs_board_next(&cursor, &member)) {
         struct gs_ranked other = ranked_of(&member);
-        before += gs_ranked_compare(&other, score, name) < 0;
+        before += gs_ranked_compare(&other, standing) < 0;
     }
     return before;
 }
@@ -260,10 +315,17 @@ int gs_leaderboard_rank(const struct gs_aggregate *aggregate, const struct gs_pa
     if (!board || !gs_board_find(board, member, &wanted)) {
         return GS_ENOTFOUND;
     }
-    int64_t score = ranked_of(&wanted).score;
-    *ret_rank = gs_board_before(board, score, member) + 1;
-    *ret_score = score;
+    const struct gs_standing standing = gs_board_standing(&wanted);
+    *ret_rank = gs_board_place(board, &standing) + 1;
+    *ret_score = standing.score;
     return 0;
+}
+
+gs_hlc gs_leaderboard_reached(const struct gs_aggregate *aggregate, const struct gs_path *path,
+                              struct gs_slice member) {
+    const struct gs_dot_map *board = find_board(aggregate, path);
+    struct gs_member wanted;
+    return board && gs_board_find(board, member, &wanted) ? gs_board_standing(&wanted).reached : 0;
 }
 
 int gs_leaderboard_count(const struct gs_aggregate *aggregate, const struct gs_path *path, int64_t min, int64_t max,

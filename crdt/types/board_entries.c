@@ -1,4 +1,4 @@
-/* The entries of a leaderboard in both orders. Members with equal scores are in the order of their names in both, so
+/* The entries of a leaderboard in both orders. Members with equal scores have the same order in both, so
  * the ascending order reverses the groups of equal scores, and not the members within a group. */
 #include "crdt/types/board.h"
 
@@ -76,46 +76,55 @@ static void write_leaders(struct gs_leader *leaders, uint32_t from, uint32_t cou
     gs_memory_free(out->memory, leaders, count * sizeof(*leaders));
 }
 
-/* The key is the score and the name of the member before the gap. Frees `last`, as above. */
-static void write_key(struct gs_leader *last, struct gs_buffer *out) {
+static bool find_member(const struct gs_dot_map *board, struct gs_slice name, struct gs_standing *ret_standing) {
+    struct gs_member member;
+    bool found = gs_board_find(board, name, &member);
+    if (found) {
+        *ret_standing = gs_board_standing(&member);
+    }
+    return found;
+}
+
+/* The key is the score, the name and any time of the member before the gap. Frees `last`, as above. */
+static void write_key(const struct gs_dot_map *board, struct gs_leader *last, struct gs_buffer *out) {
+    struct gs_standing standing;
     if (!last) {
         out->failed = out->failed ? out->failed : GS_ENOMEM;
         return;
     }
     gs_write_int(out, last->score);
     gs_write_str(out, last->member.bytes, last->member.length);
+    if (find_member(board, last->member, &standing) && standing.reached > 0) {
+        gs_write_uint(out, standing.reached);
+    }
     gs_memory_free(out->memory, last, sizeof(*last));
-}
-
-static bool find_member(const struct gs_dot_map *board, struct gs_slice name, int64_t *ret_score) {
-    struct gs_member member;
-    bool found = gs_board_find(board, name, &member);
-    *ret_score = found ? gs_wide_clamp(gs_board_score(&member)) : 0;
-    return found;
 }
 
 static bool find_place(const union gs_store *store, struct gs_slice value, bool ascending, uint32_t *ret_place) {
     struct gs_slice name;
-    int64_t score = 0;
-    if (!gs_text_read(value, &name) || !find_member(store->map, name, &score)) {
+    struct gs_standing standing;
+    if (!gs_text_read(value, &name) || !find_member(store->map, name, &standing)) {
         return false;
     }
-    uint32_t place = gs_board_before(store->map, score, name);
-    *ret_place = ascending ? to_ascending(store->map, score, place) : place;
+    uint32_t place = gs_board_place(store->map, &standing);
+    *ret_place = ascending ? to_ascending(store->map, standing.score, place) : place;
     return true;
 }
 
 static bool seek_place(const union gs_store *store, struct gs_slice key, bool ascending, uint32_t *ret_place) {
     struct gs_reader reader;
+    struct gs_standing then;
+    struct gs_standing now;
     gs_reader_init(&reader, key.bytes, key.length);
-    int64_t score = gs_read_int(&reader);
-    struct gs_slice name = gs_read_str(&reader, GS_NAME_BYTES_MAX);
-    int64_t now = 0;
+    then.score = gs_read_int(&reader);
+    then.name = gs_read_str(&reader, GS_NAME_BYTES_MAX);
+    then.reached = reader.at != reader.end ? gs_read_uint(&reader) : 0;
     if (gs_reader_finish(&reader) != 0) {
         return false;
     }
-    uint32_t place = gs_board_before(store->map, score, name) + (find_member(store->map, name, &now) && now == score);
-    *ret_place = ascending ? to_ascending(store->map, score, place) : place;
+    bool stays = find_member(store->map, then.name, &now) && now.score == then.score && now.reached == then.reached;
+    uint32_t place = gs_board_place(store->map, &then) + stays;
+    *ret_place = ascending ? to_ascending(store->map, then.score, place) : place;
     return true;
 }
 
@@ -132,7 +141,7 @@ static void write_descending(const union gs_store *store, uint32_t from, uint32_
 }
 
 static void mark_descending(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
-    write_key(gs_board_read(store->map, place - 1, 1, out->memory), out);
+    write_key(store->map, gs_board_read(store->map, place - 1, 1, out->memory), out);
 }
 
 static bool seek_descending(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
@@ -148,7 +157,7 @@ static void write_ascending(const union gs_store *store, uint32_t from, uint32_t
 }
 
 static void mark_ascending(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
-    write_key(read_ascending(store->map, place - 1, 1, out->memory), out);
+    write_key(store->map, read_ascending(store->map, place - 1, 1, out->memory), out);
 }
 
 static bool seek_ascending(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {

@@ -60,6 +60,19 @@ static int resolve(const union gs_store *store, enum direction direction, const 
     return 1;
 }
 
+static int resolve_runner_up(const union gs_store *store, struct gs_arena *arena, struct gs_change *change) {
+    enum direction direction = change->kind == GS_OP_MAX ? GREATEST : LEAST;
+    const struct gs_entry *winner = find_winner(&store->fun, direction);
+    for (uint32_t i = 0; i < store->fun.count; i++) {
+        const struct gs_entry *entry = gs_dot_fun_at(&store->fun, i);
+        int order = gs_number_compare(change->value, gs_entry_value(entry)) * (int)direction;
+        if (order == 0 || (order < 0 && entry != winner)) {
+            return 0;
+        }
+    }
+    return gs_store_fun_resolve_beside(&store->fun, winner, arena, change);
+}
+
 static int diff(const union gs_store *store, enum direction direction, enum gs_op_kind kind, const struct gs_path *path,
                 struct gs_slice value, struct gs_op_list *list) {
     const struct gs_entry *winner = find_winner(&store->fun, direction);
@@ -75,6 +88,11 @@ static int diff(const union gs_store *store, enum direction direction, enum gs_o
     }
     int error = order < 0 ? gs_op_list_push(list, GS_OP_UNSET, path, (struct gs_slice){0}) : 0;
     return error != 0 ? error : gs_op_list_push(list, kind, path, value);
+}
+
+/* A winner and its runner-up are no conflict. */
+static bool is_settled(const union gs_store *store) {
+    return store->fun.count <= 2;
 }
 
 static bool accept(gs_hlc clock, struct gs_slice value) {
@@ -120,12 +138,13 @@ const struct gs_type_ops gs_type_max = {
               GS_TRAIT_LIMIT_RULES,
     .takes = "a number",
     .winner = max_winner,
-    GS_STORE_FUN_METHODS,
+    GS_STORE_FUN_METHODS_WITH(is_settled),
     .write_value = max_write_value,
     .write_json = max_write_json,
     .decode = decode,
     .apply = apply,
     .resolve = max_resolve,
+    .resolve_runner_up = resolve_runner_up,
     .diff = max_diff,
 };
 
@@ -133,6 +152,7 @@ const struct gs_kind_info gs_kind_max = {
     .op = "max",
     .type = GS_TYPE_MAX,
     .parts = GS_PART_DOTS | GS_PART_VALUE,
+    .traits = GS_KIND_BEST | GS_KIND_ATTEMPT,
     .member = "by",
     .fits = gs_is_number,
     .misfit = "\"by\" must be a number",
@@ -168,12 +188,13 @@ const struct gs_type_ops gs_type_min = {
               GS_TRAIT_LIMIT_RULES,
     .takes = "a number",
     .winner = min_winner,
-    GS_STORE_FUN_METHODS,
+    GS_STORE_FUN_METHODS_WITH(is_settled),
     .write_value = min_write_value,
     .write_json = min_write_json,
     .decode = decode,
     .apply = apply,
     .resolve = min_resolve,
+    .resolve_runner_up = resolve_runner_up,
     .diff = min_diff,
 };
 
@@ -181,6 +202,7 @@ const struct gs_kind_info gs_kind_min = {
     .op = "min",
     .type = GS_TYPE_MIN,
     .parts = GS_PART_DOTS | GS_PART_VALUE,
+    .traits = GS_KIND_BEST | GS_KIND_ATTEMPT,
     .member = "by",
     .fits = gs_is_number,
     .misfit = "\"by\" must be a number",

@@ -278,6 +278,7 @@ const struct gs_kind_info gs_kind_observe = {
     .op = "observe",
     .type = GS_TYPE_HYPERLOGLOG,
     .parts = GS_PART_DOTS | GS_PART_VALUE,
+    .traits = GS_KIND_ATTEMPT,
     .member = "value",
     .fits = gs_is_observation,
     .form = &form,

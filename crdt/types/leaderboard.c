@@ -100,18 +100,24 @@ static int add_score(struct gs_dot_map *board, const struct gs_applying *applyin
     if (applying->seen && gs_context_contains(applying->seen, &applying->dot)) {
         return 0;
     }
-    uint8_t bytes[GS_SCORE_WRITE_BYTES_MAX];
-    struct gs_slice value = gs_board_encode_write(change, bytes);
-    struct gs_field *to = gs_dot_map_obtain(board, applying->memory, change->member, GS_TYPE_REGISTER);
+    struct gs_buffer tagged = {.memory = applying->memory};
+    struct gs_slice value = change->value;
+    if (change->kind != GS_OP_SCORE_TO || change->reached > 0) {
+        gs_board_encode_write(change, &tagged);
+        value = gs_slice_make(tagged.bytes, tagged.length);
+    }
+    struct gs_field *to =
+        tagged.failed ? NULL : gs_dot_map_obtain(board, applying->memory, change->member, GS_TYPE_REGISTER);
     int error =
         to ? gs_dot_fun_add(&to->store.fun, applying->memory, &applying->dot, applying->clock, value) : GS_ENOMEM;
     if (to) {
         gs_dot_map_prune(board, applying->memory, to);
     }
+    gs_buffer_close(&tagged);
     return error;
 }
 
-/* What a `to`, a `max`, a `min` and a remove do. */
+/* What a `to`, a `max`, a `min` and a remove do, and a `by` with its time. */
 static int supersede(struct gs_dot_map *board, const struct gs_applying *applying) {
     const struct gs_change *change = applying->change;
     int error = change->kind != GS_OP_REMOVE_MEMBER ? add_score(board, applying) : 0;
@@ -122,8 +128,7 @@ static int supersede(struct gs_dot_map *board, const struct gs_applying *applyin
     return error != 0 ? error : gs_dot_map_clear(board, &tree, applying->memory);
 }
 
-/* Begins the season if it is a later one. False if it is over. */
-static bool enter_season(struct gs_dot_map *board, struct gs_memory *memory, uint32_t season) {
+bool gs_board_enter_season(struct gs_dot_map *board, struct gs_memory *memory, uint32_t season) {
     if (season > board->season) {
         gs_board_unrank_all(board, memory);
         gs_dot_map_close(board, memory);
@@ -134,19 +139,25 @@ static bool enter_season(struct gs_dot_map *board, struct gs_memory *memory, uin
 
 static int apply(union gs_store *store, const struct gs_applying *applying) {
     struct gs_slice member = applying->change->member;
-    if (!enter_season(store->map, applying->memory, gs_season_of(applying->change)) ||
-        applying->change->kind == GS_OP_RESET) {
+    if (!gs_board_enter_season(store->map, applying->memory, gs_season_of(applying->change)) ||
+        applying->change->kind == GS_OP_RESET || applying->change->kind == GS_OP_STRIKE) {
         return 0;
     }
     gs_board_unrank(store->map, applying->memory, member);
     int error =
         applying->change->kind == GS_OP_SCORE_BY ? count_up(store->map, applying) : supersede(store->map, applying);
+    if (error == 0 && applying->change->kind == GS_OP_SCORE_BY && applying->change->reached > 0) {
+        /* The time has its own dot, because superseding it must not mark the increment as seen. */
+        struct gs_applying timing = *applying;
+        timing.dot.at.index++;
+        error = supersede(store->map, &timing);
+    }
     gs_board_rank(store->map, applying->memory, member);
     return error;
 }
 
 static int clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory) {
-    if (!enter_season(store->map, memory, cleared->season)) {
+    if (!gs_board_enter_season(store->map, memory, cleared->season)) {
         return 0;
     }
     for (uint32_t i = 0; i < cleared->child_count; i++) {
@@ -169,7 +180,7 @@ static void close_board(union gs_store *store, struct gs_memory *memory) {
 static int join(union gs_store *store, const union gs_store *other, const struct gs_joining *joining) {
     static const struct gs_dot_map over;
     gs_board_unrank_all(store->map, joining->memory);
-    bool counts = enter_season(store->map, joining->memory, other->map->season);
+    bool counts = gs_board_enter_season(store->map, joining->memory, other->map->season);
     int error = gs_dot_map_join(store->map, counts ? other->map : &over, joining);
     gs_board_rank_all(store->map, joining->memory);
     return error;
@@ -224,11 +235,62 @@ static bool is_no_better(const struct gs_change *change, const struct gs_member 
     return change->kind == GS_OP_SCORE_MAX ? score <= gs_board_score(member) : score >= gs_board_score(member);
 }
 
+static int resolve_runner_up(const union gs_store *store, struct gs_arena *arena, struct gs_change *change) {
+    struct gs_member member;
+    int64_t score = 0;
+    if (!gs_board_find(store->map, change->member, &member) || member.by || !gs_integer_read(change->value, &score)) {
+        return 0;
+    }
+    const struct gs_dot_fun *writes = &member.to->store.fun;
+    const struct gs_entry *winner = gs_board_winner(writes);
+    for (uint32_t i = 0; i < writes->count; i++) {
+        const struct gs_score_write write = gs_board_write_of(gs_dot_fun_at(writes, i));
+        bool is_worse = change->kind == GS_OP_SCORE_MAX ? score < write.score : score > write.score;
+        if (write.kind != (int)change->kind || score == write.score ||
+            (is_worse && gs_dot_fun_at(writes, i) != winner)) {
+            return 0;
+        }
+    }
+    return gs_store_fun_resolve_beside(writes, winner, arena, change);
+}
+
+/* The time of an increment supersedes those of earlier ones. 0 or GS_ENOMEM. */
+static int see_times(const struct gs_dot_fun *writes, struct gs_arena *arena, struct gs_change *change) {
+    gs_dot *dots = gs_arena_alloc(arena, writes->count * sizeof(*dots));
+    for (uint32_t i = 0; dots && i < writes->count; i++) {
+        if (gs_board_write_of(gs_dot_fun_at(writes, i)).kind == GS_OP_SCORE_BY) {
+            dots[change->dot_count++] = gs_dot_fun_at(writes, i)->dot;
+        }
+    }
+    change->dots = dots;
+    return dots ? 0 : GS_ENOMEM;
+}
+
+/* A write that leaves the score as it is also leaves the time at which it was reached. */
+static void keep_time(const struct gs_op *op, const struct gs_member *member, struct gs_change *change) {
+    int64_t number = 0;
+    if (change->reached == 0 || op->reached > 0 || !gs_integer_read(op->value, &number)) {
+        return;
+    }
+    if (change->kind == GS_OP_SCORE_BY && number == 0) {
+        change->reached = 0;
+    } else if (change->kind == GS_OP_SCORE_TO && number == gs_board_score(member)) {
+        change->reached = gs_board_standing(member).reached;
+    }
+}
+
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
                    struct gs_change *change) {
     struct gs_member member = {.to = NULL};
     struct gs_slice name;
     uint32_t season = store ? store->map->season : 0;
+    if (change->kind == GS_OP_STRIKE) {
+        change->season = op->again ? op->again->season : op->season;
+        return change->season < season ? 1 : GS_ESEASON;
+    }
+    if (op->has_season && op->season != season) {
+        return GS_ESEASON;
+    }
     if (op->again && gs_season_of(op->again) < season) {
         return 0;
     }
@@ -244,6 +306,9 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     if (is_there && is_no_better(change, &member)) {
         return 0;
     }
+    if (is_there) {
+        keep_time(op, &member, change);
+    }
     if (change->kind != GS_OP_SCORE_BY) {
         int error = is_there ? see_member(&member, arena, change) : 0;
         return error != 0 ? error : is_there || change->kind != GS_OP_REMOVE_MEMBER;
@@ -251,6 +316,9 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     int64_t by = 0;
     if (!gs_integer_read(op->value, &by)) {
         return GS_EINVAL;
+    }
+    if (change->reached > 0 && member.to && see_times(&member.to->store.fun, arena, change) != 0) {
+        return GS_ENOMEM;
     }
     /* A counter that is dead may still have marks, which a new frame passes over. */
     const struct gs_counter *counter = member.by ? &member.by->store.counter : NULL;
@@ -264,6 +332,14 @@ static void explain(const union gs_store *store, const struct gs_op *op, const g
         refusal->member = "/season";
         snprintf(refusal->text, sizeof(refusal->text),
                  "is already in season %" PRIu32 ": the season number must increase", store->map->season);
+    } else if (error == GS_ESEASON) {
+        uint32_t season = store ? store->map->season : 0;
+        refusal->member = "/season";
+        snprintf(refusal->text, sizeof(refusal->text), "is in season %" PRIu32 ": season %" PRIu32 " %s", season,
+                 op->season,
+                 op->season < season   ? "has ended"
+                 : op->season > season ? "has not begun in this region"
+                                       : "has not ended, so use remove");
     }
 }
 
@@ -357,17 +433,66 @@ static int diff(const union gs_store *store, const struct gs_path *path, struct 
     struct wanted *wanted = NULL;
     uint32_t count = 0;
     int error = read_board(value, list, &wanted, &count);
+    const bool is_new = !is_alive(store);
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_member member;
         int64_t score = 0;
         gs_whole_read(wanted[i].score, &score);
         if (!gs_board_find(store->map, wanted[i].member, &member) || gs_board_score(&member) != score) {
-            struct gs_slice to = {0};
-            error = gs_whole_settle(wanted[i].score, list->arena, &to);
-            error = error != 0 ? error : push(list, GS_OP_SCORE_TO, path, wanted[i].member, to);
+            struct gs_op to = {.kind = GS_OP_SCORE_TO,
+                               .path = *path,
+                               .member = wanted[i].member,
+                               .position = is_new ? wanted[i].number + 1 : 0};
+            error = gs_whole_settle(wanted[i].score, list->arena, &to.value);
+            error = error != 0 ? error : gs_op_list_append(list, &to);
         }
     }
     return error != 0 ? error : remove_surplus(store->map, path, wanted, count, list);
+}
+
+/* GS_OP_SCORE_MAX or GS_OP_SCORE_MIN if the write that counts is of that kind, and else `otherwise`. */
+static enum gs_op_kind find_best_kind(const struct gs_member *member, enum gs_op_kind otherwise) {
+    int kind = member->to ? gs_board_write_of(gs_board_winner(&member->to->store.fun)).kind : GS_OP_SCORE_TO;
+    return gs_op_keeps_best(kind) ? (enum gs_op_kind)kind : otherwise;
+}
+
+/* A best score is restored with `max` or `min`, because a `to` would win over a better, concurrent one. */
+static int restore(const struct gs_dot_map *board, const struct gs_member *past, const struct gs_path *path,
+                   struct gs_op_list *list) {
+    const struct gs_standing wanted = gs_board_standing(past);
+    struct gs_member member = {.to = NULL};
+    bool is_there = board && gs_board_find(board, past->name, &member);
+    if (is_there && gs_board_score(&member) == wanted.score && gs_board_standing(&member).reached == wanted.reached) {
+        return 0;
+    }
+    enum gs_op_kind kind = find_best_kind(past, find_best_kind(&member, GS_OP_SCORE_TO));
+    struct gs_slice name =
+        gs_slice_make(gs_arena_copy(list->arena, past->name.bytes, past->name.length), past->name.length);
+    int error = name.bytes ? 0 : GS_ENOMEM;
+    if (error == 0 && is_there && kind != GS_OP_SCORE_TO &&
+        (kind == GS_OP_SCORE_MAX ? wanted.score <= gs_board_score(&member) : wanted.score >= gs_board_score(&member))) {
+        error = push(list, GS_OP_REMOVE_MEMBER, path, name, (struct gs_slice){0});
+    }
+    error = error != 0 ? error : gs_op_list_push_integer(list, kind, path, wanted.score);
+    if (error == 0) {
+        list->ops[list->count - 1].member = name;
+        list->ops[list->count - 1].reached = wanted.reached;
+    }
+    return error;
+}
+
+static int invert(const union gs_store *now, bool alive, const union gs_store *past, const struct gs_path *path,
+                  struct gs_op_list *list) {
+    struct gs_member_cursor cursor = {.fields = {.ordered = &past->map->fields}};
+    struct wanted *wanted = gs_arena_alloc(list->arena, ((size_t)gs_board_count(past->map) + 1) * sizeof(*wanted));
+    struct gs_member member;
+    uint32_t count = 0;
+    int error = wanted ? 0 : GS_ENOMEM;
+    while (error == 0 && gs_board_next(&cursor, &member)) {
+        wanted[count++] = (struct wanted){.member = member.name};
+        error = restore(alive ? now->map : NULL, &member, path, list);
+    }
+    return error != 0 || !alive ? error : remove_surplus(now->map, path, wanted, count, list);
 }
 
 static int compare_entries(const void *a, const void *b) {
@@ -396,12 +521,12 @@ static void write_rival(struct gs_slice member, const struct gs_entry *entry, st
 /* Writes that are all `max`, or all `min`, lose nothing that their writers wanted. */
 static bool has_rivals(const struct gs_member *member) {
     const struct gs_dot_fun *fun = member->to ? &member->to->store.fun : NULL;
-    struct gs_score_write first = {0};
-    struct gs_score_write write = {0};
-    for (uint32_t i = 1; fun && i < fun->count; i++) {
-        gs_board_read_write(gs_dot_fun_at(fun, 0), &first);
-        gs_board_read_write(gs_dot_fun_at(fun, i), &write);
-        if (write.kind == GS_OP_SCORE_TO || write.kind != first.kind) {
+    int first = GS_OP_SCORE_BY;
+    for (uint32_t i = 0; fun && fun->count > 1 && i < fun->count; i++) {
+        int kind = gs_board_write_of(gs_dot_fun_at(fun, i)).kind;
+        if (first == GS_OP_SCORE_BY) {
+            first = kind;
+        } else if (kind != GS_OP_SCORE_BY && (kind == GS_OP_SCORE_TO || kind != first)) {
             return true;
         }
     }
@@ -417,20 +542,22 @@ static int visit_member(const struct gs_member *member, const struct gs_path *pa
     const struct gs_entry **entries = gs_arena_alloc(&arena, fun->count * sizeof(*entries));
     struct gs_conflict_value *values = gs_arena_alloc(&arena, fun->count * sizeof(*values));
     int error = entries && values ? 0 : GS_ENOMEM;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < fun->count && error == 0; i++) {
-        entries[i] = gs_dot_fun_at(fun, i);
+        entries[count] = gs_dot_fun_at(fun, i);
+        count += gs_board_write_of(entries[count]).kind != GS_OP_SCORE_BY;
     }
     if (error == 0) {
-        qsort(entries, fun->count, sizeof(struct gs_entry *), compare_entries);
+        qsort(entries, count, sizeof(struct gs_entry *), compare_entries);
         const struct gs_entry *winner = gs_board_winner(fun);
-        for (uint32_t i = fun->count - 1; i > 0; i--) {
+        for (uint32_t i = count - 1; i > 0; i--) {
             if (entries[i] == winner) {
                 entries[i] = entries[i - 1];
                 entries[i - 1] = winner;
             }
         }
     }
-    for (uint32_t i = 0; i < fun->count && error == 0; i++) {
+    for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_buffer value = {.memory = memory};
         write_rival(member->name, entries[i], &value);
         const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(&arena, value.bytes, value.length);
@@ -443,7 +570,7 @@ static int visit_member(const struct gs_member *member, const struct gs_path *pa
         gs_buffer_close(&value);
     }
     struct gs_conflict conflict = {
-        .path = *path, .type = GS_TYPE_LEADERBOARD, .rule = "last_writer_wins", .count = fun->count, .values = values};
+        .path = *path, .type = GS_TYPE_LEADERBOARD, .rule = "last_writer_wins", .count = count, .values = values};
     int result = error != 0 ? error : visit(context, &conflict);
     gs_arena_close(&arena);
     return result;
@@ -496,13 +623,18 @@ const struct gs_type_ops gs_type_leaderboard = {
     .collect = gs_store_map_collect,
     .clear = clear,
     .resolve = resolve,
+    .resolve_runner_up = resolve_runner_up,
     .explain = explain,
     .diff = diff,
+    .invert = invert,
 };
 
 static void write_score(const struct gs_op *op, struct gs_buffer *out) {
     gs_json_slice(out, "member", op->member);
     gs_json_value(out, op->kind == GS_OP_SCORE_BY ? "by" : gs_kind_find((int)op->kind)->member, op->value);
+    if (op->has_season) {
+        gs_json_uint(out, "season", op->season);
+    }
 }
 
 static void write_remove(const struct gs_op *op, struct gs_buffer *out) {
@@ -529,6 +661,10 @@ static int read_score(const struct gs_asked *asked, struct gs_op *op) {
         return gs_asked_refuse(asked, GS_EINVAL, "/member",
                                "a member name can have at most 256 bytes and must not contain NUL");
     }
+    int error = gs_asked_season(asked, op);
+    if (error != 0) {
+        return error;
+    }
     size_t way = 0;
     uint32_t given = 0;
     for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
@@ -547,12 +683,14 @@ static int read_score(const struct gs_asked *asked, struct gs_op *op) {
                                                 : gs_asked_refuse(asked, GS_ETYPE, ways[way].place, ways[way].misfit);
 }
 
-static const struct gs_op_form form = {.needs = {"member"}, .may = {"to", "by", "max", "min"}, .read = read_score};
+static const struct gs_op_form form = {
+    .needs = {"member"}, .may = {"to", "by", "max", "min", "season"}, .read = read_score};
 
 const struct gs_kind_info gs_kind_score_to = {
     .op = "score",
     .type = GS_TYPE_LEADERBOARD,
     .parts = GS_PART_DOTS | GS_PART_MEMBER | GS_PART_MARKS | GS_PART_VALUE,
+    .traits = GS_KIND_SCORE,
     .member = "to",
     .fits = gs_is_integer,
     .form = &form,
@@ -563,6 +701,7 @@ const struct gs_kind_info gs_kind_score_max = {
     .op = "score",
     .type = GS_TYPE_LEADERBOARD,
     .parts = GS_PART_DOTS | GS_PART_MEMBER | GS_PART_MARKS | GS_PART_VALUE,
+    .traits = GS_KIND_SCORE | GS_KIND_BEST | GS_KIND_ATTEMPT,
     .member = "max",
     .fits = gs_is_integer,
     .write_op = write_score,
@@ -572,6 +711,7 @@ const struct gs_kind_info gs_kind_score_min = {
     .op = "score",
     .type = GS_TYPE_LEADERBOARD,
     .parts = GS_PART_DOTS | GS_PART_MEMBER | GS_PART_MARKS | GS_PART_VALUE,
+    .traits = GS_KIND_SCORE | GS_KIND_BEST | GS_KIND_ATTEMPT,
     .member = "min",
     .fits = gs_is_integer,
     .write_op = write_score,
@@ -581,7 +721,7 @@ const struct gs_kind_info gs_kind_score_by = {
     .op = "score",
     .type = GS_TYPE_LEADERBOARD,
     .parts = GS_PART_MEMBER | GS_PART_TALLY,
-    .traits = GS_KIND_MARKS | GS_KIND_NOT_IDEMPOTENT,
+    .traits = GS_KIND_MARKS | GS_KIND_NOT_IDEMPOTENT | GS_KIND_SCORE,
     .write_op = write_score,
 };
 
@@ -589,7 +729,7 @@ const struct gs_kind_info gs_kind_remove_member = {
     .op = "remove",
     .type = GS_TYPE_LEADERBOARD,
     .parts = GS_PART_DOTS | GS_PART_MEMBER | GS_PART_MARKS,
-    .traits = GS_KIND_TAKES,
+    .traits = GS_KIND_TAKES | GS_KIND_ATTEMPT,
     .write_op = write_remove,
     .write_change = write_removed,
 };

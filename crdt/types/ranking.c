@@ -35,8 +35,14 @@ static size_t node_bytes(uint32_t level) {
     return offsetof(struct node, of) + ROOM * (level > 0 ? sizeof(struct branch) : sizeof(struct gs_ranked));
 }
 
-int gs_ranked_compare(const struct gs_ranked *a, int64_t score, struct gs_slice name) {
-    return a->score != score ? (a->score > score ? -1 : 1) : gs_slice_compare(gs_field_name(a->field), name);
+int gs_ranked_compare(const struct gs_ranked *a, const struct gs_standing *member) {
+    if (a->score != member->score) {
+        return a->score > member->score ? -1 : 1;
+    }
+    if (a->reached != member->reached) {
+        return a->reached < member->reached ? -1 : 1;
+    }
+    return gs_slice_compare(gs_field_name(a->field), member->name);
 }
 
 /* What its parent is to know of a node that is not empty. */
@@ -140,13 +146,13 @@ uint32_t gs_ranking_count(const struct gs_ranking *ranking) {
 
 /* The first entry that does not stand before the member; in an inner node the child that has it, the last one at
  * least. */
-static uint32_t find(const struct node *node, uint32_t level, int64_t score, struct gs_slice name) {
+static uint32_t find(const struct node *node, uint32_t level, const struct gs_standing *member) {
     uint32_t low = 0;
     uint32_t high = level > 0 ? node->count - 1 : node->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
         const struct gs_ranked *entry = level > 0 ? &node->of.branches[middle].last : &node->of.entries[middle];
-        if (gs_ranked_compare(entry, score, name) < 0) {
+        if (gs_ranked_compare(entry, member) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -220,26 +226,26 @@ static int grow(struct gs_ranking *ranking, struct gs_memory *memory) {
 
 int gs_ranking_insert(struct gs_ranking *ranking, struct gs_memory *memory, const struct gs_ranked *entry) {
     struct branch *way[LEVELS_MAX];
-    struct gs_slice name = gs_field_name(entry->field);
+    const struct gs_standing member = gs_ranked_standing(entry);
     struct branch *branch = &ranking->root;
     if (branch->node->count == ROOM && grow(ranking, memory) != 0) {
         return GS_ENOMEM;
     }
     for (uint32_t level = ranking->level; level > 0; level--) {
-        uint32_t at = find(branch->node, level, entry->score, name);
+        uint32_t at = find(branch->node, level, &member);
         if (branch->node->of.branches[at].node->count == ROOM) {
             if (split(branch->node, at, level - 1, memory) != 0) {
                 return GS_ENOMEM;
             }
-            at = find(branch->node, level, entry->score, name);
+            at = find(branch->node, level, &member);
         }
         way[level] = branch;
         branch = &branch->node->of.branches[at];
     }
     way[0] = branch;
     struct node *leaf = branch->node;
-    uint32_t at = find(leaf, 0, entry->score, name);
-    if (at < leaf->count && gs_ranked_compare(&leaf->of.entries[at], entry->score, name) == 0) {
+    uint32_t at = find(leaf, 0, &member);
+    if (at < leaf->count && gs_ranked_compare(&leaf->of.entries[at], &member) == 0) {
         return 0;
     }
     bool is_last = at == leaf->count;
@@ -247,7 +253,7 @@ int gs_ranking_insert(struct gs_ranking *ranking, struct gs_memory *memory, cons
     leaf->of.entries[at] = *entry;
     for (uint32_t level = 0; level <= ranking->level; level++) {
         way[level]->size++;
-        if (is_last && (way[level]->size == 1 || gs_ranked_compare(&way[level]->last, entry->score, name) < 0)) {
+        if (is_last && (way[level]->size == 1 || gs_ranked_compare(&way[level]->last, &member) < 0)) {
             way[level]->last = *entry;
         }
     }
@@ -272,15 +278,15 @@ static void tidy(struct node *parent, uint32_t at, uint32_t level, struct gs_mem
 }
 
 /* Below `branch`, on `level`; true if it was in. */
-static bool take(struct branch *branch, uint32_t level, struct gs_memory *memory, int64_t score, struct gs_slice name) {
+static bool take(struct branch *branch, uint32_t level, struct gs_memory *memory, const struct gs_standing *member) {
     struct node *node = branch->node;
-    uint32_t at = find(node, level, score, name);
+    uint32_t at = find(node, level, member);
     if (level > 0) {
-        if (!take(&node->of.branches[at], level - 1, memory, score, name)) {
+        if (!take(&node->of.branches[at], level - 1, memory, member)) {
             return false;
         }
         tidy(node, at, level - 1, memory);
-    } else if (at == node->count || gs_ranked_compare(&node->of.entries[at], score, name) != 0) {
+    } else if (at == node->count || gs_ranked_compare(&node->of.entries[at], member) != 0) {
         return false;
     } else {
         close_gap(node, 0, at);
@@ -292,8 +298,8 @@ static bool take(struct branch *branch, uint32_t level, struct gs_memory *memory
     return true;
 }
 
-void gs_ranking_remove(struct gs_ranking *ranking, struct gs_memory *memory, int64_t score, struct gs_slice name) {
-    if (!take(&ranking->root, ranking->level, memory, score, name)) {
+void gs_ranking_remove(struct gs_ranking *ranking, struct gs_memory *memory, const struct gs_standing *member) {
+    if (!take(&ranking->root, ranking->level, memory, member)) {
         return;
     }
     while (ranking->level > 0 && ranking->root.node->count == 1) {
@@ -304,17 +310,17 @@ void gs_ranking_remove(struct gs_ranking *ranking, struct gs_memory *memory, int
     }
 }
 
-uint32_t gs_ranking_before(const struct gs_ranking *ranking, int64_t score, struct gs_slice name) {
+uint32_t gs_ranking_before(const struct gs_ranking *ranking, const struct gs_standing *member) {
     const struct node *node = ranking->root.node;
     uint32_t before = 0;
     for (uint32_t level = ranking->level; level > 0; level--) {
-        uint32_t at = find(node, level, score, name);
+        uint32_t at = find(node, level, member);
         for (uint32_t i = 0; i < at; i++) {
             before += node->of.branches[i].size;
         }
         node = node->of.branches[at].node;
     }
-    return before + find(node, 0, score, name);
+    return before + find(node, 0, member);
 }
 
 /* Below `node`; `*from` is counted down to what is to be left out still. */

@@ -1,6 +1,8 @@
 /* The seasons of leaderboards, in ops, changes and encodings. What they do to a board: leaderboard.c. */
 #include "crdt/types/type.h"
 
+#include <globalstate/json_document.h>
+
 #include <stdlib.h>
 
 uint32_t gs_season_decode(struct gs_reader *reader) {
@@ -58,4 +60,41 @@ const struct gs_kind_info gs_kind_reset = {
     .fits = is_season,
     .misfit = "\"season\" must be an integer from 1 to 4294967295",
     .form = &form,
+};
+
+int gs_asked_season(const struct gs_asked *asked, struct gs_op *op) {
+    struct gs_slice value = gs_asked_member(asked, "season");
+    int64_t season = 0;
+    op->has_season = value.length > 0;
+    if (op->has_season && (!gs_whole_read(value, &season) || season < 0 || season > UINT32_MAX)) {
+        return gs_asked_refuse(asked, GS_ETYPE, "/season", "\"season\" must be an integer from 0 to 4294967295");
+    }
+    op->season = (uint32_t)season;
+    return 0;
+}
+
+static int read_strike(const struct gs_asked *asked, struct gs_op *op) {
+    return gs_asked_text(asked, "member", &op->member)
+               ? gs_asked_season(asked, op)
+               : gs_asked_refuse(asked, GS_EINVAL, "/member", "\"member\" must be a string");
+}
+
+static void write_strike(const struct gs_op *op, struct gs_buffer *out) {
+    gs_json_slice(out, "member", op->member);
+    gs_json_uint(out, "season", op->season);
+}
+
+static void write_struck(const struct gs_change *change, struct gs_buffer *out) {
+    write_strike(&(struct gs_op){.member = change->member, .season = change->season}, out);
+}
+
+static const struct gs_op_form strike_form = {.needs = {"member", "season"}, .read = read_strike};
+
+const struct gs_kind_info gs_kind_strike = {
+    .op = "strike",
+    .type = GS_TYPE_LEADERBOARD,
+    .parts = GS_PART_MEMBER,
+    .form = &strike_form,
+    .write_op = write_strike,
+    .write_change = write_struck,
 };

@@ -116,3 +116,15 @@ int gs_store_fun_resolve(const union gs_store *store, struct gs_arena *arena, st
     }
     return 1;
 }
+
+int gs_store_fun_resolve_beside(const struct gs_dot_fun *fun, const struct gs_entry *kept, struct gs_arena *arena,
+                                struct gs_change *change) {
+    gs_dot *dots = gs_arena_alloc(arena, fun->count * sizeof(*dots));
+    for (uint32_t i = 0; dots && i < fun->count; i++) {
+        if (gs_dot_fun_at(fun, i) != kept) {
+            dots[change->dot_count++] = gs_dot_fun_at(fun, i)->dot;
+        }
+    }
+    change->dots = dots;
+    return dots ? 1 : GS_ENOMEM;
+}

@@ -112,6 +112,16 @@ bool gs_op_names_member(int kind) {
     return info && (info->parts & GS_PART_MEMBER);
 }
 
+bool gs_op_keeps_best(int kind) {
+    const struct gs_kind_info *info = gs_kind_find(kind);
+    return info && (info->traits & GS_KIND_BEST);
+}
+
+bool gs_op_may_be_attempt(int kind) {
+    const struct gs_kind_info *info = gs_kind_find(kind);
+    return info && (info->traits & GS_KIND_ATTEMPT);
+}
+
 bool gs_op_is_idempotent(int kind) {
     const struct gs_kind_info *info = gs_kind_find(kind);
     return !info || !(info->traits & GS_KIND_NOT_IDEMPOTENT);
@@ -123,6 +133,9 @@ const char *gs_op_name(int kind) {
 }
 
 uint32_t gs_change_last_index(const struct gs_change *change) {
+    if (change->kind == GS_OP_SCORE_BY && change->reached > 0) {
+        return change->index + 1; /* the dot of its time */
+    }
     const struct gs_kind_info *info = gs_kind_find((int)change->kind);
     if (!info || !(info->traits & GS_KIND_RUN)) {
         return change->index;
@@ -182,8 +195,11 @@ static void write_unset(const struct gs_op *op, struct gs_buffer *out) {
 
 static const struct gs_op_form unset_form = {.may = {"force"}, .read = read_unset};
 
-const struct gs_kind_info gs_kind_unset = {
-    .op = "unset", .parts = GS_PART_CLEARED, .traits = GS_KIND_AT_ROOT, .form = &unset_form, .write_op = write_unset};
+const struct gs_kind_info gs_kind_unset = {.op = "unset",
+                                           .parts = GS_PART_CLEARED,
+                                           .traits = GS_KIND_AT_ROOT | GS_KIND_ATTEMPT,
+                                           .form = &unset_form,
+                                           .write_op = write_unset};
 
 /* An optional integer; `*ret_integer` keeps what it is where the member is absent. */
 static int read_integer(const struct gs_asked *asked, const char *name, int64_t *ret_integer) {

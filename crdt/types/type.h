@@ -30,7 +30,7 @@
     TYPE(GS_TYPE_LEADERBOARD, gs_type_leaderboard) KIND(GS_OP_SCORE_TO, gs_kind_score_to) \
         KIND(GS_OP_SCORE_BY, gs_kind_score_by) KIND(GS_OP_REMOVE_MEMBER, gs_kind_remove_member) \
         KIND(GS_OP_RESET, gs_kind_reset) KIND(GS_OP_SCORE_MAX, gs_kind_score_max) \
-        KIND(GS_OP_SCORE_MIN, gs_kind_score_min) \
+        KIND(GS_OP_SCORE_MIN, gs_kind_score_min) KIND(GS_OP_STRIKE, gs_kind_strike) \
     TYPE(GS_TYPE_MAX, gs_type_max) KIND(GS_OP_MAX, gs_kind_max) \
     TYPE(GS_TYPE_MIN, gs_type_min) KIND(GS_OP_MIN, gs_kind_min) \
     TYPE(GS_TYPE_FLAG_EW, gs_type_flag_ew) KIND(GS_OP_ENABLE, gs_kind_enable) KIND(GS_OP_DISABLE, gs_kind_disable) \
@@ -71,6 +71,7 @@ enum gs_part {
 };
 
 enum { GS_KIND_IN_SEASON = 64 }; /* added to the kind of a change with a member that has a season behind its path */
+enum { GS_KIND_TIMED = 128 };    /* added to the kind of a score that ends with `reached` */
 
 enum gs_kind_trait {
     GS_KIND_PRESENT = 1 << 0, /* its dot keeps the field there, whatever the type's store holds */
@@ -82,6 +83,9 @@ enum gs_kind_trait {
     GS_KIND_OWN = 1 << 6,            /* replicas write it by themselves: no client is told of it */
     GS_KIND_OF_ALL = 1 << 7,         /* it is about the aggregate, and has no path */
     GS_KIND_NOT_IDEMPOTENT = 1 << 8, /* writing the op a second time has a further effect */
+    GS_KIND_BEST = 1 << 13,          /* it keeps the better of two numbers */
+    GS_KIND_ATTEMPT = 1 << 14,       /* it is recorded as an attempt if it changes nothing */
+    GS_KIND_SCORE = 1 << 15,         /* it may have `reached` */
 };
 
 /* One op of a client while it is read from JSON. */
@@ -320,6 +324,10 @@ struct gs_type_ops {
     /* True if `now` still has the entries that a change, which was resolved against `seen`, updates or rewrites.
      * Only for types whose `diff` makes such ops. */
     bool (*is_current)(const union gs_store *now, const union gs_store *seen, const struct gs_change *change);
+    /* For a GS_KIND_BEST change that `resolve` found to be no improvement. If it is better than all other writes, it
+     * supersedes those and stays beside the winner, so that it counts if the winner is removed concurrently. Returns
+     * as `resolve`. */
+    int (*resolve_runner_up)(const union gs_store *store, struct gs_arena *arena, struct gs_change *change);
     /* Why `resolve` refused an op with `error`, where the type can say more than the error does: changes `refusal`.
      * Optional. */
     void (*explain)(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, int error,
@@ -392,6 +400,8 @@ bool gs_origin_decode(struct gs_decoding *decoding, gs_origin *ret_origin);
 uint32_t gs_season_decode(struct gs_reader *reader);
 /* The season that a change of a leaderboard belongs to, or begins. */
 uint32_t gs_season_of(const struct gs_change *change);
+/* Reads the optional member `season` of an op. 0 or an error that has been reported. */
+int gs_asked_season(const struct gs_asked *asked, struct gs_op *op);
 /* Takes out of what an unset has collected the leaderboards of later seasons than `then` names, and what is empty
  * without them. Returns how many nodes are left. */
 uint32_t gs_season_spare(struct gs_cleared *nodes, uint32_t count, const struct gs_cleared *then, uint32_t then_count);
@@ -440,10 +450,11 @@ int gs_store_map_collect(const union gs_store *store, struct gs_collecting *coll
 int gs_store_map_clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory);
 
 /* The store of registers, flags, max and min: functions that they share, and the members of gs_type_ops for them. */
-#define GS_STORE_FUN_METHODS                                                                           \
+#define GS_STORE_FUN_METHODS_WITH(settled)                                                             \
     .close = gs_store_fun_close, .is_empty = gs_store_fun_is_empty, .is_alive = gs_store_fun_is_alive, \
     .join = gs_store_fun_join, .retain = gs_store_fun_retain, .encode = gs_store_fun_encode,           \
-    .collect = gs_store_fun_collect, .clear = gs_store_fun_clear, .is_settled = gs_store_fun_is_settled
+    .collect = gs_store_fun_collect, .clear = gs_store_fun_clear, .is_settled = (settled)
+#define GS_STORE_FUN_METHODS GS_STORE_FUN_METHODS_WITH(gs_store_fun_is_settled)
 void gs_store_fun_close(union gs_store *store, struct gs_memory *memory);
 bool gs_store_fun_is_empty(const union gs_store *store);
 bool gs_store_fun_is_alive(const union gs_store *store);
@@ -462,6 +473,9 @@ int gs_store_fun_clear(union gs_store *store, const struct gs_cleared *cleared, 
 gs_dot *gs_store_fun_dots(const union gs_store *store, struct gs_arena *arena);
 /* The entry of the greatest (clock, dot), or NULL. */
 const struct gs_entry *gs_store_fun_latest(const struct gs_dot_fun *fun);
+/* A change that supersedes every entry except `kept`: 1 or GS_ENOMEM. */
+int gs_store_fun_resolve_beside(const struct gs_dot_fun *fun, const struct gs_entry *kept, struct gs_arena *arena,
+                                struct gs_change *change);
 /* A change that supersedes every entry: 1 or GS_ENOMEM. */
 int gs_store_fun_resolve(const union gs_store *store, struct gs_arena *arena, struct gs_change *change);
 

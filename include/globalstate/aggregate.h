@@ -63,6 +63,8 @@ struct gs_stamp {
     /* The name of the whole change, or empty (once.h). If the name is used, the delta has no changes. */
     struct gs_slice once;
     bool is_sole_writer; /* no other origin writes concurrently, so a named change may contain any op */
+    /* The delta records attempts (delta.h), and a `max` or `min` that is second best stays as a runner-up. */
+    bool records_attempts;
 };
 
 /* Delta-mutator: resolves `ops`, in order, each seeing the ones before it, against the state as it is; the state does

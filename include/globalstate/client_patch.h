@@ -64,6 +64,8 @@ void gs_patch_disable(struct gs_patch *patch, const char *path);
 void gs_patch_score(struct gs_patch *patch, const char *path, const char *member, enum gs_score_kind kind,
                     int64_t score);
 void gs_patch_reset(struct gs_patch *patch, const char *path, uint32_t season);
+/* Removes a member from an ended season. To restrict a score to one season, give it the option "season". */
+void gs_patch_strike(struct gs_patch *patch, const char *path, const char *member, uint32_t season);
 /* If `keep` is not 0, the log retains only its last `keep` entries. */
 void gs_patch_append(struct gs_patch *patch, const char *path, struct gs_operand value, uint32_t keep);
 void gs_patch_insert(struct gs_patch *patch, const char *path, int64_t index, struct gs_operand value);

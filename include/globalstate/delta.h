@@ -90,6 +90,7 @@ enum gs_op_kind {
     GS_OP_UPDATE = 36,         /* log: the new value of one entry */
     GS_OP_RESTORE = 37,        /* log, from an inverse: values, keep, and the ids and clock that the entries had */
     GS_OP_DELETE_IDS = 38,     /* log: a deletion whose dots are not the ids of its visible entries */
+    GS_OP_STRIKE = 39,         /* leaderboard: `member` leaves the table of `season`, which has ended (seasons.h) */
     GS_OP_KIND_COUNT
 };
 
@@ -111,7 +112,7 @@ struct gs_op {
     /* score, and remove from a leaderboard: UTF-8; increment: the name that it counts once under; require: `reason` */
     struct gs_slice member;
     const struct gs_once *once;  /* increment: what an inverse made, which has no name; `value` is what it does */
-    uint64_t position;           /* insert, delete: the index in the list */
+    uint64_t position;           /* insert, delete: the index in the list; score in a new board: its rank, or 0 */
     uint64_t count;              /* delete: how many elements */
     enum gs_type type;           /* create; unset: the only type that goes, 0 for all that are under the name */
     int64_t bound;               /* create bounded_counter: the value never passes below it */
@@ -127,6 +128,9 @@ struct gs_op {
     /* The change that it does once more, or NULL: it leaves leaderboards alone that are in a later season than then. */
     const struct gs_change *again;
     const gs_dot *ids; /* update, delete: the entry, or NULL to use `position`; restore: `count` of them */
+    gs_hlc reached;    /* score by an inverse: as in struct gs_change */
+    uint32_t season;   /* if `has_season`. score: the season that the board must be in; strike: one that has ended */
+    bool has_season;
 };
 
 /* Reads an array of op objects (a canonical value, from gs_json_parse). `*ret_ops` and all paths live in `arena` and
@@ -199,6 +203,7 @@ struct gs_change {
     };
     union {
         gs_origin target; /* transfer, takeover */
+        gs_hlc reached;   /* score: the time that ranks it among equal scores, earliest first; 0: none */
         struct {          /* append: as in struct gs_op */
             gs_hlc placed;
             uint32_t keep;
@@ -230,6 +235,10 @@ struct gs_delta {
     uint32_t count;
     bool erases; /* it erases the aggregate permanently (gs_aggregate_is_erased); `count` and `previous` are 0 */
     const struct gs_change *changes; /* each begins behind the last dot of the one before */
+    /* Ops that changed nothing, such as a `max` below the value. A rollback of an earlier event runs them again. They
+     * are never applied and have no dots: `index` is that of the next change. */
+    const struct gs_change *attempts;
+    uint32_t attempt_count;
 };
 
 /* Origins by number, so that a dot costs a few bytes instead of sixteen. Number 0 is the delta's own origin. */

@@ -3,7 +3,7 @@
  *     {"total":50000,"entries":[{"rank":1,"member":"ada","score":1200}, …],"next":11}
  *
  * Entries have places, from 1 on, in the order in which the collection is shown. In a leaderboard a place is a rank,
- * and members with equal scores have ranks of their own, in the order of their names. An entry of a set is {"value"},
+ * and members with equal scores have ranks of their own (leaderboard.h). An entry of a set is {"value"},
  * of a map {"key","value"}, of a list, a log and an array in a register {"index","value"}, from 0 on. Where there is
  * more, `next` is the place that goes on from here, and `cursor` is a text that still finds that point after entries
  * have been added or removed.
@@ -20,7 +20,7 @@
 
 enum { GS_ENTRIES_MAX = 1000 };
 
-/* Of a leaderboard, list or log. Members with equal scores are in the order of their names in both. */
+/* Of a leaderboard, list or log. Members with equal scores have the same order in both. */
 enum gs_entries_order {
     GS_ORDER_DEFAULT, /* that of the cursor, if there is one; else descending for a leaderboard, ascending otherwise */
     GS_ORDER_DESCENDING,

@@ -72,6 +72,7 @@
     X(GS_EDRAINING, -62, "draining", "this region is drained and does not accept writes")                             \
     X(GS_ENOTLINKED, -63, "not_linked", "the request needs a link to every member of the cluster")                    \
     X(GS_ELASTREGION, -64, "last_region", "the last region that accepts writes cannot be drained")                    \
+    X(GS_ESEASON, -69, "wrong_season", "the leaderboard is in another season")                                        \
     X(GS_ENOTINDEXED, -70, "not_indexed", "the query uses a field that has no index")                                 \
     X(GS_EINDEXING, -71, "index_not_ready", "the index is being built")                                               \
     X(GS_ERENAME, -72, "rename_conflict", "the schema would separate a stored value from its name")

@@ -59,6 +59,7 @@ struct gs_schema_field {
     bool index;                  /* aggregates are to be found by it; it is for who keeps them to do so */
     struct gs_slice alias;       /* output only: `declared` if the field has a `was`, otherwise empty */
     uint32_t max_bytes;          /* as JSON: of a register, of each element, or of a whole map; 0: any */
+    bool first_wins_ties;        /* leaderboard: scores record when they were reached */
 };
 
 struct gs_schema {

@@ -1,7 +1,8 @@
 /* A past season of a leaderboard, rebuilt from the aggregate's deltas.
  *
  * A reset discards the members of earlier seasons, and every later change records its season. A state that receives all
- * changes except those of later seasons therefore has the board as the season left it, late scores included. */
+ * changes except those of later seasons therefore has the board as the season left it, late scores included.
+ * A `strike` removes a member from that state, whether its scores are applied before or after it. */
 #ifndef GLOBALSTATE_SEASONS_H
 #define GLOBALSTATE_SEASONS_H
 

@@ -38,6 +38,12 @@ int gs_change_type(const struct gs_change *change);
 /* True if an operation of `kind` is about the one member of a leaderboard that its `member` names. */
 bool gs_op_names_member(int kind);
 
+/* True for `max` and `min`, of a field or of a score. */
+bool gs_op_keeps_best(int kind);
+
+/* True if an operation of `kind` is recorded as an attempt when it changes nothing. */
+bool gs_op_may_be_attempt(int kind);
+
 /* False if an operation of `kind` has a further effect when it is written a second time, as an increment does. */
 bool gs_op_is_idempotent(int kind);
 

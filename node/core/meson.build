@@ -156,7 +156,7 @@ core_lib = static_library(
     'state/ledger.c',
     'state/ledger_read.c',
     'state/packing.c',
-    'state/strip.c',
+    'state/strikes.c', 'state/strip.c',
     'turns/claim.c',
     'turns/turns.c',
     'volatile/cells.c',

@@ -67,6 +67,7 @@ struct gs_core {
     struct gs_mode mode;
     struct gs_core_stats stats;
     struct gs_update later; /* notes that are added to the update at the end of the step */
+    uint64_t strike_commit; /* the number of the commit with the latest strike (state/strikes.h) */
 
     /* identity/, origins/, closing/, drain/ */
     struct gs_start start;

@@ -7,7 +7,7 @@ past_lib = static_library(
     'past_oldest.c', 'past_record.c',
     'rebuild.c',
     'removal.c',
-    'rollback_bounded.c', 'rollback_pick.c', 'rollback_plan.c',
+    'rollback_attempts.c', 'rollback_bounded.c', 'rollback_pick.c', 'rollback_plan.c', 'rollback_seasons.c',
   ),
   include_directories: [public_include, root_include],
   dependencies: [base, model, gossip, crdt],

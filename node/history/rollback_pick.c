@@ -8,12 +8,12 @@
  * An earlier rollback that is still in effect may have cancelled one of the events already. If it cancelled other
  * events too, the event is not cancelled again. Otherwise it is, except for its changes to lists, and the earlier
  * rollback's amounts of bounded counters are given back: a repetition can then still release `once` names. */
-#include "node/history/rollback_bounded.h"
+#include "node/history/rollback_attempts.h"
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
 
-#include <globalstate/leaderboard.h>
 #include <globalstate/rights.h>
+#include <globalstate/traits.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +33,7 @@ struct picking {
     struct event_set undone_alone;       /* by earlier rollbacks that cancel only events of the goal */
     struct event_set undone_with_others; /* by all other earlier rollbacks */
     struct gs_replay replay;
+    struct gs_attempts attempts;
 };
 
 static bool is_picked(const struct gs_rollback_goal *goal, const gs_origin *origin, uint64_t seq) {
@@ -45,6 +46,10 @@ static bool is_picked(const struct gs_rollback_goal *goal, const gs_origin *orig
 
 static bool contains(const struct event_set *set, const gs_origin *origin, uint64_t seq) {
     return is_picked(&(struct gs_rollback_goal){.events = set->events, .event_count = set->count}, origin, seq);
+}
+
+static bool was_undone(const struct picking *picking, const gs_origin *origin, uint64_t seq) {
+    return contains(&picking->undone_alone, origin, seq) || contains(&picking->undone_with_others, origin, seq);
 }
 
 static int add_to(struct event_set *set, struct gs_arena *arena, const struct gs_rollback_event *event) {
@@ -215,7 +220,8 @@ static bool builds_on(const struct gs_rollback_goal *goal, const struct gs_delta
         .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[index]};
     enum gs_op_kind kind = delta->changes[index].kind;
     return kind != GS_OP_INCREMENT_BC && kind != GS_OP_GRANT && kind != GS_OP_GRANT_ONCE && kind != GS_OP_APPEND &&
-           kind != GS_OP_RESTORE && gs_delta_visit_claims(&one, claims_picked, (void *)goal) != 0;
+           kind != GS_OP_SCORE_BY && kind != GS_OP_RESTORE &&
+           gs_delta_visit_claims(&one, claims_picked, (void *)goal) != 0;
 }
 
 static int is_below_bound(void *context, const struct gs_rights *rights) {
@@ -247,10 +253,24 @@ static bool is_at_or_below(const struct gs_path *path, const struct gs_path *abo
     return is_below;
 }
 
+/* True of the removal of a member to which the event then gives a score again. */
+static bool precedes_score(const struct gs_delta *delta, uint32_t index) {
+    const struct gs_op removal = gs_change_removal(&delta->changes[index]);
+    for (uint32_t i = index + 1; i < delta->count && i - index < REWRITE_DISTANCE_MAX; i++) {
+        if (gs_op_names_member((int)delta->changes[i].kind) && gs_op_overlaps(&removal, &delta->changes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True of an unset whose event then writes the field again. It is repeated before the event is applied, or it would
  * remove those writes. Not so if the event first spends rights there, which the unset would drain a second time. */
 static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index) {
     const struct gs_change *unset = &delta->changes[index];
+    if (unset->kind == GS_OP_REMOVE_MEMBER) {
+        return precedes_score(delta, index);
+    }
     if (unset->kind != GS_OP_UNSET || index + 1 == delta->count) {
         return false;
     }
@@ -267,43 +287,17 @@ static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index) {
     return false;
 }
 
-/* Applies an event that stays. A `max` or `min` that improved on a cancelled score may be no improvement on the score
- * that the member has without it, so that score is offered again afterward. */
-static int apply_staying(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
-    struct gs_buffer scores = {0}; /* for each such change its number, and the score */
-    for (uint32_t i = 0; i < delta->count; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        uint32_t rank = 0;
-        int64_t score = 0;
-        if ((change->kind == GS_OP_SCORE_MAX || change->kind == GS_OP_SCORE_MIN) &&
-            builds_on(picking->goal, delta, i) &&
-            gs_leaderboard_rank(picking->replay.state, &change->path, change->member, &rank, &score) == 0) {
-            gs_write_uint(&scores, i);
-            gs_write_int(&scores, score);
-        }
-    }
-    int error = scores.failed != 0 ? scores.failed : gs_replay_apply(&picking->replay, delta);
-    struct gs_reader reader;
-    gs_reader_init(&reader, scores.bytes, scores.length);
-    while (error == 0 && reader.at != reader.end) {
-        struct gs_change earlier = delta->changes[gs_read_uint(&reader)];
-        earlier.value = gs_read_value(&reader);
-        error = repeat(planning, picking, &earlier, delta->clock);
-    }
-    gs_buffer_close(&scores);
-    return error;
-}
-
 /* An event that stays. */
 static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool *ret_builds) {
     int error = 0;
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
-        if (delta->changes[i].kind == GS_OP_UNSET && builds_on(picking->goal, delta, i) && precedes_rewrite(delta, i)) {
+        if (builds_on(picking->goal, delta, i) && precedes_rewrite(delta, i)) {
             error = repeat(planning, picking, &delta->changes[i], delta->clock);
         }
     }
-    error = error != 0 ? error : apply_staying(planning, picking, delta);
-    *ret_builds = false;
+    struct gs_delta staying = *delta;
+    staying.attempt_count = was_undone(picking, &delta->origin, delta->seq) ? 0 : delta->attempt_count;
+    error = error != 0 ? error : gs_attempts_apply(&picking->attempts, &picking->replay, &staying, ret_builds);
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
         *ret_builds = *ret_builds || spends_picked(picking->replay.state, change);
@@ -326,7 +320,9 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
     struct gs_rollback_plan *plan = planning->plan;
     const struct gs_delta *delta = gs_planning_delta(planning, event);
     if (is_picked(picking->goal, &planning->record.head.origin, event->seq)) {
-        int error = take_back(planning, picking, delta);
+        int error = gs_attempts_cancel(&picking->attempts, &picking->replay, delta);
+        error = error != 0 ? error : gs_planning_note_seasons(planning, delta);
+        error = error != 0 ? error : take_back(planning, picking, delta);
         return error != 0 ? error : gs_planning_name(planning, version, event, &plan->cancelled[plan->count++]);
     }
     bool builds = false;
@@ -346,7 +342,108 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
                : gs_planning_name(planning, version, event, &plan->dependents[plan->dependent_count++]);
 }
 
-int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal *goal) {
+static int build_target(struct gs_planning *planning, const struct gs_rollback_goal *goal, bool may_widen);
+
+/* Applies the part of `op` that concerns the best values of the canceled events. */
+static int apply_to_best(struct gs_planning *planning, struct picking *picking, const struct gs_op *op) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < picking->attempts.best.count; i++) {
+        const struct gs_op *place = &picking->attempts.best.items[i];
+        const struct gs_change best = {.kind = place->kind, .path = place->path, .member = place->member};
+        const struct gs_op part = op->kind == GS_OP_UNSET ? gs_change_removal(&best) : *op;
+        if (gs_op_overlaps(op, &best) && gs_op_is_idempotent((int)op->kind) &&
+            carry_out(planning, picking, &part, 1) == GS_ENOMEM) {
+            error = GS_ENOMEM;
+        }
+    }
+    return error;
+}
+
+static int add_once(struct event_set *set, struct gs_arena *arena, const struct gs_rollback_event *event) {
+    return contains(set, &event->origin, event->seq) ? 0 : add_to(set, arena, event);
+}
+
+static bool writes_any(const struct gs_places *places, const struct gs_delta *delta) {
+    bool any = false;
+    for (uint32_t i = 0; i < delta->count + delta->attempt_count && !any; i++) {
+        any = gs_places_overlap(places, i < delta->count ? &delta->changes[i] : &delta->attempts[i - delta->count]);
+    }
+    return any;
+}
+
+struct widening {
+    const struct gs_places *best;
+    struct event_set canceled; /* by the goal, and by the rollbacks that are in effect */
+    uint32_t found;            /* of those */
+    struct event_set omitted;  /* those events and rollbacks, as far as they concern `best` */
+};
+
+/* Events come newest first. */
+static int widen(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
+    struct widening *widening = context;
+    struct gs_arena *arena = &planning->plan->arena;
+    struct gs_rollback_event named = {.origin = planning->record.head.origin, .seq = event->seq};
+    const bool is_canceled = contains(&widening->canceled, &named.origin, named.seq);
+    const struct gs_slice ids = is_canceled ? (struct gs_slice){0} : gs_planning_cancels(event);
+    const bool matters =
+        (is_canceled || ids.length > 0) && writes_any(widening->best, gs_planning_delta(planning, event));
+    struct gs_reader reader;
+    (void)version;
+    widening->found += is_canceled;
+    int error = matters ? add_once(&widening->omitted, arena, &named) : 0;
+    gs_reader_init(&reader, ids.bytes, ids.length);
+    for (uint32_t left = ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; error == 0 && left > 0; left--) {
+        if (gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), &named) == 0) {
+            error = add_once(&widening->canceled, arena, &named);
+            error = error == 0 && matters ? add_once(&widening->omitted, arena, &named) : error;
+        }
+    }
+    return error;
+}
+
+static int list_omitted(struct gs_planning *planning, const struct picking *picking, struct event_set *ret_omitted) {
+    struct widening widening = {.best = &picking->attempts.best};
+    const uint64_t current = planning->plan->current;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < picking->goal->event_count; i++) {
+        error = add_to(&widening.canceled, &planning->plan->arena, &picking->goal->events[i]);
+        error = error != 0 ? error : add_to(&widening.omitted, &planning->plan->arena, &picking->goal->events[i]);
+    }
+    for (uint64_t back = 0;
+         error == 0 && back < current && back < GS_ROLLBACK_NAMED_MAX && widening.found < widening.canceled.count;
+         back++) {
+        error = gs_planning_walk(planning, current - back, current - back, widen, &widening);
+    }
+    *ret_omitted = widening.omitted;
+    return error;
+}
+
+/* An earlier rollback may have restored a best value that is canceled now, canceled the next best one, or missed one
+ * that had not arrived. Such values are taken from a replay without that rollback and its events, if the history still
+ * allows one. */
+static int recompute_best(struct gs_planning *planning, struct picking *picking) {
+    struct gs_rollback_plan plan = {.current = planning->plan->current};
+    struct gs_problem problem = {0};
+    struct gs_planning wider = {
+        .past = planning->past, .type = planning->type, .id = planning->id, .plan = &plan, .problem = &problem};
+    struct event_set omitted = {0};
+    int error = list_omitted(&wider, picking, &omitted);
+    if (error == 0 && omitted.count > picking->goal->event_count) {
+        error = build_target(&wider, &(struct gs_rollback_goal){.events = omitted.events, .event_count = omitted.count},
+                             false);
+        error = error != 0 ? error
+                           : gs_planning_invert(&wider, picking->replay.state, plan.target, &plan.arena, &plan.ops,
+                                                &plan.op_count);
+    }
+    for (uint32_t i = 0; error == 0 && i < plan.op_count; i++) {
+        error = apply_to_best(&wider, picking, &plan.ops[i]);
+    }
+    gs_past_record_close(&wider.record);
+    gs_rollback_plan_close(&plan);
+    return error == GS_ENOTFOUND || error == GS_EGONE || error == GS_ETYPE || error == GS_EOVERFLOW ? 0 : error;
+}
+
+static int build_target(struct gs_planning *planning, const struct gs_rollback_goal *goal, bool may_widen) {
     struct gs_rollback_plan *plan = planning->plan;
     struct picking picking = {.goal = goal};
     struct event_set events = {0};
@@ -362,7 +459,18 @@ int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal
     error = error == 0 ? gs_planning_rebuild(planning, first - 1, &plan->target) : error;
     picking.replay = (struct gs_replay){.state = plan->target, .arena = &plan->arena};
     error = error == 0 ? gs_planning_walk(planning, first, plan->current, replay, &picking) : error;
-    error = error == 0 ? gs_planning_rebuild(planning, plan->current, &plan->before) : error;
+    if (error == 0 && may_widen && picking.attempts.best.count > 0 &&
+        picking.undone_alone.count + picking.undone_with_others.count > 0) {
+        error = recompute_best(planning, &picking);
+    }
+    gs_attempts_close(&picking.attempts);
+    return error;
+}
+
+int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal *goal) {
+    struct gs_rollback_plan *plan = planning->plan;
+    int error = gs_planning_rebuild(planning, plan->current, &plan->before);
+    error = error == 0 ? build_target(planning, goal, true) : error;
     return error == 0
                ? gs_planning_invert(planning, plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count)
                : error;

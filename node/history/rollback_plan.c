@@ -134,7 +134,8 @@ static int add_event(struct gs_planning *planning, uint64_t version, const struc
                       sizeof *found->events) != 0) {
         return GS_ENOMEM;
     }
-    return gs_planning_name(planning, version, event, &found->events[found->count++]);
+    int error = gs_planning_note_seasons(planning, gs_planning_delta(planning, event));
+    return error != 0 ? error : gs_planning_name(planning, version, event, &found->events[found->count++]);
 }
 
 /* The index of the event among the first `count`, or `count`. */
@@ -247,10 +248,10 @@ static int resolve_goal(const struct gs_planning *planning, const struct gs_roll
 static int plan_back(struct gs_planning *planning) {
     struct gs_rollback_plan *plan = planning->plan;
     struct found found = {0};
-    int error = gs_planning_walk(planning, plan->to_version + 1, plan->current, add_event, &found);
+    int error = gs_planning_rebuild(planning, plan->current, &plan->before);
+    error = error == 0 ? gs_planning_walk(planning, plan->to_version + 1, plan->current, add_event, &found) : error;
     error = error == 0 ? settle(planning, &found) : error;
     error = error == 0 ? gs_planning_rebuild(planning, plan->to_version, &plan->target) : error;
-    error = error == 0 ? gs_planning_rebuild(planning, plan->current, &plan->before) : error;
     return error == 0
                ? gs_planning_invert(planning, plan->before, plan->target, &plan->arena, &plan->ops, &plan->op_count)
                : error;
@@ -290,7 +291,7 @@ void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice
     struct gs_buffer id = {0};
     gs_write_map(out, 1);
     gs_write_str(out, "data", 4);
-    gs_write_map(out, 2U + (reason.length > 0) + !plan->picks);
+    gs_write_map(out, 2U + (reason.length > 0) + !plan->picks + (plan->season_count > 0));
     gs_write_str(out, "cancels", 7);
     gs_write_array(out, plan->count);
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -300,6 +301,10 @@ void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice
     }
     gs_write_str(out, "fromVersion", 11);
     gs_write_uint(out, plan->current);
+    if (plan->season_count > 0) {
+        gs_write_str(out, "keptSeasons", 11);
+        gs_rollback_write_seasons(plan, out);
+    }
     if (reason.length > 0) {
         gs_write_str(out, "reason", 6);
         gs_write_str(out, reason.bytes, reason.length);

@@ -25,6 +25,15 @@ struct gs_cancelled {
     struct gs_slice cancels;    /* of a rollback: the array of ids that it names; else empty */
 };
 
+enum { GS_ROLLBACK_SEASONS_MAX = 32 };
+
+/* A canceled event changed the table of this season, which has ended, or began it. The rollback undoes neither. */
+struct gs_kept_season {
+    struct gs_path path; /* in the plan's arena */
+    uint32_t number;
+    bool is_reset;
+};
+
 /* Zero-initialise; gs_rollback_plan_close frees. */
 struct gs_rollback_plan {
     struct gs_arena arena;
@@ -40,6 +49,8 @@ struct gs_rollback_plan {
     bool repeats;                   /* … and an earlier rollback has named one of them */
     uint32_t dependent_count;
     struct gs_cancelled *dependents; /* later events that build on those; they stay */
+    uint32_t season_count;
+    struct gs_kept_season seasons[GS_ROLLBACK_SEASONS_MAX]; /* the first ones */
 };
 
 struct gs_rollback_event {
@@ -69,8 +80,11 @@ int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, stru
                           struct gs_problem *problem);
 void gs_rollback_plan_close(struct gs_rollback_plan *plan);
 
+/* Appends `seasons` as the canonical array [{"kept","path","season"}]. */
+void gs_rollback_write_seasons(const struct gs_rollback_plan *plan, struct gs_buffer *out);
+
 /* Appends what the event says of itself, its detached map: {"data":{"cancels":[ids],"fromVersion","reason"?,
- * "toVersion"?}}. An empty reason is none. */
+ * "keptSeasons"?,"toVersion"?}}. An empty reason is none. */
 void gs_rollback_write_data(const struct gs_rollback_plan *plan, struct gs_slice reason, struct gs_buffer *out);
 
 #endif

@@ -31,6 +31,9 @@ int gs_planning_name(struct gs_planning *planning, uint64_t version, const struc
                      struct gs_cancelled *ret_cancelled);
 int gs_planning_rebuild(const struct gs_planning *planning, uint64_t version, struct gs_aggregate **ret_aggregate);
 
+/* Adds to the plan's `seasons` for a canceled event, if the plan has its `before`. 0 or GS_ENOMEM. */
+int gs_planning_note_seasons(struct gs_planning *planning, const struct gs_delta *delta);
+
 /* gs_aggregate_inverse, with the names if the goal releases them. */
 int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggregate *now,
                        const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,

@@ -20,6 +20,7 @@ struct slot {
     struct gs_past_state state;
     uint64_t floor;          /* the type's gs_base_floor at the rebuild */
     uint64_t final_until_ms; /* monotonic; 0: the season is not final */
+    uint64_t strike_epoch;   /* at the last refresh */
 };
 
 struct gs_seasons {
@@ -181,6 +182,7 @@ int gs_seasons_read(struct gs_seasons *seasons, const struct gs_past *past, cons
     struct slot *slot = take(seasons, &key);
     int error = refresh(slot, past, read, problem);
     const bool is_final = error == 0 && gs_past_season_is_final(past, &slot->state);
+    slot->strike_epoch = read->strike_epoch;
     slot->final_until_ms = is_final ? gs_mono_ms() + GS_SEASONS_RECHECK_MS : 0;
     error = error != 0 ? error : read->use(read->context, &slot->state, is_final);
     resize(seasons, slot);
@@ -195,7 +197,8 @@ int gs_seasons_read_final(struct gs_seasons *seasons, struct gs_erased *erased, 
     const gs_hash key = key_of(read);
     pthread_mutex_lock(&seasons->lock);
     struct slot *slot = find(seasons, &key);
-    const bool is_usable = slot != NULL && !slot->is_taken && gs_mono_ms() < slot->final_until_ms;
+    const bool is_usable = slot != NULL && !slot->is_taken && gs_mono_ms() < slot->final_until_ms &&
+                           slot->strike_epoch == read->strike_epoch;
     if (is_usable) {
         slot->is_taken = true;
     }

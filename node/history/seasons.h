@@ -23,7 +23,8 @@ struct gs_seasons;
 struct gs_season_read {
     struct gs_slice type, id;
     const struct gs_season *season;
-    uint64_t generation; /* gs_history_generation of the store */
+    uint64_t generation;   /* gs_history_generation of the store */
+    uint64_t strike_epoch; /* gs_core_strike_epoch, from before the store is read */
     /* Receives the state, which is valid during the call. It must not use the cache. */
     int (*use)(void *context, const struct gs_past_state *state, bool is_final);
     void *context;

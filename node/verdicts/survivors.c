@@ -3,39 +3,10 @@
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
 
-#include <globalstate/traits.h>
-
 enum { PAGE = 128 };
 
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
     return a->clock != b->clock ? a->clock < b->clock : gs_origin_compare(&a->origin, &b->origin) < 0;
-}
-
-static bool names_element(enum gs_op_kind kind) {
-    return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
-}
-
-bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change) {
-    for (uint32_t i = 0; i < op->path.depth && i < change->path.depth; i++) {
-        if (gs_slice_compare(op->path.names[i], change->path.names[i]) != 0) {
-            return false;
-        }
-    }
-    if (names_element(op->kind) && names_element(change->kind)) {
-        return gs_slice_compare(op->value, change->value) == 0;
-    }
-    return !gs_op_names_member((int)op->kind) || !gs_op_names_member((int)change->kind) ||
-           gs_slice_compare(op->member, change->member) == 0;
-}
-
-struct gs_op gs_change_removal(const struct gs_change *change) {
-    if (names_element(change->kind)) {
-        return (struct gs_op){.kind = GS_OP_REMOVE, .path = change->path, .value = change->value};
-    }
-    if (gs_op_names_member((int)change->kind)) {
-        return (struct gs_op){.kind = GS_OP_REMOVE_MEMBER, .path = change->path, .member = change->member};
-    }
-    return (struct gs_op){.kind = GS_OP_UNSET, .path = change->path};
 }
 
 /* True if later changes of the same origin carry its amount, or are placed beside it. An amount under a `once` name is
@@ -70,26 +41,6 @@ int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op
     return error == GS_ENOMEM ? error : 0;
 }
 
-static int copy_slice(struct gs_arena *arena, struct gs_slice from, struct gs_slice *ret_copy) {
-    *ret_copy = gs_slice_make(from.length > 0 ? gs_arena_copy(arena, from.bytes, from.length) : NULL, from.length);
-    return from.length > 0 && ret_copy->bytes == NULL ? GS_ENOMEM : 0;
-}
-
-static int remember_place(struct gs_survivors *survivors, const struct gs_change *change) {
-    struct gs_op place = {.kind = change->kind};
-    int error = gs_arena_grow(&survivors->arena, &survivors->omitted, survivors->omitted_count,
-                              &survivors->omitted_capacity, 8, sizeof place);
-    error = error != 0 ? error : gs_path_copy(&change->path, &survivors->arena, &place.path);
-    error = error != 0 ? error : copy_slice(&survivors->arena, change->member, &place.member);
-    if (error == 0 && names_element(change->kind)) {
-        error = copy_slice(&survivors->arena, change->value, &place.value);
-    }
-    if (error == 0) {
-        survivors->omitted[survivors->omitted_count++] = place;
-    }
-    return error;
-}
-
 /* The reversal is stamped before every event, so that whatever is written later wins. */
 static int apply_and_reverse(struct gs_survivors *survivors, const struct gs_delta *delta, struct gs_arena *arena) {
     struct gs_aggregate *before = gs_aggregate_clone(survivors->replay.state, NULL);
@@ -113,7 +64,7 @@ static int exclude(struct gs_survivors *survivors, const struct gs_delta *delta)
     part.changes = changes;
     part.count = 0;
     for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
-        error = remember_place(survivors, &delta->changes[i]);
+        error = gs_places_add(&survivors->omitted, &survivors->arena, &delta->changes[i]);
         if (is_built_upon(&delta->changes[i])) {
             changes[part.count++] = delta->changes[i];
         }
@@ -138,8 +89,9 @@ static int note_aware(struct gs_survivors *survivors, const struct gs_delta *del
 
 /* An excluded increment has replaced nothing. Repeating an unset for its sake would remove concurrent increments. */
 static bool meets_omitted(const struct gs_survivors *survivors, const struct gs_change *change) {
-    for (uint32_t i = 0; i < survivors->omitted_count; i++) {
-        if (survivors->omitted[i].kind != GS_OP_INCREMENT && gs_op_overlaps(&survivors->omitted[i], change)) {
+    for (uint32_t i = 0; i < survivors->omitted.count; i++) {
+        if (survivors->omitted.items[i].kind != GS_OP_INCREMENT &&
+            gs_op_overlaps(&survivors->omitted.items[i], change)) {
             return true;
         }
     }
@@ -163,7 +115,7 @@ static int include(struct gs_survivors *survivors, const struct gs_delta *delta)
             error = gs_survivors_apply_op(survivors, &again, delta->clock);
         }
     }
-    error = error != 0 ? error : gs_replay_apply(&survivors->replay, delta);
+    error = error != 0 ? error : gs_attempts_apply(&survivors->attempts, &survivors->replay, delta, &(bool){false});
     error = error != 0 ? error : gs_replay_correct_drops(&survivors->replay, delta, false);
     return error == GS_ENOMEM ? error : 0;
 }
@@ -199,8 +151,9 @@ static bool cancels_excluded(struct gs_survivors *survivors, const struct gs_exc
 static bool follows_excluded_drop(const struct gs_survivors *survivors, const struct gs_event *event,
                                   const struct gs_delta *delta) {
     bool is_spent = delta->count > 0 && gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
-    for (uint32_t i = 0; is_spent && i < survivors->omitted_count; i++) {
-        if (survivors->omitted[i].kind == GS_OP_UNSET && gs_op_overlaps(&survivors->omitted[i], &delta->changes[0])) {
+    for (uint32_t i = 0; is_spent && i < survivors->omitted.count; i++) {
+        if (survivors->omitted.items[i].kind == GS_OP_UNSET &&
+            gs_op_overlaps(&survivors->omitted.items[i], &delta->changes[0])) {
             return true;
         }
     }
@@ -214,6 +167,7 @@ int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion
         return include(survivors, delta);
     }
     int error = note_aware(survivors, delta);
+    error = error != 0 ? error : gs_attempts_cancel(&survivors->attempts, &survivors->replay, delta);
     return error != 0 ? error : exclude(survivors, delta);
 }
 
@@ -278,6 +232,7 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
 
 void gs_survivors_close(struct gs_survivors *survivors) {
     gs_aggregate_free(survivors->replay.state);
+    gs_attempts_close(&survivors->attempts);
     gs_arena_close(&survivors->arena);
     gs_vector_close(&survivors->aware);
     *survivors = (struct gs_survivors){0};

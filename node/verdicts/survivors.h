@@ -6,7 +6,7 @@
 #ifndef GS_NODE_VERDICTS_SURVIVORS_H
 #define GS_NODE_VERDICTS_SURVIVORS_H
 
-#include "node/history/rollback_bounded.h"
+#include "node/history/rollback_attempts.h"
 #include "node/verdicts/breaches.h"
 #include "node/verdicts/sweep.h"
 
@@ -15,8 +15,8 @@ struct gs_survivors {
     struct gs_replay replay; /* its state is the result, and is owned */
     bool met_rollback;       /* a rollback has already cancelled one of the excluded breaches */
     struct gs_arena arena;
-    struct gs_op *omitted; /* the places of the changes that were left out */
-    uint32_t omitted_count, omitted_capacity;
+    struct gs_places omitted; /* the places of the changes that were left out */
+    struct gs_attempts attempts;
     struct gs_vector aware; /* of each origin, the first event that was excluded or knew of an excluded one */
 };
 
@@ -43,11 +43,6 @@ int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion
 int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock);
 void gs_survivors_close(struct gs_survivors *survivors);
 
-/* True if the operation and the change may concern the same data: one path begins with the other, and they do not name
- * different elements of a set or members of a leaderboard. */
-bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change);
-/* The operation that removes the element, the member or the field that the change names. It borrows from it. */
-struct gs_op gs_change_removal(const struct gs_change *change);
 /* True if `a` comes before `b` in the order of the sweep. */
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
 

@@ -37,6 +37,7 @@ def batches(data):
 def deltas(data):
     yield bytes.fromhex("0192009195180091a16890920506")  # observe [5, 6], as an inverse writes it
     yield bytes.fromhex("01920092951f0091a162900296560191a16202a17801")  # reset to season 2, and a score in it
+    yield bytes.fromhex("0193009197cc960091a16290a17801059195050191a16d9001")  # a timed score, and an attempt
     yield bytes.fromhex("0192009197200091a1619091010305")  # an entry of a log, as 0.3 restores it
     yield bytes.fromhex("0292019196240091a161900793000100")  # an update of a log entry
     yield bytes.fromhex("0292019198250091a161909101030593000100")  # an entry that is restored under its id

@@ -155,6 +155,7 @@ process_tests = [
   ['left_behind', files('replication/test_left_behind.py'), [], 300],
   ['successor_identity', files('standby/test_successor_identity.py'), [], 600],
   ['incarnations', files('history/test_incarnations.py'), [], 120],
+  ['ladders', files('types/test_ladders.py'), [], 180],
   ['season_cache', files('types/test_season_cache.py'), [], 120],
   ['many_readers', files('access/test_many_readers.py'), [], 120],
   ['successor_state', files('standby/test_successor_state.py'), [], 600],

@@ -473,7 +473,7 @@ class Everything(unittest.TestCase):
         fields = {"unset": "set", "remove": "add", "delete": "insert", "disable": "enable"}
         schemas = self.contract.document["components"]["schemas"]
         mapping = schemas["Op"]["discriminator"]["mapping"]
-        need_other_regions = {"transfer", "takeover", "draw", "reset", "append", "update"}
+        need_other_regions = {"transfer", "takeover", "draw", "reset", "strike", "append", "update"}
         self.assertEqual(mapping.keys(), own.keys() | need_other_regions)
         for op, target in mapping.items():
             self.assertIn(op, schemas[target.rsplit("/", 1)[1]]["properties"]["op"]["enum"])
@@ -490,6 +490,8 @@ class Everything(unittest.TestCase):
                 "aggregateType": "ops", "aggregateId": id, "eventType": "x"})):
             self.assertEqual(self.call(method, path, {**body, "ops": [once]}).json["code"], "region_too_old")
             for op in ({"op": "reset", "path": "/score", "season": 2},
+                       {"op": "strike", "path": "/score", "member": "ada", "season": 0},
+                       {"op": "score", "path": "/score", "member": "ada", "by": 9, "season": 0},
                        {"op": "score", "path": "/score", "member": "ada", "max": 9},
                        {"op": "update", "path": "/chat", "id": "0" * 32 + "-1-0", "value": "ho"},
                        {"op": "append", "path": "/chat", "value": "hi", "keep": 5}):

@@ -18,6 +18,8 @@ struct replica {
     struct gs_aggregate *state;
     gs_origin origin;
     uint64_t seq;
+    const struct gs_schema *schema;
+    bool records_attempts;
 };
 
 static inline gs_origin origin_of(int number) {
@@ -56,7 +58,11 @@ static inline int replica_prepare(struct replica *replica, uint64_t clock, const
     if (error != 0) {
         return error;
     }
-    struct gs_stamp stamp = {.origin = replica->origin, .seq = replica->seq + 1, .clock = clock};
+    struct gs_stamp stamp = {.origin = replica->origin,
+                             .seq = replica->seq + 1,
+                             .clock = clock,
+                             .schema = replica->schema,
+                             .records_attempts = replica->records_attempts};
     return gs_aggregate_prepare(replica->state, ops, count, &stamp, "/ops", arena, ret_delta, problem);
 }
 

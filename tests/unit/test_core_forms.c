@@ -1,4 +1,5 @@
 /* The gate for new kinds of changes: what members declare, and what follows from it. */
+#include "node/core/write/prepare.h"
 #include "tests/unit/core_fixture.h"
 
 #include "crdt/types/once.h"
@@ -284,6 +285,20 @@ static void test_seasons_wait(void **state) {
     core_write(fixture, "a", reset);
 }
 
+static void test_attempts_wait(void **state) {
+    struct core_fixture *fixture = *state;
+    int answered = 0;
+    struct gs_command *command = core_write_new(1, &answered);
+    const struct gs_write *write = core_write_set(command, 0, "a", "[{'op':'max','path':'/n','by':1}]");
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        core_declare(fixture, i, GS_FORM_LADDERS - (i == 1));
+    }
+    assert_false(gs_readable_records_attempts(fixture->core, write, write->changes));
+    core_declare(fixture, 1, GS_FORM_LADDERS);
+    assert_true(gs_readable_records_attempts(fixture->core, write, write->changes));
+    gs_command_free(command);
+}
+
 static void test_logs_and_best_scores_wait(void **state) {
     struct core_fixture *fixture = *state;
     static const char *const writes[] = {
@@ -417,6 +432,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_what_counts_once_waits, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_grants_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_seasons_wait, open_fixture, close_fixture),
+        cmocka_unit_test_setup_teardown(test_attempts_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_logs_and_best_scores_wait, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_a_write_waits_for_a_version_that_is_not_known_yet, open_fixture,
                                         close_fixture),

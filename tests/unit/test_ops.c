@@ -162,7 +162,7 @@ static void misfits_name_what_fits(void **state) {
     assert_told("[{'op':'increment','path':'/s','by':1}]",
                 "\"/s\" is a set, which supports add, remove; increment requires a counter");
     assert_told("[{'op':'insert','path':'/b','index':0,'values':[1]}]",
-                "\"/b\" is a leaderboard, which supports score, remove, reset; insert requires a list");
+                "\"/b\" is a leaderboard, which supports score, remove, reset, strike; insert requires a list");
     assert_told(
         "[{'op':'increment','path':'/r','by':1}]",
         "\"/r\" is a register, which supports set; increment requires a counter: unset the field first, in the same "

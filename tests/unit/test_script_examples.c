@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { LINE_MAX_BYTES = 4096, EXAMPLES = 4 };
+enum { LINE_MAX_BYTES = 4096, EXAMPLES = 5 };
 
 static const char *path;
 
@@ -23,6 +23,11 @@ static const struct gs_script_source *open_state(struct script_state *state, str
     script_state_open(state, (const char *)json.bytes);
     gs_buffer_close(&json);
     return gs_value_kind(value) == GS_KIND_NIL ? NULL : &state->source;
+}
+
+static int read_ops(void *event, struct gs_slice *ret_ops) {
+    *ret_ops = gs_map_get(*(const struct gs_slice *)event, "ops");
+    return 0;
 }
 
 static void play(const struct gs_script *script, const char *line) {
@@ -41,7 +46,9 @@ static void play(const struct gs_script *script, const char *line) {
     const struct gs_script_source *sources[2] = {open_state(&before, gs_map_get(value, "before")),
                                                  open_state(&after, gs_map_get(value, "after"))};
     struct gs_script_event members = {.actor = gs_map_get(event, "actor"),
-                                      .event_type = gs_map_get(event, "eventType")};
+                                      .event_type = gs_map_get(event, "eventType"),
+                                      .ops = read_ops,
+                                      .context = &event};
     if (gs_script_run(script, sources[0], sources[1], &members, &verdict, &problem) != 0) {
         fail_msg("%s: %s", line, problem.detail);
     }

@@ -2,13 +2,16 @@
 #include "tests/unit/random.h"
 #include "tests/unit/replica_fixture.h"
 
+#include <globalstate/schema.h>
+
 #include <stdio.h>
 
-enum { WRITERS = 3, EVENTS = 30, HISTORIES = 300 };
+enum { WRITERS = 3, EVENTS = 30, HISTORIES = 600 };
 
 #define RESET(n) "{'op':'reset','path':'/m/b','season':" #n "}"
 #define BY(member) "{'op':'score','path':'/m/b','member':'" member "','by':1}"
 #define TO(member) "{'op':'score','path':'/m/b','member':'" member "','to':10}"
+#define BEST(n) "{'op':'score','path':'/m/b','member':'x','max':" #n "},{'op':'max','path':'/m/n','by':" #n "}"
 
 /* As it comes out of the wire. */
 static struct gs_delta send(struct replica *writer, const char *ops, struct gs_arena *arena) {
@@ -106,12 +109,22 @@ static void play(struct random *random) {
     static const char *const ops[] = {"[" BY("x") "]",
                                       "[" BY("x") "," TO("y") "]",
                                       "[" TO("x") "]",
+                                      "[" BEST(30) "," BEST(10) "]",
+                                      "[" BEST(20) "]",
                                       "[{'op':'remove','path':'/m/b','value':'x'}]",
                                       "[{'op':'unset','path':'/m/b'}]",
                                       "[{'op':'unset','path':''}]"};
     struct gs_arena arena = {0};
     struct replica writers[WRITERS] = {replica_new(1), replica_new(2), replica_new(3)};
     struct gs_delta deltas[EVENTS];
+    struct gs_schema ties;
+    assert_int_equal(gs_schema_read(value_of(&arena, "{'fields':{'/m/b':{'type':'leaderboard','ties':'first'}}}"),
+                                    &arena, &ties, NULL),
+                     0);
+    for (int i = 0; i < WRITERS; i++) {
+        writers[i].schema = random_below(random, 2) ? &ties : NULL;
+        writers[i].records_attempts = random_below(random, 2);
+    }
     for (uint32_t i = 0; i < EVENTS; i++) {
         struct replica *writer = &writers[random_below(random, WRITERS)];
         uint32_t what = random_below(random, sizeof ops / sizeof *ops + 1);

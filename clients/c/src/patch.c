@@ -176,6 +176,11 @@ void gs_patch_score(struct gs_patch *patch, const char *path, const char *member
     gs_patch_option(patch, (unsigned)kind <= GS_SCORE_MIN ? names[kind] : NULL, gs_of_integer(score));
 }
 
+void gs_patch_strike(struct gs_patch *patch, const char *path, const char *member, uint32_t season) {
+    add_op(patch, "strike", path, "member", gs_of_text(member));
+    gs_patch_option(patch, "season", gs_of_integer(season));
+}
+
 void gs_patch_reset(struct gs_patch *patch, const char *path, uint32_t season) {
     add_op(patch, "reset", path, "season", gs_of_integer(season));
 }

@@ -53,6 +53,13 @@ namespace GlobalState
         /// <summary>Keeps the smaller of the member's score and this score.</summary>
         public static Op ScoreMin(string path, string member, long score) => Score(path, member).With("min", score);
 
+        /// <summary>Makes this score fail with wrong_season unless the leaderboard is in that season.</summary>
+        public Op InSeason(long season) => With("season", season);
+
+        /// <summary>Permanently removes a member from an ended season of a leaderboard.</summary>
+        public static Op Strike(string path, string member, long season) =>
+            new Op("strike", path).With("member", member).With("season", season);
+
         /// <summary>Starts a new, empty season of a leaderboard.</summary>
         public static Op Reset(string path, long season) => new Op("reset", path).With("season", season);
 

@@ -87,6 +87,21 @@ func score(path, member, kind string, value int64) Op {
 	return Op{"op": "score", "path": path, "member": member, kind: value}
 }
 
+// InSeason returns a score operation that fails with wrong_season unless the leaderboard is in that season.
+func InSeason(season int64, score Op) Op {
+	result := Op{}
+	for name, value := range score {
+		result[name] = value
+	}
+	result["season"] = season
+	return result
+}
+
+// Strike permanently removes a member from an ended season of a leaderboard.
+func Strike(path, member string, season int64) Op {
+	return Op{"op": "strike", "path": path, "member": member, "season": season}
+}
+
 // Reset starts a new season of a leaderboard.
 func Reset(path string, season int64) Op { return Op{"op": "reset", "path": path, "season": season} }
 

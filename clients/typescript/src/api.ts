@@ -16,7 +16,8 @@ export type Op<N extends Int = number> =
     | { op: "increment"; path: string; by: N; once?: string }
     | { op: "add" | "remove"; path: string; value: unknown }
     | { op: "max" | "min"; path: string; by: N }
-    | { op: "score"; path: string; member: string; to?: N; by?: N; max?: N; min?: N }
+    | { op: "score"; path: string; member: string; to?: N; by?: N; max?: N; min?: N; season?: number }
+    | { op: "strike"; path: string; member: string; season: number }
     | { op: "reset"; path: string; season: number }
     | { op: "observe"; path: string; value: unknown }
     | { op: "create"; path: string; type: string; bound?: N; initial?: N }
@@ -100,6 +101,8 @@ export interface EntriesWanted {
     n?: number;
     /** These alone, without commas in their names. */
     members?: string[];
+    /** A character that no name in `members` contains. The default is a comma. */
+    separator?: string;
     /** Of a leaderboard, scores from here on, and up to there. */
     minScore?: Int;
     maxScore?: Int;

@@ -192,8 +192,9 @@ function headersOf(given: NonNullable<RequestOptions["headers"]>): Record<string
 }
 
 function queryOf(query: NonNullable<RequestOptions["query"]>, separator: string): string {
+    const between = (name: string): string => name === "members" ? String(query["separator"] ?? ",") : ",";
     const pairs = Object.entries(query).flatMap(([name, value]) =>
-        (name === "fields" || name === "members" ? [value] : [value].flat())
+        (["fields", "members"].includes(name) && Array.isArray(value) ? [value.join(between(name))] : [value].flat())
             .filter((each) => each !== undefined)
             .map((each) => `${encodeURIComponent(name)}=${encodeURIComponent(String(each))}`));
     return pairs.length === 0 ? "" : separator + pairs.join("&");

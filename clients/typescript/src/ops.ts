@@ -32,8 +32,11 @@ export const op = {
     min: <N extends Int>(path: string, by: N) => ({ op: "min", path, by }) as OpOf<N>,
     /** Sets a leaderboard score (`to`), adds to it (`by`), or keeps the best (`max` or `min`). */
     score: <N extends Int = number>(path: string, member: string,
-        score: OneOf<Record<"to" | "by" | "max" | "min", unknown>> & { to?: N; by?: N; max?: N; min?: N }) =>
+        score: OneOf<Record<"to" | "by" | "max" | "min", unknown>>
+            & { to?: N; by?: N; max?: N; min?: N; season?: number }) =>
         ({ op: "score", path, member, ...score }) as OpOf<N>,
+    /** Permanently removes a member from an ended season. */
+    strike: (path: string, member: string, season: number): Op => ({ op: "strike", path, member, season }),
     /** Starts a season. */
     reset: (path: string, season: number): Op => ({ op: "reset", path, season }),
     /** Counts a value in an estimate of distinct values. */

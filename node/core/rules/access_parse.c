@@ -136,8 +136,8 @@ static bool is_op(struct gs_slice name) {
 
 /* These control the lifetime of an aggregate, the types of its fields, or what regions own. */
 static bool is_for_servers(struct gs_slice name) {
-    static const enum gs_op_kind kinds[] = {GS_OP_EXPIRE, GS_OP_TRANSFER, GS_OP_CREATE,
-                                            GS_OP_RESET,  GS_OP_TAKEOVER, GS_OP_DRAW};
+    static const enum gs_op_kind kinds[] = {GS_OP_EXPIRE,   GS_OP_TRANSFER, GS_OP_CREATE, GS_OP_RESET,
+                                            GS_OP_TAKEOVER, GS_OP_DRAW,     GS_OP_STRIKE};
     bool found = false;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && !found; i++) {
         found = gs_slice_is(name, gs_op_name((int)kinds[i]));

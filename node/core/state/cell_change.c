@@ -16,6 +16,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/strikes.h"
 #include "node/core/turns/turns.h"
 #include "node/core/write/spend.h"
 
@@ -75,6 +76,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, struct gs_slice ev
     gs_waits_notice(core, delta);
     gs_turns_notice(core, cell, delta);
     gs_takeover_notice(core, delta);
+    gs_strikes_notice(core, delta);
     gs_keepers_notice(core, cell, delta);
     if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event_type, delta) != 0 ||
         gs_homes_notice(core, cell, delta) != 0) {

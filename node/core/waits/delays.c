@@ -42,7 +42,7 @@ static enum need find_need(const struct gs_core *core, const struct gs_write_cha
     }
     for (uint32_t i = 0; i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
-        if (op->kind == GS_OP_RESET || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
+        if (op->kind == GS_OP_RESET || op->has_season || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
             return NEED_REQUIRED;
         }
         if (op->kind == GS_OP_SCORE_MAX || op->kind == GS_OP_SCORE_MIN || op->kind == GS_OP_APPEND ||

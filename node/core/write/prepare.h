@@ -43,6 +43,9 @@ int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *
 /* The same for what they became: a bounded counter takes them in a form of its own. */
 int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
                       uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);
+/* The value of gs_stamp.records_attempts: true for a client's ops on a durable type, if every member reads attempts. */
+bool gs_readable_records_attempts(const struct gs_core *core, const struct gs_write *write,
+                                  const struct gs_write_change *change);
 /* For a named change, gives the stamp its name. GS_EOLDREGION while a member cannot read such names. */
 int gs_write_admit_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
                         struct gs_problem *problem);

@@ -47,8 +47,8 @@ static int admit_names(const struct gs_core *core, struct gs_arena *arena, const
 }
 
 static int refuse_score(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
-                        const char *member, struct gs_problem *problem) {
-    const char *region = gs_forms_who_lacks(core, GS_FORM_LOGS);
+                        enum gs_form form, const char *member, struct gs_problem *problem) {
+    const char *region = gs_forms_who_lacks(core, form);
     char field[GS_PROBLEM_FIELD_MAX];
     snprintf(field, sizeof field, "%s/%u/%s", change->prefix != NULL ? change->prefix : "", (unsigned)number, member);
     return gs_problem_set(problem, GS_EOLDREGION, field,
@@ -78,9 +78,12 @@ static int admit_ops(const struct gs_core *core, const struct gs_write_change *c
             !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
             return refuse_update(core, change, i, problem);
         }
+        if ((*ops)[i].has_season && !gs_forms_may_write(core, GS_FORM_LADDERS)) {
+            return refuse_score(core, change, i, GS_FORM_LADDERS, "season", problem);
+        }
         bool is_max = (*ops)[i].kind == GS_OP_SCORE_MAX;
         if ((is_max || (*ops)[i].kind == GS_OP_SCORE_MIN) && !gs_forms_may_write(core, GS_FORM_LOGS)) {
-            return refuse_score(core, change, i, is_max ? "max" : "min", problem);
+            return refuse_score(core, change, i, GS_FORM_LOGS, is_max ? "max" : "min", problem);
         }
         if ((*ops)[i].kind != GS_OP_INCREMENT_ONCE || gs_forms_may_write(core, GS_FORM_ONCE)) {
             continue;
@@ -103,6 +106,15 @@ int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *
                       const struct gs_op **ops, uint32_t *count, struct gs_problem *problem) {
     int error = change->kind == GS_WRITE_BACK ? admit_names(core, arena, ops, count) : 0;
     return error != 0 ? error : admit_ops(core, change, arena, ops, *count, problem);
+}
+
+bool gs_readable_records_attempts(const struct gs_core *core, const struct gs_write *write,
+                                  const struct gs_write_change *change) {
+    bool any = false;
+    for (uint32_t i = 0; change->kind == GS_WRITE_OPS && !write->internal && i < change->op_count && !any; i++) {
+        any = gs_op_may_be_attempt((int)change->ops[i].kind);
+    }
+    return any && gs_volatile_ttl_ms(core, change->aggregate_type) == 0 && gs_forms_may_write(core, GS_FORM_LADDERS);
 }
 
 int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,

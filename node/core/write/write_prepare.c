@@ -298,6 +298,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     }
     stamp->base = change->base;
     stamp->schema = schema;
+    stamp->records_attempts = gs_readable_records_attempts(core, target->write, change);
     if (error == 0) {
         error = gs_readable_admit(core, change, arena, &ops, &count, &result->problem);
     }

@@ -12,7 +12,7 @@ import { regionLabel } from "./regions.js";
 /** By operation; `set` and `unset` work on any. @type {Record<string, string>} */
 const TYPES = {
   increment: "counter", add: "set", remove: "set", enable: "flag", disable: "flag", max: "max", min: "min", insert: "list",
-  append: "log", update: "log", delete: "list", score: "leaderboard", reset: "leaderboard",
+  append: "log", update: "log", delete: "list", score: "leaderboard", reset: "leaderboard", strike: "leaderboard",
   observe: "hyperloglog", transfer: "bounded_counter", takeover: "bounded_counter",
   draw: "bounded_counter", set: "register",
 };
@@ -118,6 +118,7 @@ export function words(op, json) {
     case "update": return `update an entry to ${json(op["value"])}`;
     case "insert": return `insert ${json(op["values"] ?? op["value"])}`;
     case "delete": return `delete ${op["count"] ?? 1} from the list`;
+    case "strike": return `strike ${json(op["member"])} from season ${json(op["season"])}`;
     case "reset": return `reset to season ${json(op["season"])}`;
     case "observe": return `observe ${json(op["value"])}`;
     case "create": return `created as ${TYPE_NAMES[op["type"]] ?? op["type"]}${op["initial"] !== undefined ? ` with ${json(op["initial"])}` : ""}`;

@@ -3,6 +3,7 @@
 #include "node/model/readers.h"
 #include "node/runtime/gateway/commit_feed.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 
 struct gs_news {
@@ -14,6 +15,7 @@ struct gs_news {
     bool lost;
     struct gs_buffer reader_changes;
     struct gs_commit_feed commits;
+    _Atomic uint64_t strike_epoch;
 };
 
 struct gs_news *gs_news_new(void) {
@@ -35,6 +37,14 @@ void gs_news_free(struct gs_news *news) {
         gs_buffer_close(&news->reader_changes);
         free(news);
     }
+}
+
+void gs_news_set_strike_epoch(struct gs_news *news, uint64_t epoch) {
+    atomic_store(&news->strike_epoch, epoch);
+}
+
+uint64_t gs_news_strike_epoch(struct gs_news *news) {
+    return atomic_load(&news->strike_epoch);
 }
 
 void gs_news_tell(struct gs_news *news) {

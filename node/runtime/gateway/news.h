@@ -33,6 +33,10 @@ uint64_t gs_news_count(struct gs_news *news);
 /* A signal with that count, closed by gs_news_shut. Borrowed. */
 struct gs_signal *gs_news_signal(struct gs_news *news);
 
+/* gs_core_strike_epoch. The loop sets it before it acknowledges the commit. */
+void gs_news_set_strike_epoch(struct gs_news *news, uint64_t epoch);
+uint64_t gs_news_strike_epoch(struct gs_news *news);
+
 /* The commits behind the notifications (commit_feed.h). Borrowed. */
 struct gs_commit_feed *gs_news_commits(struct gs_news *news);
 

@@ -4,6 +4,7 @@
 #include "node/core/check.h"
 #include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
+#include "node/core/state/strikes.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
 #include "node/runtime/gateway/news.h"
@@ -133,6 +134,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     }
     feed_listeners(node, event, update);
     if (stored) {
+        gs_news_set_strike_epoch(gs_gateway_news(node->gateway), gs_core_strike_epoch(node->core));
         announce(node);
     }
     gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START,

@@ -118,6 +118,11 @@ PastEvent:
     actor: {type: string}
     once: {$ref: "#/components/schemas/ChangeName"}
     ops: {$ref: "#/components/schemas/Ops"}
+    attempts:
+      allOf: [{$ref: "#/components/schemas/Ops"}]
+      description: >-
+        In the history of an aggregate, the operations that changed nothing, such as a score below the member's best.
+        They take effect if a rollback cancels the event that made them ineffective.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}

@@ -179,15 +179,11 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     return error != 0 ? gs_fault_set(fault, error) : make_idempotency(rollback, &write->idempotency, fault);
 }
 
-static int refuse_unchanged(struct gs_fault *fault) {
-    return gs_problem_set(&fault->problem, GS_EROLLEDBACK, NULL, "the rollback would not change the state");
-}
-
 static int write_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_fault *fault) {
     const struct gs_rollback_plan *plan = &rollback->plan;
     struct gs_past_filter filter = gs_look_filter(rollback->request);
     if (plan->op_count == 0) {
-        return refuse_unchanged(fault);
+        return gs_rollback_reject_unchanged(plan, &fault->problem);
     }
     gs_json_object(out, NULL);
     gs_json_bool(out, "dryRun", true);
@@ -201,6 +197,7 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out, st
         gs_rollback_write_events("dependents", plan->dependents, plan->dependent_count, &rollback->look.past, &filter,
                                  out);
     }
+    gs_rollback_write_kept(plan, out);
     struct gs_schema renames;
     int error = gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
                                      &rollback->request->arena, &renames);
@@ -270,7 +267,7 @@ static int check_written(struct gs_request *request, struct gs_response *respons
     (void)response;
     int error = gs_write_result_fault(request, result, fault);
     if (error == 0 && result->unchanged) {
-        error = refuse_unchanged(fault);
+        error = gs_rollback_reject_unchanged(&rollback->plan, &fault->problem);
     }
     return error != 0 ? error : gs_await_look(request, answer_event);
 }
@@ -345,7 +342,8 @@ static int end_attempt(struct gs_request *request, struct gs_response *response,
     if (error == GS_EVERSIONCONFLICT) {
         return begin_attempt(rollback, fault);
     }
-    return error == GS_EROLLEDBACK && !rollback->dry ? reject_unless_replayed(rollback, fault) : error;
+    return (error == GS_EROLLEDBACK || error == GS_ESEASON) && !rollback->dry ? reject_unless_replayed(rollback, fault)
+                                                                              : error;
 }
 
 /* If the home does not respond, a dry run continues with the local replica. */

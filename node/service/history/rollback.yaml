@@ -57,7 +57,7 @@
       "204":
         description: An earlier request with the same `Idempotency-Key` wrote an event that is no longer in the history.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [not_found, gone, already_rolled_back, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
+    x-problems: [not_found, gone, already_rolled_back, wrong_season, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Rollback:
@@ -95,8 +95,21 @@ RollbackPlan:
       type: array
       items: {$ref: "#/components/schemas/CancelledEvent"}
       description: >-
-        If the request has `events`, the later events that overwrote or removed values written by those events. These
-        later events remain in effect.
+        If the request has `events`, the later events that overwrote or removed values written by those events, or that
+        those events had made ineffective. These later events remain in effect.
+    keptSeasons:
+      type: array
+      description: >-
+        What the rollback cannot undo, up to 32 items: changes to the `table` of an ended season, and the `number` that
+        a reset gave a leaderboard. The `data` of the rollback event has the same member.
+      items:
+        type: object
+        additionalProperties: false
+        required: [path, season, kept]
+        properties:
+          path: {$ref: "#/components/schemas/Pointer"}
+          season: {$ref: "#/components/schemas/Count"}
+          kept: {type: string, enum: [table, number]}
     before: {$ref: "#/components/schemas/Free"}
     after: {$ref: "#/components/schemas/Free"}
 CancelledEvent:

@@ -10,5 +10,9 @@ void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer
 /* Appends the member `name`: an array of events, with other aggregates as far as `filter` lets them through. */
 void gs_rollback_write_events(const char *name, const struct gs_cancelled *events, uint32_t count,
                               const struct gs_past *past, const struct gs_past_filter *filter, struct gs_buffer *out);
+/* The member "keptSeasons", if the plan has any. */
+void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out);
+/* Says why a plan changes nothing. Returns GS_ESEASON or GS_EROLLEDBACK. */
+int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "node/history/seasons.h"
 #include "node/model/erasure.h"
+#include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/history/look.h"
 #include "node/service/history/state_past.h"
@@ -45,6 +46,7 @@ static struct reading *begin_step(struct gs_request *request, struct gs_response
     struct gs_history_pool *pool = gs_gateway_history(request->service->gateway);
     struct reading *reading = request->state;
     reading->read.generation = pool != NULL ? gs_history_generation(pool) : 0;
+    reading->read.strike_epoch = gs_news_strike_epoch(gs_gateway_news(request->service->gateway));
     reading->response = response;
     reading->problem = &fault->problem;
     return reading;

@@ -21,6 +21,7 @@ not_caught_up: [409, "Retry, or send a longer `Causal-Wait`. `behind` counts the
 not_releasable: [409, "Leave the batch in quarantine. Its region must start a new incarnation, or be revoked."]
 not_located: [409, "Connect regions that have different branches of the fork, then retry."]
 already_decided: [409, "A fork decision is final in every region."]
+wrong_season: [409, "The leaderboard is in another season than the operation or rollback requires; `detail` names it."]
 already_rolled_back: [409, "The changes are already rolled back."]
 idempotency_key_reused: [409, "Use a new `Idempotency-Key` for each new request."]
 insufficient_rights: [409, "If `reason` is `insufficient`, the bounded counter has too little, so spend less. If it is `unreachable`, another region holds the amount, so retry after `Retry-After`."]

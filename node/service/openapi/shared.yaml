@@ -85,9 +85,15 @@ parameters:
     in: query
     description: >-
       A comma-separated list of at most 1,000 members. Returns only their entries, in the order of the collection.
-      Members that do not exist are omitted. To look up a name that contains a comma, use `around` with `n=1`.
+      Members that do not exist are omitted. If a name can contain a comma, also send `separator`.
     schema: {type: string}
     example: ada,bob
+  EntriesSeparator:
+    name: separator
+    in: query
+    description: The ASCII character that separates the names in `members`, instead of a comma.
+    schema: {type: string}
+    example: ","
   EntriesLast:
     name: last
     in: query

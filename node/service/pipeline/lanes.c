@@ -54,7 +54,7 @@ static struct gs_lane_queue *find_lane(struct gs_lanes *lanes, const void *conne
     if (lane == NULL) {
         return NULL;
     }
-    *lane = (struct gs_lane_queue){.entry.key = gs_slice_make(lane->key, length)};
+    *lane = (struct gs_lane_queue){.entry.key = {.bytes = (const uint8_t *)lane->key, .length = length}};
     memcpy(lane->key, &address, sizeof address);
     memcpy(lane->key + sizeof address, type.bytes, type.length);
     lane->key[sizeof address + type.length] = '/';

@@ -21,6 +21,7 @@ static int library_status(int code) {
     case GS_ERIGHTS:
     case GS_EOLDREGION:
     case GS_ERENAME:
+    case GS_ESEASON:
         return 409;
     case GS_EGONE:
     case GS_EERASED:

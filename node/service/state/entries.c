@@ -31,8 +31,13 @@ static int read_members(struct gs_request *request, struct gs_entries_wanted *wa
     struct gs_slice rest = gs_query_text(request, "members");
     struct gs_slice *members = NULL;
     uint32_t capacity = 0;
+    struct gs_slice separator = gs_query_text(request, "separator");
+    if (separator.bytes != NULL && (separator.length != 1 || separator.bytes[0] > 0x7f)) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "separator", "must be one ASCII character");
+    }
+    const int between = separator.bytes != NULL ? separator.bytes[0] : ',';
     while (rest.bytes != NULL) {
-        const uint8_t *comma = rest.length > 0 ? memchr(rest.bytes, ',', rest.length) : NULL;
+        const uint8_t *comma = rest.length > 0 ? memchr(rest.bytes, between, rest.length) : NULL;
         size_t length = comma != NULL ? (size_t)(comma - rest.bytes) : rest.length;
         if (wanted->member_count == GS_ENTRIES_MAX) {
             return gs_problem_set(&fault->problem, GS_EINVAL, "members", "names more than %d members", GS_ENTRIES_MAX);

@@ -49,6 +49,7 @@
       - {$ref: "#/components/parameters/EntriesAround"}
       - {$ref: "#/components/parameters/EntriesN"}
       - {$ref: "#/components/parameters/EntriesMembers"}
+      - {$ref: "#/components/parameters/EntriesSeparator"}
       - {$ref: "#/components/parameters/EntriesMinScore"}
       - {$ref: "#/components/parameters/EntriesMaxScore"}
       - {$ref: "#/components/parameters/EntriesLast"}

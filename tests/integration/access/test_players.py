@@ -99,7 +99,7 @@ class Schemas(Base):
                 ({"write": {"/a": {"who": ["*"]}}}, "/write/~1a/ops"), (write(ops=[]), "/write/~1a/ops"),
                 (write(when=1), "/write/~1a/when"),
                 *((write(ops=["set", name]), "/write/~1a/ops/1")
-                  for name in ("expire", "transfer", "create", "reset", "takeover", "unknown", "sett", 1))):
+                  for name in ("expire", "transfer", "create", "reset", "strike", "takeover", "unknown", "sett", 1))):
             response = self.node.call("PUT", "/schema/" + self.type, {"fields": GUILD["fields"], "access": access})
             self.assertIn(response.status, (400, 422), access)
             self.assertEqual(response.json["field"], "/access" + field, response)

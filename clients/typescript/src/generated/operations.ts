@@ -79,9 +79,9 @@ export interface Operations {
     /** List a public collection's entries: `GET /public/{type}/{id}/entries`. */
     getPublicEntries: { arguments: { type: Api.Name; id: Api.Name; path?: string | undefined; from?: number | undefined;
         limit?: number | undefined; top?: number | undefined; around?: string | undefined; n?: number | undefined;
-        members?: string | string[] | undefined; minScore?: Int | undefined; maxScore?: Int | undefined; last?: number
-        | undefined; order?: "asc" | "desc" | undefined; cursor?: string | undefined; since?: string | undefined;
-        ifNoneMatch?: string | undefined }; result: Api.Entries | undefined };
+        members?: string | string[] | undefined; separator?: string | undefined; minScore?: Int | undefined;
+        maxScore?: Int | undefined; last?: number | undefined; order?: "asc" | "desc" | undefined; cursor?: string
+        | undefined; since?: string | undefined; ifNoneMatch?: string | undefined }; result: Api.Entries | undefined };
     /** List quarantined items: `GET /quarantine`. */
     listQuarantine: { arguments: object; result: Api.Quarantine };
     /** Get a quarantined item: `GET /quarantine/{heldId}`. */
@@ -145,10 +145,11 @@ export interface Operations {
     /** List a collection's entries: `GET /state/{type}/{id}/entries`. */
     getEntries: { arguments: { type: Api.Name; id: Api.Name; path?: string | undefined; from?: number | undefined;
         limit?: number | undefined; top?: number | undefined; around?: string | undefined; n?: number | undefined;
-        members?: string | string[] | undefined; minScore?: Int | undefined; maxScore?: Int | undefined; last?: number
-        | undefined; order?: "asc" | "desc" | undefined; cursor?: string | undefined; since?: string | undefined;
-        at?: string | undefined; atVersion?: Api.Count | undefined; season?: Int | undefined; ifMatch?: string
-        | undefined; ifNoneMatch?: string | undefined }; result: Api.Entries | undefined };
+        members?: string | string[] | undefined; separator?: string | undefined; minScore?: Int | undefined;
+        maxScore?: Int | undefined; last?: number | undefined; order?: "asc" | "desc" | undefined; cursor?: string
+        | undefined; since?: string | undefined; at?: string | undefined; atVersion?: Api.Count | undefined;
+        season?: Int | undefined; ifMatch?: string | undefined; ifNoneMatch?: string | undefined }; result: Api.Entries
+        | undefined };
     /** Get the progress of an erasure: `GET /state/{type}/{id}/erase`. */
     getErasure: { arguments: { type: Api.Name; id: Api.Name }; result: Api.ErasureProgress };
     /** Erase one aggregate in all regions: `POST /state/{type}/{id}/erase`. */
@@ -248,7 +249,7 @@ export const ROUTES = {
     retirePeer: ["POST", "/peers/{region}/retire", [], [], true],
     getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match"], false],
     getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
-        "minScore", "maxScore", "last", "order", "cursor", "since"], ["If-None-Match"], false],
+        "separator", "minScore", "maxScore", "last", "order", "cursor", "since"], ["If-None-Match"], false],
     listQuarantine: ["GET", "/quarantine", [], [], false],
     getQuarantined: ["GET", "/quarantine/{heldId}", [], [], false],
     releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], [], true],
@@ -276,8 +277,8 @@ export const ROUTES = {
     getStateConflicts: ["GET", "/state/{type}/{id}/conflicts", ["actor", "eventType", "from", "to", "limit", "cursor"],
         [], false],
     getEntries: ["GET", "/state/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
-        "minScore", "maxScore", "last", "order", "cursor", "since", "at", "atVersion", "season"], ["If-Match",
-        "If-None-Match"], false],
+        "separator", "minScore", "maxScore", "last", "order", "cursor", "since", "at", "atVersion", "season"],
+        ["If-Match", "If-None-Match"], false],
     getErasure: ["GET", "/state/{type}/{id}/erase", [], [], false],
     eraseState: ["POST", "/state/{type}/{id}/erase", [], ["Wait", "Stored-In"], true],
     exportState: ["GET", "/state/{type}/{id}/export", ["limit", "cursor"], [], false],

@@ -130,8 +130,8 @@ export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: strin
     };
 export type PastEvent = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
     vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; once?: ChangeName; ops: Ops;
-    data: Free; metadata?: Free; erased?: boolean; dataErased?: boolean; alsoChanged?: Array<{ aggregateType: Name;
-    aggregateId: Name }>; signature: Signature; position: Count };
+    attempts?: Ops; data: Free; metadata?: Free; erased?: boolean; dataErased?: boolean; alsoChanged?: Array<{
+    aggregateType: Name; aggregateId: Name }>; signature: Signature; position: Count };
 export type PastEventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
     timestamp: Time; actor: string; data: Free; metadata?: Free; dataErased?: boolean; signature: Signature;
     position: Count };
@@ -156,7 +156,7 @@ export type Problem = { type: string; title: string; status: number; code: Probl
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"
-    | "not_caught_up" | "not_releasable" | "not_located" | "already_decided" | "already_rolled_back"
+    | "not_caught_up" | "not_releasable" | "not_located" | "already_decided" | "wrong_season" | "already_rolled_back"
     | "idempotency_key_reused" | "insufficient_rights" | "region_retired" | "not_linked" | "last_region"
     | "drain_canceled" | "rights_left" | "home_unreachable" | "region_too_old" | "rename_conflict" | "gone" | "erased"
     | "length_required" | "precondition_failed" | "unsupported_media_type" | "expectation_failed" | "wrong_shard"
@@ -181,7 +181,8 @@ export type RetryRequest = { events?: string[] };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
 export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops;
-    cancels: CancelledEvent[]; dependents?: CancelledEvent[]; before: Free; after: Free };
+    cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
+    kept: "table" | "number" }>; before: Free; after: Free };
 export type RollbackShown = RollbackPlan | PastEvent;
 export type Root = string;
 export type RulesCheck = { checkId: string; aggregateType: Name; status: "running" | "completed" | "failed"
@@ -194,9 +195,9 @@ export type Schema = { fields?: { [key: string]: SchemaField }; closed?: boolean
     [key: string]: string }; indexes?: { [key: string]: IndexProgress }; homes?: { agreed: boolean; missing: Region[] }
     };
 export type SchemaField = { type: FieldType; value?: "string" | "integer" | "number" | "boolean"; required?: boolean;
-    immutable?: boolean; maxLength?: number; maxBytes?: number; maxSize?: number; keep?: number; min?: Int; max?: Int;
-    initial?: Int; was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number }; transitions?: {
-    [key: string]: string[] } };
+    immutable?: boolean; maxLength?: number; maxBytes?: number; maxSize?: number; ties?: "first"; keep?: number;
+    min?: Int; max?: Int; initial?: Int; was?: string; index?: boolean; maxGain?: { by: number; perSeconds: number };
+    transitions?: { [key: string]: string[] } };
 export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
     contradicting: Count; warnings?: Array<{ code: "region_too_old" | "access_rule_ineffective"; region: Region;
     detail: string }>; contradictions: Array<{ aggregateId: Name; violations: Violation[] }> };

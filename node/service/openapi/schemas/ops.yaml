@@ -10,6 +10,7 @@ Op:
     - {$ref: "#/components/schemas/OpMax"}
     - {$ref: "#/components/schemas/OpScore"}
     - {$ref: "#/components/schemas/OpReset"}
+    - {$ref: "#/components/schemas/OpStrike"}
     - {$ref: "#/components/schemas/OpObserve"}
     - {$ref: "#/components/schemas/OpCreate"}
     - {$ref: "#/components/schemas/OpTransfer"}
@@ -34,6 +35,7 @@ Op:
       min: "#/components/schemas/OpMax"
       score: "#/components/schemas/OpScore"
       reset: "#/components/schemas/OpReset"
+      strike: "#/components/schemas/OpStrike"
       observe: "#/components/schemas/OpObserve"
       create: "#/components/schemas/OpCreate"
       transfer: "#/components/schemas/OpTransfer"
@@ -146,6 +148,24 @@ OpScore:
     by: {type: integer, format: int64, description: "Adds to the score."}
     max: {type: integer, format: int64, description: "Sets the score if the member has none or a smaller one."}
     min: {type: integer, format: int64, description: "Sets the score if the member has none or a greater one."}
+    season:
+      type: integer
+      format: int64
+      minimum: 0
+      maximum: 4294967295
+      description: The event is rejected with `wrong_season` unless the leaderboard is in this season.
+OpStrike:
+  type: object
+  description: >-
+    Permanently removes a member from the table of an ended season, including scores that arrive later. The current
+    season does not change. If the season has not ended, the event is rejected with `wrong_season`.
+  additionalProperties: false
+  required: [op, path, member, season]
+  properties:
+    op: {type: string, enum: [strike]}
+    path: {$ref: "#/components/schemas/Pointer"}
+    member: {type: string}
+    season: {type: integer, format: int64, minimum: 0, maximum: 4294967295}
 OpReset:
   type: object
   description: >-

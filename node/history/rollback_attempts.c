@@ -1,0 +1,198 @@
+#include "node/history/rollback_attempts.h"
+
+#include "node/history/rollback_planning.h"
+
+#include <globalstate/leaderboard.h>
+#include <globalstate/traits.h>
+
+static bool names_element(enum gs_op_kind kind) {
+    return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
+}
+
+bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change) {
+    for (uint32_t i = 0; i < op->path.depth && i < change->path.depth; i++) {
+        if (gs_slice_compare(op->path.names[i], change->path.names[i]) != 0) {
+            return false;
+        }
+    }
+    if (names_element(op->kind) && names_element(change->kind)) {
+        return gs_slice_compare(op->value, change->value) == 0;
+    }
+    return !gs_op_names_member((int)op->kind) || !gs_op_names_member((int)change->kind) ||
+           gs_slice_compare(op->member, change->member) == 0;
+}
+
+struct gs_op gs_change_removal(const struct gs_change *change) {
+    if (names_element(change->kind)) {
+        return (struct gs_op){.kind = GS_OP_REMOVE, .path = change->path, .value = change->value};
+    }
+    if (gs_op_names_member((int)change->kind)) {
+        return (struct gs_op){.kind = GS_OP_REMOVE_MEMBER, .path = change->path, .member = change->member};
+    }
+    return (struct gs_op){.kind = GS_OP_UNSET, .path = change->path};
+}
+
+static int copy_slice(struct gs_arena *arena, struct gs_slice from, struct gs_slice *ret_copy) {
+    *ret_copy = gs_slice_make(from.length > 0 ? gs_arena_copy(arena, from.bytes, from.length) : NULL, from.length);
+    return from.length > 0 && ret_copy->bytes == NULL ? GS_ENOMEM : 0;
+}
+
+int gs_places_add(struct gs_places *places, struct gs_arena *arena, const struct gs_change *change) {
+    struct gs_op place = {.kind = change->kind};
+    int error = gs_arena_grow(arena, &places->items, places->count, &places->capacity, 8, sizeof place);
+    error = error != 0 ? error : gs_path_copy(&change->path, arena, &place.path);
+    error = error != 0 ? error : copy_slice(arena, change->member, &place.member);
+    if (error == 0 && names_element(change->kind)) {
+        error = copy_slice(arena, change->value, &place.value);
+    }
+    if (error == 0) {
+        places->items[places->count++] = place;
+    }
+    return error;
+}
+
+bool gs_places_overlap(const struct gs_places *places, const struct gs_change *change) {
+    for (uint32_t i = 0; i < places->count; i++) {
+        if (gs_op_overlaps(&places->items[i], change)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < delta->count + delta->attempt_count; i++) {
+        const struct gs_change *change = i < delta->count ? &delta->changes[i] : &delta->attempts[i - delta->count];
+        if (i < delta->count && (gs_op_may_be_attempt((int)change->kind) || gs_op_names_member((int)change->kind))) {
+            error = gs_places_add(&attempts->blocked, replay->arena, change);
+        }
+        if (error == 0 && gs_op_keeps_best((int)change->kind)) {
+            error = gs_places_add(&attempts->best, replay->arena, change);
+        }
+    }
+    if (error != 0 || attempts->blocked.count == 0) {
+        return error;
+    }
+    attempts->actual = attempts->actual != NULL ? attempts->actual : gs_aggregate_clone(replay->state, NULL);
+    return attempts->actual != NULL ? gs_aggregate_apply(attempts->actual, delta) : GS_ENOMEM;
+}
+
+static struct gs_op op_of(const struct gs_change *change) {
+    return (struct gs_op){
+        .kind = change->kind, .path = change->path, .value = change->value, .member = change->member, .again = change};
+}
+
+/* The number of changes that repeating `change` makes, or the error with which the state rejects it. */
+static int count_effects(struct gs_replay *replay, const struct gs_aggregate *state, const struct gs_change *change) {
+    const struct gs_stamp stamp = gs_replay_stamp(replay, 1);
+    const struct gs_op op = op_of(change);
+    struct gs_arena arena = {0};
+    struct gs_delta delta = {0};
+    int error = gs_aggregate_prepare(state, &op, 1, &stamp, "", &arena, &delta, NULL);
+    gs_arena_close(&arena);
+    return error != 0 ? error : (int)delta.count;
+}
+
+/* 1 if repeating `change` has an effect only without the canceled events; otherwise 0 or GS_ENOMEM. */
+static int was_blocked(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_change *change) {
+    int with = count_effects(replay, attempts->actual, change);
+    int without = with == 0 ? count_effects(replay, replay->state, change) : 0;
+    return with == GS_ENOMEM || without == GS_ENOMEM ? GS_ENOMEM : without > 0;
+}
+
+static int repeat(struct gs_replay *replay, const struct gs_change *change, gs_hlc clock) {
+    struct gs_problem problem = {0};
+    const struct gs_op op = op_of(change);
+    return gs_planning_apply_op(replay, &op, clock, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
+}
+
+static int retry(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_change *change,
+                 gs_hlc clock, bool *revived) {
+    int result = gs_places_overlap(&attempts->blocked, change) ? was_blocked(attempts, replay, change) : 0;
+    *revived = *revived || result > 0;
+    return result > 0 ? repeat(replay, change, clock) : result;
+}
+
+/* True if the event also sets or removes the score that `best` offers to improve. */
+static bool is_overwritten(const struct gs_delta *delta, const struct gs_change *best) {
+    const struct gs_op op = op_of(best);
+    for (uint32_t i = 0; i < delta->count; i++) {
+        enum gs_op_kind kind = delta->changes[i].kind;
+        if ((kind == GS_OP_SCORE_TO || kind == GS_OP_REMOVE_MEMBER || kind == GS_OP_UNSET || kind == GS_OP_RESET) &&
+            gs_op_overlaps(&op, &delta->changes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A `max` or `min` may be no improvement on the score that the member has without the canceled events, so that score is
+ * offered again afterward. Appends the number of each such change, the score and its time. */
+static int list_offers(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
+                       struct gs_buffer *offers, bool *revived) {
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        uint32_t rank = 0;
+        int64_t score = 0;
+        if (!gs_op_keeps_best((int)change->kind) || !gs_places_overlap(&attempts->blocked, change)) {
+            continue;
+        }
+        int result = was_blocked(attempts, replay, change);
+        if (result < 0) {
+            return result;
+        }
+        *revived = *revived || result > 0;
+        if (gs_op_names_member((int)change->kind) && !is_overwritten(delta, change) &&
+            gs_leaderboard_rank(replay->state, &change->path, change->member, &rank, &score) == 0) {
+            gs_write_uint(offers, i);
+            gs_write_int(offers, score);
+            gs_write_uint(offers, gs_leaderboard_reached(replay->state, &change->path, change->member));
+        }
+    }
+    return offers->failed;
+}
+
+static int apply_with_offers(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
+                             bool *revived) {
+    struct gs_buffer offers = {0};
+    struct gs_reader reader;
+    int error = list_offers(attempts, replay, delta, &offers, revived);
+    error = error != 0 ? error : gs_replay_apply(replay, delta);
+    gs_reader_init(&reader, offers.bytes, offers.length);
+    while (error == 0 && reader.at != reader.end) {
+        struct gs_change earlier = delta->changes[gs_read_uint(&reader)];
+        earlier.value = gs_read_value(&reader);
+        earlier.reached = gs_read_uint(&reader);
+        error = repeat(replay, &earlier, delta->clock);
+    }
+    gs_buffer_close(&offers);
+    return error;
+}
+
+int gs_attempts_apply(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
+                      bool *ret_revived) {
+    *ret_revived = false;
+    if (attempts->actual == NULL) {
+        return gs_replay_apply(replay, delta);
+    }
+    int error = apply_with_offers(attempts, replay, delta, ret_revived);
+    error = error != 0 ? error : gs_aggregate_apply(attempts->actual, delta);
+    /* A restored best value stays beside later, better ones, and a removal names only those. */
+    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->kind == GS_OP_REMOVE_MEMBER ||
+            (change->kind == GS_OP_UNSET && gs_places_overlap(&attempts->best, change))) {
+            error = retry(attempts, replay, change, delta->clock, &(bool){false});
+        }
+    }
+    for (uint32_t i = 0; error == 0 && i < delta->attempt_count; i++) {
+        error = retry(attempts, replay, &delta->attempts[i], delta->clock, ret_revived);
+    }
+    return error;
+}
+
+void gs_attempts_close(struct gs_attempts *attempts) {
+    gs_aggregate_free(attempts->actual);
+    *attempts = (struct gs_attempts){0};
+}
