@@ -51,6 +51,14 @@ class OnSqlite(unittest.TestCase):
         self.assertEqual(entries(self.node, "target=/state/item", "target", "status"),
                          [("/state/item/a", 207), ("/state/item/c", 207)])
 
+    def test_event_with_chosen_ids_and_its_retry(self):
+        craft = transaction(*({"aggregateType": "sword", "prefix": prefix, "ops": [GAIN]} for prefix in "ab"))
+        for _ in range(2):
+            answer = succeed(self.node.call("POST", "/events", craft, {"Idempotency-Key": "craft"}))
+        paths = ["/state/sword/" + one["aggregateId"] for one in answer.json["changes"]]
+        self.assertEqual(entries(self.node, "target=/state/sword/", "target", "status"),
+                         [(path, status) for status in (201, 200) for path in paths])
+
     def test_chosen_id_encoded_id_and_rollback(self):
         path = succeed(self.node.call("POST", "/state/pet?prefix=ada::", {"name": "Rex"})).headers["location"]
         encoded = path.replace("::", "%3A%3a")
