@@ -7,10 +7,10 @@ import guards
 import logs
 from outcomes import Skip, text
 from schemas import Schema
-from state import EXPIRY, GRANT, NAMED, SEASON, Entry, Interval, Path, State
+from state import EXPIRY, GRANT, NAMED, SEASON, STRIKE, Entry, Interval, Path, State
 from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, LOG, MAP, MAX, MIN,
                    MVREGISTER, REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
-from values import is_int, pointer, to_pointer
+from values import is_int, pointer, to_pointer, whole
 
 DERIVED = "~"  # begins the name under which an increment of a named change counts; no generated name does
 
@@ -31,7 +31,8 @@ class Editor(Writer):
 
     def record(self, kind: int, path: Path, value: Any = None, takes: Iterable[Any] = ()) -> Entry:
         entry = Entry(kind, (self.origin, self.seq, len(self.made)), path, value, takes, self.clock)
-        entry.season = self.view.seasons.get(path, 0)
+        entry.season, entry.seasons = self.view.seasons.get(path, 0), self.view.seasons
+        entry.time = self.clock if self.has_timed_scores(path) else 0
         self.made.append(entry)
         return entry
 
@@ -84,15 +85,24 @@ class Editor(Writer):
             self.require(path, op)
         elif op["op"] == "reset":
             self.reset(path, op["season"])
+        elif op["op"] == "strike":
+            self.strike(path, op["member"], op["season"])
+        elif op["op"] == "score" and op.get("season") not in (None, self.view.seasons.get(path, 0)):
+            self.refusals.add("wrong_season")
+            self.typed(path, LEADERBOARD)
+        elif op["op"] == "transfer":
+            self.transfer_rights(path, op["by"])
         elif op.get("force"):
             self.walk(path)
             self.remove_all(path)
         elif op["op"] == "set" and not path:
             self.put(op["value"])
         else:
-            if op["op"] in ("remove", "delete") and self.declared(path) not in (None, SET, LEADERBOARD):
+            if op["op"] in ("remove", "delete", "update") and self.declared(path) not in (None, SET, LEADERBOARD):
                 raise Skip("a removal from an absent field of a declared type")
-            self.apply({"bound": 0, **op, "path": to_pointer(path)})
+            self.apply({"bound": 0, **op, "path": to_pointer(path), **({"id": op["entry"]} if "id" in op else {})})
+            if op["op"] in ("score", "max", "min") and not self.schema.ttl:
+                self.add_runner_up(path, op)
         if path != pointer(op["path"]):
             self.features.add("rename")
 
@@ -140,6 +150,8 @@ class Editor(Writer):
     def set(self, path: Path, value: Any, in_document: bool = False) -> None:
         self.walk(path)
         declared = self.declared(path)
+        if (self.schema.field(path) or {}).get("value") == "integer":
+            value = whole(value)
         if declared in (None, REGISTER) or declared == MAP and isinstance(value, dict):
             if isinstance(value, dict) and (self.schema.field(path) or {}).get("type", "map") != "map":
                 raise Skip("an object for a field of another declared type")
@@ -187,7 +199,7 @@ class Editor(Writer):
             try:
                 if self.view.is_map(child) and isinstance(value, dict) and value:
                     self.put_members(child, value)
-                elif not self.view.types(child) or text(self.view.value(child)) != text(value):
+                elif not self.view.types(child) or text(whole(self.view.value(child))) != text(whole(value)):
                     self.set(child, value, in_document=True)
             except Refused as refusal:
                 self.refusals.add(refusal.code)
@@ -219,6 +231,12 @@ class Editor(Writer):
             self.refusals.add("insufficient_rights")
         self.spent[path] += by
 
+    def transfer_rights(self, path: Path, by: int) -> None:
+        """The model does not track which region holds rights."""
+        if self.view.shown(path) != BOUNDED or self.made or self.schema.document.get("closed"):
+            raise Skip("a transfer that is not the first change of an existing bounded counter in an open type")
+        self.need(path, by)
+
     def change_cell(self, kind: int, path: Path, by: int, bound: int, **_: Any) -> None:
         entry = self.record(kind, path, by, [seen.dot for seen in self.view.presence(path, BOUNDED)])
         entry.presence, entry.bound, entry.cell = True, bound, (entry,)
@@ -232,9 +250,7 @@ class Editor(Writer):
         if not self.view.exists and self.declared(path) == BOUNDED and (path, name) in self.view.used_names(GRANT):
             return  # a repeated increment changes nothing, so it creates no aggregate
         kind = GRANT if self.typed(path, COUNTER, BOUNDED) == BOUNDED else COUNTER
-        if (path, name) in self.view.used_names(kind):
-            return
-        if (path, name) in self.view.used_names(GRANT) and not self.view.types(path):
+        if (path, name) in self.view.used_names(COUNTER) | self.view.used_names(GRANT):
             return
         if kind == GRANT:
             self.change_cell(BOUNDED, path, 0, self.view.bound(path))
@@ -242,6 +258,47 @@ class Editor(Writer):
         if not name.startswith(DERIVED):
             self.counted_names.append(name)
             self.features.add("grant")
+
+    # Scores and best values
+
+    def has_timed_scores(self, path: Path) -> bool:
+        return (self.schema.field(path) or {}).get("ties") == "first"
+
+    def keep_time(self, before: State, path: Path, member: str) -> None:
+        if self.made[-1].time and member in before.members(path) and (
+                before.score(path, member) == self.view.score(path, member)):
+            self.made[-1].time = before.score_time(path, member)
+
+    def score_to(self, path: Path, member: str, to: int) -> None:
+        before = self.view
+        super().score_to(path, member, to)
+        self.keep_time(before, path, member)
+
+    def score_by(self, path: Path, member: str, by: int) -> None:
+        before = self.view
+        super().score_by(path, member, by)
+        self.keep_time(before, path, member)
+
+    def set_board(self, path: Path, value: Any) -> None:
+        was_empty = not self.view.members(path)
+        super().set_board(path, value)
+        for position, row in enumerate(value if was_empty and self.has_timed_scores(path) else []):
+            self.view.score_writes(path, row["member"])[0].time = (position + 1) / 1000  # less than every clock
+
+    def add_runner_up(self, path: Path, op: dict[str, Any]) -> None:
+        """A value between the best one and all others is kept, in case the best one is removed."""
+        how = op["op"] if op["op"] != "score" else "max" if "max" in op else "min"
+        member, sign = op.get("member"), 1 if how == "max" else -1
+        value = op.get(how) if member else op["by"]
+        writes = self.view.score_writes(path, member) if member else sorted(
+            self.view.at(path, TYPES[how]), key=lambda write: -sign * write.value)
+        if value is None or not writes or member and (
+                self.view.score_steps(path, member) or any(write.how != how for write in writes)):
+            return
+        if sign * value < sign * writes[0].value and all(sign * value > sign * other.value for other in writes[1:]):
+            entry = self.record(writes[0].kind, path, value, [other.dot for other in writes[1:]])
+            entry.member, entry.how = member, how
+            self.commit()
 
     # Seasons, guards and expiry
 
@@ -256,6 +313,13 @@ class Editor(Writer):
             self.made[-1].presence = True
             self.commit()
             self.features.add("season")
+
+    def strike(self, path: Path, member: str, season: int) -> None:
+        if season >= self.view.seasons.get(path, 0):
+            self.refusals.add("wrong_season")
+        self.typed(path, LEADERBOARD)
+        self.record(STRIKE, path, season).member = member
+        self.commit()
 
     def keep(self, path: Path, kind: int) -> None:
         if kind in EMPTY and all(entry.unspecified for entry in self.view.presence(path, kind)):

@@ -30,16 +30,22 @@ FEATURES = {  # and what counts as taking effect
     "several aggregates": "one event changed this and another aggregate",
     "batch": "an event of a batch changed the aggregate",
     "past": "an earlier, different state was read",
+    "erasure": "the aggregate was erased",
+    "drain": "the aggregate was changed while a region was drained",
+    "chosen id": "a node chose the aggregate's id",
+    "player": "an access rule let a player read or change the aggregate",
+    "gain": "a counter with `maxGain` was changed",
 }
 Pair = frozenset[str]
 EXCLUDED = {  # pairs that the docs rule out
     # A volatile aggregate is only in memory and has no history. Its `initial` values would be rights without a log.
     *(frozenset(("volatile", other)) for other in (
-        "initial", "home", "flag", "compensation", "rollback", "worker", "eviction", "base version", "past")),
+        "initial", "home", "flag", "compensation", "rollback", "worker", "eviction", "base version", "past",
+        "erasure", "gain")),
     # Only one region at a time writes to an aggregate with a home.
     *(frozenset(("home", other)) for other in ("flag", "compensation", "concurrent writes")),
 }
-FOCUS_SIZE = 11
+FOCUS_SIZE = 14
 
 
 def pairs_of(features: Iterable[str]) -> set[Pair]:
@@ -51,7 +57,7 @@ class Coverage:
         self.met: collections.Counter[Pair] = collections.Counter()
 
     def add(self, features: Iterable[str]) -> None:
-        self.met.update(pairs_of(features))
+        self.met.update(pairs_of(FEATURES.keys() & features))
 
     def unmet(self) -> set[Pair]:
         return pairs_of(FEATURES) - EXCLUDED - self.met.keys()

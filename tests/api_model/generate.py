@@ -5,14 +5,18 @@ from typing import Any, Callable, Iterator, Optional
 
 from scenario import Scenario
 from session import Step
-from vocabulary import FIELDS, INDEXED, RULES, WORDS, Op, Vocabulary, op
-from world import DURABLE_TYPES, IDS, REGIONS, TYPES, VOLATILE_TYPE, type_of
+from state import ABSENT
+from vocabulary import FIELDS, INDEXED, RULES, RULES_SINCE_0_4, WORDS, Op, Vocabulary, op
+from world import CHOSEN_ID, DURABLE_TYPES, IDS, REGIONS, TYPES, VOLATILE_TYPE, type_of
 
 Steps = Iterator[Step]
+COLLECTIONS = ["/board", "/items", "/log", "/chat", "/bag", "/bans"]
+PLAYER_FIELDS = ("/gold", "/chat", "/items", "/owner", "/bag/iron", "/board")
+PLAYER_OPS = ("set", "unset", "increment", "add", "remove", "append", "delete", "insert", "score", "max", "enable")
 
 
 def draw_faults(rng: random.Random) -> list[Step]:
-    """Every round has two separations, a restart and evictions, so that every feature can take effect in it."""
+    """Every round has two separations, a restart, a drain and evictions, so that every feature can take effect."""
     def separation() -> list[Step]:
         first, *others = rng.sample(REGIONS, 3)
         groups = [[first], others] if rng.random() < 0.6 else [[region] for region in REGIONS]
@@ -21,8 +25,11 @@ def draw_faults(rng: random.Random) -> list[Step]:
     def inner() -> list[Step]:
         return rng.choice([[], [{"do": "lapse"}], [{"do": "lapse"}], [{"do": "evict"}, {"do": "lapse"}]])
 
-    restart = [{"do": "stop", "region": rng.choice(REGIONS), "killed": rng.random() < 0.5}, *inner(), {"do": "join"}]
-    episodes = [separation(), separation(), restart, [{"do": "evict"}], [{"do": "evict"}]]
+    region, heir = rng.sample(REGIONS, 2)
+    restart = [{"do": "stop", "region": region, "killed": rng.random() < 0.5}, *inner(), {"do": "join"}]
+    drain = {"do": "drain", "region": region, "to": heir}
+    episodes = [separation(), separation(), [{"do": "evict"}], [{"do": "evict"}],
+                *rng.choice([[[drain, *restart]], [[drain, {"do": "join"}], restart]])]
     rng.shuffle(episodes)
     return [step for episode in episodes for step in episode] + [{"do": "lapse"}]
 
@@ -33,11 +40,11 @@ class Draws:
     def __init__(self, rng: random.Random, scenario: Scenario, key: str) -> None:
         self.rng, self.scenario, self.key = rng, scenario, key
         self.session, self.world = scenario.session, scenario.world
-        self.count = 0
+        self.count, self.release = 0, scenario.regions.release
 
     def region(self, other_than: Optional[str] = None) -> str:
-        """A running region. While the regions are separated, mostly one that can reach the aggregate's home."""
-        regions = [region for region in self.scenario.regions.running() if region != other_than]
+        """A region that accepts writes. During a separation, mostly one that can reach the aggregate's home."""
+        regions = [region for region in self.scenario.regions.writable() if region != other_than]
         writers = [event.region for event in self.world.history(self.key, self.world.events) if event.identity[0]]
         if writers and self.world.schema(self.key).has_homes and self.rng.random() < 0.9:
             regions = [region for region in regions if region in self.world.group(writers[-1])] or regions
@@ -45,7 +52,15 @@ class Draws:
 
     def any_key(self) -> str:
         kinds = DURABLE_TYPES if type_of(self.key) != VOLATILE_TYPE and self.rng.random() < 0.9 else TYPES
-        return self.key if self.rng.random() < 0.7 else f"{self.rng.choice(kinds)}/{self.rng.choice(IDS)}"
+        others = [f"{kind}/{name}" for kind in kinds for name in IDS] + list(self.session.chosen)
+        return self.key if self.rng.random() < 0.7 else self.rng.choice(others)
+
+    def any_region(self) -> str:
+        drained = self.scenario.regions.drained
+        return drained if drained in self.scenario.regions.running() and self.rng.random() < 0.4 else self.region()
+
+    def transport(self) -> dict[str, str]:
+        return self.rng.choice([{"via": "socket"}, {"via": "msgpack"}, *[{}] * 6])
 
     def neighbour(self, key: str) -> str:
         """Another aggregate that one event can change together with this one."""
@@ -53,7 +68,7 @@ class Draws:
         return self.rng.choice([f"{kind}/{name}" for kind in kinds for name in IDS if f"{kind}/{name}" != key])
 
     def words(self, key: str, region: str) -> Vocabulary:
-        return Vocabulary(self.rng, self.world.state(key, region), self.world.schema(key))
+        return Vocabulary(self.rng, self.world.state(key, region), self.world.schema(key), self.release)
 
     def step(self, action: str, region: Optional[str] = None, **members: Any) -> Step:
         self.count += 1
@@ -78,9 +93,10 @@ class Draws:
     # Writes
 
     def write(self) -> Step:
-        rng, key, region = self.rng, self.any_key(), self.region()
+        rng, key, region = self.rng, self.any_key(), self.any_region()
         words, chance = self.words(key, region), rng.random()
         options = {"keyed": True} if rng.random() < 0.3 else {}
+        options.update(self.transport())
         if rng.random() < 0.02:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
         if chance < 0.8 and rng.random() < 0.15:
@@ -93,10 +109,14 @@ class Draws:
                 options["versionOffset"] = rng.choice((0, 0, 1))
             ops = rng.choice([[op("unset", rng.choice(("/stock", "/gems")), force=True)],
                               [rng.choice([{"op": "expire", "inSeconds": 3600}, {"op": "expire", "at": None}])],
+                              [op("transfer", rng.choice(("/stock", "/gems")), by=rng.choice((1, 9, 60)),
+                                  to=self.region(region))],
                               *[words.ops()] * 20])
             return self.step("patch", region, on=key, ops=ops, **options)
         if not options.keys() & {"ifMatch", "ifAbsent"} and rng.random() < 0.3:
             options["base"] = self.earlier_read(key)
+            if version := self.session.versions.get(options["base"]):
+                words.state = self.world.state_of(key, version.events)
         if chance < 0.97:
             return self.step("put", region, on=key, document=words.document(), **options)
         return self.step("delete", region, on=key, **options)
@@ -110,9 +130,30 @@ class Draws:
         events = [event() for _ in range(1 if mode == "single" else self.rng.randint(2, 3))]
         return self.step("events", region, mode=mode, events=events, **options)
 
+    def create(self, key: str) -> Step:
+        region = self.region()
+        if self.release >= (0, 4) and self.rng.random() < 0.6:
+            keys = [key, self.rng.choice([self.neighbour(key), f"{type_of(self.neighbour(key))}/{CHOSEN_ID}"])]
+            changes = {each: self.words(each, region).ops() for each in keys}
+            mode = self.rng.choice(("single", "single", "batch", "atomic"))
+            return self.step("events", region, mode=mode, keyed=self.rng.random() < 0.7, **self.transport(),
+                             events=[changes] if mode == "single" else [{each: changes[each]} for each in changes],
+                             chosen=[each for each in changes if each == key or each.endswith(CHOSEN_ID)])
+        return self.step("create", region, on=key, document=self.words(key, region).document(),
+                         keyed=self.rng.random() < 0.7, **self.transport())
+
+    def as_player(self, key: str) -> Step:
+        region, player = self.any_region(), self.rng.choice((*WORDS[:2], IDS[0]))
+        if self.rng.random() < 0.3:
+            return self.step("player_read", region, on=key, player=player)
+        words = self.words(key, region)
+        ops = self.rng.choice([words.ops(), words.change(self.rng.choice(PLAYER_FIELDS))])
+        return self.step("patch", region, on=key, player=player, ops=ops, keyed=self.rng.random() < 0.4,
+                         **self.transport())
+
     def retry(self) -> Step:
-        options = {"altered": True} if self.rng.random() < 0.15 else {}
-        return self.step("retry", of=self.rng.choice(list(self.session.sent) or [0]), **options)
+        options = {"altered": True} if self.rng.random() < 0.15 else self.transport()
+        return self.step("retry", self.any_region(), of=self.rng.choice(list(self.session.sent) or [0]), **options)
 
     def rollback(self) -> Step:
         key = self.any_key()
@@ -132,11 +173,31 @@ class Draws:
             ("read", {"on": key}), ("read", {"on": key}), ("read", {"on": key, "fields": names}),
             ("read", {"on": key, "ifNoneMatch": self.earlier_read(key)}), ("read_all", {}), ("history", {"on": key}),
             ("list", {"type": type_of(key), "limit": rng.choice((1, 100))}), ("violations", {}),
-            ("entries", {"on": key, "path": rng.choice(("/board", "/items", "/log", "/bag", "/bans")),
-                         "from": rng.randint(1, 2), "limit": rng.randint(1, 3)}),
+            ("entries", self.selection(key)), ("entries", self.selection(key)),
+            (rng.choice(("export", "public_read")), {"on": key}),
+            (rng.choice(("feed", "search", "conflicts", "catalog")),
+             {"type": type_of(key), "limit": rng.choice((9, 99))}),
             ("past", {"on": key, "after": self.earlier(key), **rng.choice([{}, {"byTime": True}])}),
             ("query", self.question(key)), ("query", self.question(key))])
-        return self.step(action, **members)
+        return self.step(action, self.any_region(), **members)
+
+    def selection(self, key: str, path: Optional[str] = None) -> dict[str, Any]:
+        """The members of an `entries` step."""
+        rng, words = self.rng, self.words(key, REGIONS[0])
+        path = path or rng.choice(COLLECTIONS + 4 * [each for each in COLLECTIONS if words.current(each) is not ABSENT])
+        count, names = rng.randint(1, 3), ("iron", "rope") if path == "/bag" else WORDS
+        parts = [{"from": rng.randint(1, 2), "limit": count}, {"top": count}]
+        parts += [{"last": count}] if path in ("/log", "/chat") else [
+            {"around": rng.choice(names), "neighbors": rng.choice((1, 3))}, {"members": ",".join(rng.sample(names, 2))}]
+        times, order = [{}, {}, {}, {"after": self.earlier(key), "byTime": rng.random() < 0.5}], {}
+        if self.release >= (0, 4):
+            parts.append({"order": "desc", "limit": count} if path in ("/log", "/chat") else
+                         {"members": "|".join(rng.sample(names, 2)), "separator": "|"})
+        if path == "/board":
+            parts.append({"minScore": 200, "maxScore": 700, "limit": count})
+            times += [{"season": rng.randint(0, words.state.seasons.get(("board",), 0))}] * 3
+            order = rng.choice([{}, {"order": "asc"}, {"order": "desc"}])
+        return {"on": key, "path": path, **rng.choice(parts), **rng.choice(times), **order}
 
     def question(self, key: str) -> dict[str, Any]:
         words, field = self.words(key, REGIONS[0]), self.rng.choice(INDEXED)
@@ -156,14 +217,26 @@ class Draws:
         if document != self.world.schemas[kind].document and self.world.is_linked:
             yield self.step("schema", type=kind, schema=document)
 
+    def access(self) -> dict[str, Any]:
+        def rules() -> list[str]:
+            return self.rng.sample(("/owner", "/name", "/items", "/bans", "id", "*"), 2)
+
+        ops = [*PLAYER_OPS, *["update"] * (self.release >= (0, 4))]
+        return {"read": rules(), "write": {path: {"who": rules(), "ops": self.rng.sample(ops, 9)} for path in
+                                           self.rng.sample(("", "/bag/*", *PLAYER_FIELDS), 4)}}
+
     def any_schema_change(self) -> Steps:
         rng, kind = self.rng, type_of(self.any_key())
 
         def change(document: dict[str, Any]) -> None:
             fields, chance = document["fields"], rng.random()
+            if rng.random() < 0.2:
+                document["public"] = {"maxAgeSeconds": 1}
             if chance < 0.35:
                 for path in rng.sample(sorted(RULES), 3):
                     declare(document, path, **RULES[path])
+                for path in rng.sample(sorted(RULES_SINCE_0_4), 2) * (self.release >= (0, 4)):
+                    declare(document, path, **RULES_SINCE_0_4[path])
             elif chance < 0.55:
                 for path in rng.sample([path for path in FIELDS if kind != VOLATILE_TYPE or FIELDS[path][0] != "b"], 5):
                     declare(document, path if "/bag" not in path else "/bag/*")
@@ -191,6 +264,13 @@ class Draws:
         chance = self.rng.random()
         if chance < 0.06:
             yield from self.any_schema_change()
+        elif chance < 0.08:
+            yield self.create(f"{type_of(self.any_key())}/{CHOSEN_ID}")
+        elif chance < 0.085:
+            yield self.step("erase", on=self.rng.choice([key for key in (
+                "item/b", *self.session.chosen) if key != self.key]))
+        elif chance < 0.15 and "access" in self.world.schema(self.key).document:
+            yield self.as_player(self.any_key())
         else:
             yield (self.write() if chance < 0.62 else self.read() if chance < 0.88 else
                    self.retry() if chance < 0.93 else self.rollback())

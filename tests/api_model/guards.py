@@ -4,7 +4,7 @@ from typing import Any
 from outcomes import Skip, text
 from state import ABSENT, Path, State, lookup
 from model import HYPERLOGLOG, LEADERBOARD, MAP, SET, SET_RW
-from values import is_number
+from values import is_number, whole
 
 UNJUDGEABLE, BELOW_SCALAR = object(), object()
 
@@ -51,7 +51,7 @@ def holds(state: State, path: Path, op: dict[str, Any], initial: int) -> bool:
     tests = {
         "min": lambda limit: is_number(number) and number >= limit,
         "max": lambda limit: is_number(number) and number <= limit,
-        "equals": lambda wanted: value is not ABSENT and text(value) == text(wanted),
+        "equals": lambda wanted: value is not ABSENT and text(whole(value)) == text(whole(wanted)),
         "exists": lambda wanted: wanted == (value is not ABSENT),
         "contains": lambda wanted: text(wanted) in map(text, elements(state, path, value)),
     }

@@ -28,9 +28,11 @@ class Listener:
         self.retargeted: set[str] = set()  # types in which a name of `fields` has begun or ceased to be an alias
         self.covered = self.world.known[self.region]  # events from before its snapshot
         self.heard: dict[tuple[Event, str], int] = {}  # each change of a client event, with its place in the order
+        self.merged: set[Event] = set()  # heard in one change that stands for a long backlog
         self.heard_ids: set[tuple[str, str]] = set()
         self.copy: dict[str, Any] = {}
         self.on_connection: set[tuple[str, str]] = set()
+        self.erased: set[str] = set()  # before this connection began
         self.versions: dict[str, int] = {}  # on this connection
         self.snapshot: Optional[dict[str, Any]] = {}  # the pages so far, while a snapshot is due
 
@@ -38,6 +40,7 @@ class Listener:
         self.session.get(region, "/state/none/none")  # the region has applied all that the model says it has
         self.has_moved |= region != self.region
         self.region, self.on_connection, self.versions = region, set(), {}
+        self.erased = {key for key in self.keys if self.world.is_erased(key, region)}
         bearer = token(exp=int(time.time()) + TOKEN_SECONDS)
         self.socket = WebSocket(self.session.regions.cluster[region].stream_port, bearer, timeout=60)
         options = {"content": self.content, "fields": self.fields, "since": self.cursor}
@@ -94,6 +97,10 @@ class Listener:
             self.copy[key] = True
         if type_of(key) == MARKER_TYPE or self.world.schema(key).ttl:
             return
+        if self.world.is_erased(key, self.region):
+            if key in self.erased and (change.get("state") or '"op":' in text(change)):
+                raise Difference("listener: values of an erased aggregate", text(change))
+            return
         if key in self.versions and not self.fields:
             skipped = change["version"] - self.versions[key] - change["merged"]
             if skipped < 0 or skipped and not self.has_moved:
@@ -105,6 +112,7 @@ class Listener:
         if change["merged"] > len(events):  # only the newest events are named
             named = [event for event in self.world.history(key, self.world.known[self.region])
                      if not named or named[-1] not in event.saw]
+            self.merged.update(event for event in named if (event, key) not in self.heard)
         for event in named:
             self.heard.setdefault((event, key), len(self.heard))
         if self.content == "state" and not self.fields and events[-1] and self.copy[key] is not None:
@@ -167,12 +175,12 @@ class Listener:
         for key in self.keys:
             missing = [event for event in self.world.history(key, self.world.known[self.region])
                        if (event, key) not in self.heard and self.is_wanted(event, key)]
-            if missing and self.has_fixed_filter(key):
+            if missing and self.has_fixed_filter(key) and not self.world.is_erased(key, self.region):
                 raise Difference("listener: missed a change", f"{key} in {self.region}: {missing}")
 
     def check_order(self) -> None:
         """Changes that are not merged come in the region's order, and those of one event come together."""
-        order = [event for event, _ in self.heard]
+        order = [event for event, _ in self.heard if event not in self.merged]
         for index, event in enumerate(order):
             is_torn = event in order[:index] and order[index - 1] is not event
             if is_torn or any(later in event.saw for later in order[index:]):

@@ -31,4 +31,8 @@ def text(value: Any) -> str:
 def expect(kind: str, seen: Any, wanted: Any, where: str = "") -> None:
     """Compares JSON values. Unlike `==`, it distinguishes true from 1."""
     if text(seen) != text(wanted):
+        if isinstance(seen, dict) and isinstance(wanted, dict):  # reports only the members that differ
+            seen, wanted = ({name: value for name, value in ours.items()
+                             if name not in theirs or text(theirs[name]) != text(value)}
+                            for ours, theirs in ((seen, wanted), (wanted, seen)))
         raise Difference(kind, f"{where + ': ' if where else ''}got {text(seen)}, expected {text(wanted)}")

@@ -1,5 +1,6 @@
 """The steps about an aggregate's past: `history`, `past`, `rollback` and `rollback_twice`."""
 import itertools
+from collections import Counter
 from typing import Any, Optional
 
 import undo
@@ -27,8 +28,8 @@ def history(session: Session, step: Step) -> History:
     found = [(item, session.identify(item, region, "history")) for item in items]
     listed = [event for _, event in found if event]
     required = [event for event in world.history(key, world.known[region]) if event.identity[0] and not event.optional]
-    expect("history: events", sorted(repr(event) for event in listed if not event.optional),
-           sorted(map(repr, required)))
+    expect("history: events", Counter(repr(event) for event in listed if not event.optional),
+           Counter(map(repr, required)))
     for index, event in enumerate(listed):
         if any(later in event.saw for later in listed[index:]):
             raise Difference("history: order", f"{key} in {region}: {listed}")
@@ -72,9 +73,9 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
     key, region, world = step["on"], step["in"], session.world
     if "cancel" in step:
         event = session.event_of(step["cancel"], key, region)
-        if not world.is_linked and (world.schema(key).has_homes or any(
+        if not world.is_linked and (world.schema(key).has_homes or not undo.only_competes(event, key) and any(
                 record.kind not in (COUNTER, SET) or record.name or record.takes for record in event.changes[key])):
-            raise Skip("separated regions cancel only increments and additions exactly once")
+            raise Skip("separated regions cancel only increments, additions and best values exactly once")
         if any(other.kind in ("rollback", "compensation") and other.clock > event.clock
                for other in world.history(key, world.known[region])):
             raise Skip("a later rollback may have cancelled the event")
@@ -113,13 +114,14 @@ def rollback(session: Session, step: Step) -> None:
     transient = TRANSIENT | ({"insufficient_rights"} - editor.refusals)
     answer = session.regions.call(region, "POST", path, body, headers, actor=actor_of(step),
                                   transient=lambda answer: code_of(answer) in transient)
+    without_effect = ["already_rolled_back", *["wrong_season"] * bool(editor.start.seasons)]
     if editor.refusals:
         expect_refusal("rollback", answer.status, answer.json, editor.refusals)
-    elif not (changes_nothing and code_of(answer) == "already_rolled_back" and not releases_names):
+    elif not (changes_nothing and code_of(answer) in without_effect and not releases_names):
         expect_status("rollback", answer, 201)
         commit(session, step, editor)
         if step.get("keyed"):
-            session.sent[step["n"]] = Sent(("POST", path, body, headers), region, answer, [key])
+            session.sent[step["n"]] = Sent(("POST", path, body, headers), region, answer, [key], actor_of(step))
     session.verify("after a rollback", key, region)
 
 
@@ -139,6 +141,8 @@ def rollback_twice(session: Session, step: Step) -> None:
     """Two linked regions cancel one event at the same time. It is cancelled once."""
     key, regions = step["on"], (step["in"], step["and"])
     body, editor = plan(session, step)
+    if session.regions.drained in regions:
+        raise Skip("the region is drained")
     if not session.world.is_linked or editor.refusals or text(editor.start.document) == text(editor.view.document):
         raise Skip("the regions are separated, or the rollback may be refused")
     answers = session.regions.call_together("POST", f"/state/{session.name(key)}/rollback", actor_of(step),

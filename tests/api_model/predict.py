@@ -2,12 +2,14 @@
 from dataclasses import dataclass, field
 from typing import Any, Optional
 
+import audits
+import logs
 import rules
 from editor import Editor
 from outcomes import Skip
-from state import EXPIRY, GRANT, NAMED, Path, Period, State
+from state import EXPIRY, GRANT, NAMED, SEASON, Path, Period, State
 from world import Event, World
-from model import BOUNDED, COUNTER, MAP, TYPE_NAMES, type_of
+from model import BOUNDED, COUNTER, LIST, LOG, MAP, TYPE_NAMES, UPDATE, type_of
 
 Ops = list[dict[str, Any]]
 DELETE: Ops = [{"op": "unset", "path": ""}]
@@ -45,6 +47,9 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         if world.may_show_dropped_rights(key, region):
             raise Skip("creating an expired aggregate again while a separated region holds its rights")
         editor = world.editor(before if base is None else world.state_of(key, base), schema, region)
+        if world.is_erased(key, region):
+            prediction.refusals.add("erased")
+            continue
         if name and ((), name) in before.used_names(NAMED):
             return Prediction(prediction.event, {key: editor}, is_applied=True)
         if name:
@@ -59,12 +64,20 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         after = State(before.records + editor.made) if base is not None else editor.view
         if base is not None:
             check_base(world, key, region, base, editor, after)
+            # Changes to the members of an ended season are omitted.
+            prediction.event.optional = editor.start.seasons != before.seasons and before.document == after.document
         check_determined(before, after, editor)
         prediction.refusals |= editor.refusals
         # A DELETE breaks no rule, also if its Base-Version leaves what was written since. Unsetting the last field may.
         judged = None if ops == DELETE or not (before.exists or after.exists) else after.document or {}
         prediction.violations[key] = rules.violations(schema, before.document, judged)
         prediction.violations[key] |= rules.unnamed_fields(schema, editor.made)
+        prediction.violations[key] |= rules.excess_gains(schema, before, after)
+        prediction.violations[key] |= rules.oversized_elements(schema, before, editor.made)
+        for path in schema.gain_paths() & {record.path for record in editor.made}:
+            if not world.has_certain_gains(key, path):
+                raise Skip("`maxGain` after a rollback")
+            editor.features.add("gain")
         if prediction.violations[key]:
             prediction.refusals.add("rule_violated")
         if schema.ttl:
@@ -72,6 +85,8 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
             if keyed and not name and ops != DELETE and not is_repeatable(ops):
                 prediction.refusals.add("volatile_type")
         prediction.editors[key] = editor
+        prediction.event.intents[key] = audits.intent_of(schema, ops, name, editor.start.document)
+        prediction.event.schemas[key] = schema
         whole = editor.view.records if editor.view.exists else []
         prediction.event.changes[key] = whole if schema.ttl else editor.made
     prediction.event.clock = world.clock
@@ -86,10 +101,12 @@ def delete(editor: Editor, prediction: Prediction, before: State) -> None:
 
 
 def make_volatile(editor: Editor, ops: Ops, now: Period) -> None:
-    if any(op["op"] == "expire" for op in ops) or any(record.kind == BOUNDED for record in editor.made):
-        raise Skip("`expire` or a bounded counter in a volatile aggregate")
-    if not editor.view.exists and any(record.kind == NAMED for record in editor.view.records):
-        raise Skip("a name in a volatile aggregate without fields")
+    if any(op["op"] in ("expire", "transfer", "strike") for op in ops) or any(
+            record.kind == BOUNDED for record in editor.made):
+        raise Skip("`expire`, `strike` or a bounded counter in a volatile aggregate")
+    if not editor.view.exists and any(record.kind == NAMED or ops != DELETE and (record.name or record.kind == SEASON)
+                                      for record in editor.view.records):
+        raise Skip("a name or a season in a volatile aggregate without fields")
     if editor.view.exists:
         editor.expire(now.after(editor.schema.ttl))
 
@@ -97,8 +114,26 @@ def make_volatile(editor: Editor, ops: Ops, now: Period) -> None:
 def check_determined(before: State, after: State, editor: Editor) -> None:
     if not editor.refusals and after.depends_on_unspecified():
         raise Skip("emptying a collection that a rollback restored")
+    if editor.made and not (before.exists or after.exists) and rules.violations(editor.schema, None, {}):
+        raise Skip("`required` for a write that removes all that it creates")
     if not before.exists and before.expiry_records and not any(record.kind == EXPIRY for record in editor.made):
         raise Skip("writing to an absent aggregate that still has an expiry time")
+
+
+def edits_stale_entry(editor: Editor, now: State) -> bool:
+    """Whether a PUT edits or moves an entry that another write has deleted or changed since the base."""
+    def values(state: State, path: Path) -> dict[Any, Any]:
+        return {logs.id_of(entry): logs.value_of(state, entry) if entry.kind == LOG else entry.value
+                for entry in logs.visible(state, path) + state.sequence(path)}
+
+    for record in (record for record in editor.made if record.kind in (LIST, LOG, UPDATE) and not record.presence):
+        read, saved, present = (values(state, record.path) for state in (editor.start, editor.view, now))
+        for dot, value in read.items():
+            is_edited = dot == record.ids[0] if record.kind == UPDATE else dot not in saved and (
+                value == record.value or logs.likeness(value, record.value))
+            if is_edited and present.get(dot) != value:
+                return True
+    return False
 
 
 def check_base(world: World, key: str, region: str, base: frozenset[Event], editor: Editor, after: State) -> None:
@@ -109,9 +144,20 @@ def check_base(world: World, key: str, region: str, base: frozenset[Event], edit
         return
     if world.schema(key).ttl or any(event.kind != "write" for event in since):
         raise Skip("a Base-Version of a volatile aggregate, or from before a deletion or a rollback")
-    if editor.refusals or any(record.kind in (BOUNDED, GRANT) or record.kind == COUNTER
-                              and record.path in now.bounded_paths() for record in editor.made):
-        raise Skip("a Base-Version and a change of a bounded counter, or a refusal")
+    bounded = set(now.bounded_paths()) & set(editor.start.bounded_paths())
+    if editor.refusals or any(record.path not in bounded and (
+            record.kind in (BOUNDED, GRANT) or record.kind == COUNTER and record.path in now.bounded_paths())
+            for record in editor.made):
+        raise Skip("a Base-Version and a bounded counter that is created or removed, or a refusal")
+    if any(after.rights(path) < 0 for path in bounded):
+        editor.refusals.add("insufficient_rights")
+    if edits_stale_entry(editor, now):
+        editor.refusals.add("version_conflict")
+    contested = {record.path for event in since for record in event.changes[key]}
+    editor.features.update(f"base version of a {TYPE_NAMES[kind]}" for record in editor.made
+                           for path in (record.path, record.path[:1])
+                           if path and any(other[:len(path)] == path for other in contested)
+                           and (kind := editor.start.shown(path)))
     for record in editor.made:
         kinds = [(record.path[:depth], MAP) for depth in range(1, len(record.path))] + [(record.path, type_of(record))]
         if any(kind in TYPE_NAMES and now.types(path) - {kind} - editor.start.types(path) for path, kind in kinds):

@@ -18,7 +18,7 @@ def draft_events(session: Session, step: Step) -> dict[str, Event]:
     if not world.is_linked or schema.has_homes or schema.ttl:
         raise Skip("the regions are separated, or the aggregate has a home or is volatile")
     predictions = {region: predict(world, region, {key: [op]}, Period(time.time()))
-                   for region, op in step["writes"].items()}
+                   for region, op in step["writes"].items() if region != session.regions.drained}
     if any(prediction.refusals or not prediction.editors[key].start.exists for prediction in predictions.values()):
         raise Skip("a write of the race would be refused by itself")
     for first, second in itertools.permutations([prediction.event for prediction in predictions.values()], 2):
@@ -34,7 +34,7 @@ def race(session: Session, step: Step) -> None:
     the earliest get a verdict. Within one millisecond only the verdicts tell which that is."""
     key, events = step["on"], draft_events(session, step)
     answers = session.regions.call_together("POST", "/events", actor_of(step), {
-        region: {**session.address(key), "eventType": region, "ops": [op]} for region, op in step["writes"].items()})
+        region: {**session.address(key), "eventType": region, "ops": [step["writes"][region]]} for region in events})
     for answer in answers.values():
         if code_of(answer) != "rule_violated":
             expect_status("race", answer, 201)

@@ -1,4 +1,4 @@
-"""The steps that read the present state: `read`, `read_all`, `list`, `query` and `entries`."""
+"""The steps that read the present state: `read`, `read_all`, `list` and `query`."""
 from typing import Any
 from urllib.parse import quote
 
@@ -6,7 +6,6 @@ from outcomes import Skip, expect, text
 from session import Session, Step, Version, expect_refusal, expect_status
 from state import ABSENT, lookup
 from world import KEYS
-from model import LEADERBOARD, LIST, LOG, MAP, SET, SET_RW
 from values import is_number, pointer
 from writes import is_unchanged
 
@@ -105,28 +104,3 @@ def query(session: Session, step: Step) -> None:
     compare_listing(session, "query", step, words, keys)
     for key in keys:
         session.took_effect(key, "index")
-
-
-def entries(session: Session, step: Step) -> None:
-    key, region, first, limit = step["on"], step["in"], step["from"], step["limit"]
-    state, path = session.world.state(key, region), session.world.schema(key).stored(pointer(step["path"]))
-    kind, value = state.shown(path), lookup(state.document, path)
-    if kind not in (None, LEADERBOARD, LIST, LOG, MAP, SET, SET_RW):
-        raise Skip("not a collection")
-    answer = session.get(region, f"/state/{session.name(key)}/entries?path={step['path']}&from={first}&limit={limit}")
-    expect_status("entries", answer, 200 if state.exists else 404)
-    if not state.exists:
-        return
-    rows = ([] if kind is None else
-            [{"rank": index + 1, **row} for index, row in enumerate(value)] if kind == LEADERBOARD else
-            [{"index": index, "value": element} for index, element in enumerate(value)] if kind in (LIST, LOG) else
-            [{"key": name, "value": value[name]} for name in sorted(value)] if kind == MAP else
-            [{"value": element} for element in value])
-    wanted = {"total": len(rows), "entries": rows[first - 1:first - 1 + limit]}
-    if first - 1 + limit < len(rows):
-        wanted["next"], wanted["cursor"] = first + limit, answer.json.get("cursor")
-        rest = session.get(region, f"/state/{session.name(key)}/entries?path={step['path']}&cursor={wanted['cursor']}")
-        expect("entries", rest.json.get("entries"), rows[first - 1 + limit:], f"{key} in {region}, after a cursor")
-    if kind == LEADERBOARD and path in state.seasons:
-        wanted["season"] = state.seasons[path]
-    expect("entries", answer.json, wanted, f"{key} in {region}")

@@ -1,17 +1,19 @@
 """For each feature, a few steps that make it take effect on a scenario's main aggregate, mixed with random steps."""
 import math
 import random
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
-from generate import Draws, Steps, declare, rename
+from generate import COLLECTIONS, Draws, Steps, declare, rename
 from scenario import Scenario
 from session import Step
-from vocabulary import RULES, WORDS, op
+from vocabulary import FIELDS, GAIN, RULES, RULES_SINCE_0_4, WORDS, Op, Vocabulary, op
 from world import DURABLE_TYPES, REGIONS, VOLATILE_TYPE, type_of
 
 RANDOM_STEPS = 3  # between two faults
 USUAL_LATENCY_SECONDS = 0.01
 REPEAT_CHANCE = 0.12  # that the recipe of a feature runs although the feature has taken effect
+CONTENTION_CHANCE = 0.3
+PLACED = ("eviction", "flag", "compensation", "expiry", "erasure", "drain", "chosen id")  # `phase` decides their time
 # A declaration, an operation that makes room, and operations of which any two together break the rule.
 BREACHES = [
     ({"type": "set", "maxSize": 1}, op("set", "/slots", value=[]), [op("add", "/slots", value=word) for word in WORDS]),
@@ -30,6 +32,8 @@ class Recipes(Draws):
         self.focus, self.faults = focus, [step["do"] for step in faults]
         self.stopping = next(step["region"] for step in faults if step["do"] == "stop")
         self.last_fault = self.next_fault = ""
+        # An erasure ends all other features, so it comes at the end, or before the last episode ends.
+        self.erasure_phase = rng.choice((len(faults), len(faults) - 1 - self.faults[::-1].index("join")))
         self.breach: Optional[list[dict[str, Any]]] = None  # prepared for the next separation
 
     def phase(self, index: int) -> Steps:
@@ -38,10 +42,21 @@ class Recipes(Draws):
             ttl = math.ceil(self.soon(1)) if "volatile" in self.focus and "expiry" in self.focus else 3600
             yield from self.schema(lambda document: document.update(lifetime={"kind": "volatile", "ttlSeconds": ttl}),
                                    VOLATILE_TYPE)
+            if "erasure" in self.focus and self.rng.random() < 0.5:
+                yield from self.schema(lambda document: document.update(personal=True))
+            if "gain" in self.focus:
+                yield from self.schema(lambda document: declare(document, "/xp", **GAIN))
+            for _ in range(3):
+                if "chosen id" in self.focus and self.lacks("chosen id"):
+                    yield self.create(self.key)
+        if "erasure" in self.focus and index == self.erasure_phase:
+            yield self.step("erase", on=self.key)
         due = [name for name in self.focus if self.lacks(name) and self.rng.random() < 0.6
                or self.rng.random() < REPEAT_CHANCE]
-        work = [name for name in due if name not in ("eviction", "flag", "compensation", "expiry")]
+        work = [name for name in due if name not in PLACED]
+        work += ["drain"] * ("drain" in self.focus) + ["contention"] * (self.rng.random() < CONTENTION_CHANCE)
         work += [""] * RANDOM_STEPS
+        work += ["gain"] * ("gain" in self.focus and self.last_fault in ("separate", "join"))
         self.rng.shuffle(work)
         # These depend on the state that a fault leaves or finds, so they come first or last.
         work = [*["eviction"] * (self.last_fault == "evict"), "breach", *work, "outage", "room"]
@@ -82,6 +97,7 @@ class Recipes(Draws):
         region = self.region()
         yield self.touch(region)
         yield self.touch(self.region(region))
+        yield self.step("move_home", on=self.key, to=self.region())
 
     def make_rule(self) -> Steps:
         yield from self.schema(lambda document: declare(document, "/name", **RULES["/name"]))
@@ -162,6 +178,7 @@ class Recipes(Draws):
         region = self.region()
         yield self.patch(op("score", "/board", member="ada", by=5), region=region)
         yield self.patch(self.words(self.key, region).season(1), region=region)
+        yield self.step("entries", **self.selection(self.key, "/board"))
 
     def make_re_creation(self) -> Steps:
         yield from self.existing()
@@ -178,7 +195,7 @@ class Recipes(Draws):
     def make_retry(self) -> Steps:
         yield self.touch(keyed=True) if type_of(self.key) == VOLATILE_TYPE else self.patch(
             op("increment", "/claims", by=1), keyed=True)
-        yield self.step("retry", of=self.count)
+        yield self.step("retry", self.any_region(), of=self.count)
 
     def make_listener(self) -> Steps:
         rng = self.rng
@@ -211,6 +228,7 @@ class Recipes(Draws):
         if self.session.queue is None or self.rng.random() < 0.2:
             yield self.step("subscribe")
         if self.rng.random() < 0.15:
+            yield self.step("park", on=self.key)
             yield {"do": "take", "limit": 100, "outcome": "done"}
             yield self.step("abandon", on=self.key)
         if self.session.queue is not None and not self.session.queue.lost:
@@ -258,3 +276,58 @@ class Recipes(Draws):
         yield self.touch()
         yield self.touch()
         yield self.step("past", on=self.key, after=self.earlier(self.key))
+
+    def make_drain(self) -> Steps:
+        if self.scenario.regions.drained:
+            yield from self.existing()
+            yield self.touch()
+            if type_of(self.key) != VOLATILE_TYPE:
+                yield self.patch(*self.words(self.key, self.region()).change("/gems"))
+            yield self.retry()
+
+    def make_player(self) -> Steps:
+        yield from self.schema(lambda document: document.update(access=self.access()))
+        yield self.patch(op("set", "/name", value=WORDS[0]), op("add", "/items", value=WORDS[0]))
+        yield self.step("player_read", on=self.key, player=WORDS[0])
+        for _ in range(3):
+            yield self.as_player(self.key)
+
+    def make_gain(self) -> Steps:
+        if self.last_fault == "join" and self.rng.random() < 0.5:  # exactly what is left, or one more
+            left = GAIN["maxGain"]["by"] - self.world.state(self.key, self.region()).gained(("xp",))
+            yield self.patch(op("increment", "/xp", by=left + self.rng.randint(0, 1)))
+        yield from self.everywhere(lambda words: [self.rng.choice([words.grant("/xp"), op("increment", "/xp", by=10)])])
+
+    def everywhere(self, draw: Callable[[Vocabulary], list[Op]]) -> Steps:
+        """A write in each group of regions. Often it is the same one, as from a client that fails over."""
+        ops: list[Op] = []
+        for group in self.world.groups:
+            if regions := [region for region in group if region in self.scenario.regions.writable()]:
+                ops = ops if ops and self.rng.random() < 0.5 else draw(self.words(self.key, regions[0]))
+                yield self.patch(*ops, region=self.rng.choice(regions))
+
+    def make_contention(self) -> Steps:
+        """Random writes, reads, saves of an earlier read, and rollbacks, which all concern one field."""
+        rng, region, habit = self.rng, self.region(), self.rng.random()
+        is_durable = type_of(self.key) != VOLATILE_TYPE
+        field = rng.choice([path for path, kind in FIELDS.items() if is_durable or kind != "bounded_counter"]
+                           + ["/chat", "/board", "/gold"] * 4 + ["/xp"] * 12 * ("gain" in self.focus))
+
+        def changes(count: int) -> Steps:
+            for _ in range(count):
+                yield from self.everywhere(lambda words: words.contested(field, random.Random(habit)))
+            if field == "/chat" and self.release >= (0, 4):
+                yield self.step("new_entries", on=self.key, limit=rng.choice((2, 100)))
+
+        if field in RULES_SINCE_0_4 and self.release >= (0, 4) and rng.random() < 0.5:
+            yield from self.schema(lambda document: declare(document, field, **RULES_SINCE_0_4[field]))
+        yield from changes(2)
+        yield self.step("read", region, on=self.key)
+        base, document = self.count, self.words(self.key, region).document(field)
+        yield from changes(rng.randint(1, 2))
+        if is_durable and rng.random() < (0.4 if field in ("/board", "/best", "/lap") else 0.8):
+            yield self.step("put", region, on=self.key, document=document, base=base)
+        elif is_durable:
+            yield self.step("rollback", region, on=self.key, cancel=self.count - rng.choice((0, 1, 1, 3)))
+        if field in COLLECTIONS:
+            yield self.step("entries", **self.selection(self.key, field))

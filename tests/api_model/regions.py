@@ -1,24 +1,30 @@
-"""Three real regions, and the faults that affect all scenarios at once: separation, restart and eviction."""
+"""Three real regions, and the faults that affect all scenarios at once: separation, restart, drain and eviction."""
 import itertools
+import json
 import re
 import signal
+import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Optional, TypeVar
 
+from format import msgpack
 from support.cluster import Cluster
 from support.forwarder import Network
 from support.http_client import Answer, token
 from support.waits import wait_for_progress
+from support.websocket import WebSocket
+from usage import Usage
 from world import REGIONS, Groups
 
 T = TypeVar("T")
 CACHE_BYTES = 1 << 20  # the smallest that a node accepts
 BALLAST_COUNT = 12  # aggregates of an eighth of the cache
-SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE_TARGET": "0",
+SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE_TARGET": "0", "GS_RATE_PLAYER": "0",
             "TEST_EAGER_PACKING": ",".join(REGIONS[:2])}
 REQUEST_SECONDS, IDLE_SECONDS = 60, 3
+PEER_WAIT_SECONDS = 1.5  # the default of GS_START_WAIT
 # Refusals of which docs/errors.md says that nothing was applied and that the request is to be repeated.
 TRANSIENT = {"overloaded", "index_not_ready", "starting", "not_caught_up", "region_too_old", "home_unreachable"}
 
@@ -35,6 +41,13 @@ class Regions:
         self.clients = {region: self.cluster[region].client(timeout=REQUEST_SECONDS) for region in REGIONS}
         self.groups: Groups = (REGIONS,)
         self.stopped: Optional[str] = None
+        self.drained: Optional[str] = None
+        self.usage = Usage(self.clients[REGIONS[0]].call("GET", "/openapi.json").json)
+        # Scenarios use only the features of the program's release.
+        version = re.search(r"(\d+)\.(\d+)", subprocess.check_output([program, "--version"], text=True))
+        self.release = (int(version[1]), int(version[2]))
+        self.chosen_ids: set[str] = set()
+        self.feed_starts: dict[str, str] = {}  # each region's cursor at the start of the round
         self.tokens: dict[str, Optional[str]] = dict.fromkeys(REGIONS)  # the newest causal token of each one's group
         self.origins = {region: bytes.fromhex(self.cluster[region].status()["origin"]) for region in REGIONS}
         self.serials = itertools.count(1)  # for the type names of scenarios
@@ -58,15 +71,37 @@ class Regions:
     def running(self) -> list[str]:
         return [region for region in REGIONS if region != self.stopped]
 
+    def writable(self) -> list[str]:
+        return [region for region in self.running() if region != self.drained]
+
+    def begin_round(self) -> None:
+        self.feed_starts = {region: self.call(region, "GET", "/events?since=now").json["next"] for region in REGIONS}
+
+    def send_on_socket(self, region: str, method: str, path: str, body: Any, fields: dict[str, Any],
+                       bearer: str) -> Answer:
+        with WebSocket(self.cluster[region].stream_port, bearer, timeout=REQUEST_SECONDS) as socket:
+            response = socket.call(method, path, body, {name: value for name, value in fields.items() if value})
+        content = json.dumps(response["body"], separators=(",", ":")) if response.get("body") is not None else ""
+        return Answer(response["status"], {name.lower(): value for name, value in response["headers"].items()},
+                      content.encode())
+
     def send(self, region: str, method: str, path: str, body: Any = None, headers: Optional[dict[str, str]] = None,
-             actor: str = "tester") -> Answer:
+             actor: str = "tester", via: str = "json") -> Answer:
         """One request, which the region answers after everything that its group has answered before."""
         fields = {"Causal-Token": self.tokens[region], "Causal-Wait": "10000", **(headers or {})}
         client = self.clients[region]
         if time.monotonic() - self.used_at[region] > IDLE_SECONDS:
             client.close()  # the node may be closing an idle connection
         start = time.monotonic()
-        answer = client.call(method, path, body, fields, token(actor))
+        bearer = token(actor.removeprefix("player:"), "player" if actor.startswith("player:") else "admin")
+        if via == "socket":
+            answer = self.send_on_socket(region, method, path, body, fields, bearer)
+        elif via == "msgpack" and body is not None:
+            answer = client.call(method, path, msgpack(body), {**fields, "Content-Type": "application/msgpack"}, bearer)
+        else:
+            answer = client.call(method, path, body, fields, bearer)
+        if answer.status in (200, 201, 204):
+            self.usage.note(method, path, body)
         self.used_at[region] = time.monotonic()
         self.latency += (self.used_at[region] - start - self.latency) / 100
         if "causal-token" in answer.headers and code_of(answer) not in TRANSIENT:
@@ -126,16 +161,49 @@ class Regions:
     def stop(self, region: str, killed: bool) -> None:
         self.split(((region,), tuple(other for other in REGIONS if other != region)))
         self.clients[region].close()
+        self.cluster.wait_linked()  # a start does not wait for a peer that was unreachable at the stop
         status = self.cluster[region].stop(signal.SIGKILL if killed else signal.SIGTERM)
         assert killed or status == 0, f"{region} ended with {status}: {self.cluster[region].log()[-2000:]}"
         self.stopped = region
 
+    def drain(self, region: str, heir: str) -> None:
+        answer = self.call(region, "POST", "/cluster/drain", {"to": heir},
+                           transient=lambda answer: code_of(answer) in {*TRANSIENT, "not_linked", "not_yet_stored"})
+        assert answer.status == 200, answer
+        self.drained = region
+        self.synchronise()
+
+    def restart(self, region: str) -> None:
+        """A node that is ready has what its peers had, unless it has given up waiting for them."""
+        begun = time.monotonic()
+        self.cluster[region].start(wait=False)
+        fields = {"Causal-Token": self.tokens[self.running()[0]], "Causal-Wait": "0"}
+
+        def first_response() -> Optional[Answer]:
+            assert self.cluster[region].alive(), self.cluster[region].log()[-2000:]
+            try:
+                if self.cluster[region].call("GET", "/state/none/none").status != 503:
+                    return self.cluster[region].call("GET", "/state/none/none", None, fields)
+            except (OSError, EOFError):
+                pass
+            return None
+
+        answer = wait_for_progress(f"{region} serves state", first_response, every=0.02)
+        if self.release >= (0, 4) and time.monotonic() - begun < PEER_WAIT_SECONDS:
+            assert code_of(answer) != "not_caught_up", f"{region} serves state before it has caught up: {answer.body}"
+        self.cluster[region].wait_ready()
+
     def join(self) -> None:
-        """Ends a separation, or starts the stopped region."""
+        """Ends a separation or a drain, or starts the stopped region."""
         self.network.heal()
         if self.stopped:
-            self.cluster[self.stopped].start()
+            self.restart(self.stopped)
         self.cluster.wait_linked()
+        if self.drained:
+            if self.drained != self.stopped:
+                self.call(self.writable()[0], "DELETE", "/cluster/drain")
+            wait_for_progress("the drain ends", lambda: not any(node.status().get("drains") for node in self.cluster))
+            self.drained = None
         tokens = [self.tokens[group[0]] for group in self.groups]
         self.stopped, self.groups = None, (REGIONS,)
         self.merge_tokens(tokens)
@@ -160,8 +228,8 @@ class Regions:
 
         def has_turned_over() -> bool:
             for group in self.groups:
-                if group[0] != self.stopped:
-                    self.write_ballast(group[0], {"op": "increment", "path": "/n", "by": 1}, 3)
+                for region in [region for region in group if region in self.writable()][:1]:
+                    self.write_ballast(region, {"op": "increment", "path": "/n", "by": 1}, 3)
             return all(now >= then + BALLAST_COUNT for now, then in zip(evictions(), before))
 
         before = evictions()

@@ -6,7 +6,7 @@ from regions import Regions
 from scenario import Scenario
 from session import Step
 
-FAULTS = ("separate", "stop", "join", "evict", "lapse")
+FAULTS = ("separate", "stop", "drain", "join", "evict", "lapse")
 # Yields the steps of a scenario that come before the fault with the given index, or after the last fault.
 Source = Callable[[Scenario, int], Iterable[Step]]
 
@@ -27,7 +27,9 @@ def source_of(script: list[Step]) -> Source:
 
 def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
     is_linked, stopped = len(regions.groups) == 1, regions.stopped
-    if step["do"] in ("separate", "stop") and not is_linked or step["do"] == "join" and is_linked:
+    is_whole = is_linked and not regions.drained
+    if not {"separate": is_whole, "drain": is_whole, "join": not is_whole,
+            "stop": is_linked and regions.drained in (None, step.get("region"))}.get(step["do"], True):
         return
     for scenario in scenarios:
         scenario.before_fault(step)
@@ -35,6 +37,8 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
         regions.separate(tuple(map(tuple, step["groups"])), step.get("silently", False))
     elif step["do"] == "stop":
         regions.stop(step["region"], step.get("killed", False))
+    elif step["do"] == "drain":
+        regions.drain(step["region"], step["to"])
     elif step["do"] == "join":
         for scenario in scenarios:
             scenario.attempt(lambda: None)  # applies the expiry times that have passed meanwhile
@@ -46,6 +50,7 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
 
 
 def play_round(regions: Regions, faults: list[Step], sources: list[Source]) -> list[Scenario]:
+    regions.begin_round()
     scenarios = [Scenario(regions) for _ in sources]
     for index, fault in enumerate([*faults, {"do": "join"}]):
         for scenario, source in zip(scenarios, sources):

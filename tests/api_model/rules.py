@@ -1,10 +1,12 @@
 """Which rules of a schema a change breaks (docs/rules.md). A change that makes nothing worse passes."""
+import json
 from typing import Any, Iterator, Optional
 
+from outcomes import Skip
 from schemas import Schema
 from state import ABSENT, EXPIRY, Entry, Path, State, lookup
-from model import TYPES, UNSET
-from values import is_number
+from model import LIST, LOG, MVREGISTER, SET, SET_RW, TYPES, UNSET, UPDATE
+from values import is_int, is_number, whole
 
 Document = Optional[dict[str, Any]]
 
@@ -34,6 +36,8 @@ def broken_by(field: dict[str, Any], old: Any, new: Any, is_created: bool) -> It
         yield "maxSize"
     if exceeds(field.get("maxLength"), size(old, (str,)), size(new, (str,))):
         yield "maxLength"
+    if field.get("value") == "integer" and new is not ABSENT and not is_int(whole(new)):
+        yield "value"
     if "transitions" in field:
         source, target = ("" if value is ABSENT else value for value in (old, new))
         if not isinstance(source, str) or target not in field["transitions"].get(source, []):
@@ -55,11 +59,43 @@ def violations(schema: Schema, before: Document, after: Document) -> set[tuple[s
             for rule in broken_by(field, lookup(before, path), lookup(after, path), before is None)}
 
 
+def oversized_elements(schema: Schema, before: State, records: list[Entry]) -> set[tuple[str, Path]]:
+    """`maxLength` and `maxBytes` of a collection apply to each element that a change writes."""
+    def broken(record: Entry) -> set[tuple[str, Path]]:
+        field = schema.field(record.path) or {}
+        if record.kind not in (LIST, LOG, MVREGISTER, SET, SET_RW, UPDATE) or record.presence:
+            return set()
+        return {(rule, record.path) for value in (record.value if record.kind == MVREGISTER else [record.value])
+                for rule, length in (("maxLength", len(value) if isinstance(value, str) else float("inf")),
+                                     ("maxBytes", len(json.dumps(value, separators=(",", ":")))))
+                if rule in field and length > field[rule]}
+
+    for record in records:
+        field, kind = schema.field(record.path[:1]) or {}, before.shown(record.path[:1])
+        if field.keys() & {"maxLength", "maxBytes", "value"} and kind and kind != TYPES[field["type"]] and (
+                record.kind != UNSET):
+            raise Skip("a size rule for a field of another type")
+    found = set().union(*map(broken, records))
+    if found and any(found & broken(record) for record in before.alive + before.of_kind(UPDATE)):
+        raise Skip("an oversized element may replace another")
+    return found
+
+
+def excess_gains(schema: Schema, before: State, after: State) -> set[tuple[str, Path]]:
+    """The window of every generated `maxGain` rule is longer than a scenario."""
+    def amount(state: State, path: Path) -> float:
+        return value if is_number(value := lookup(state.document, path)) else 0
+
+    return {("maxGain", path) for path, field in schema.fields.items() if "maxGain" in field
+            and lookup(after.document, path) is not ABSENT
+            and amount(after, path) - amount(before, path) > max(0, field["maxGain"]["by"] - before.gained(path))}
+
+
 def merged_violations(schema: Schema, before: State, after: State) -> set[tuple[str, Path]]:
     """A write to a field from before the schema can bring back the old type after a concurrent removal."""
     mistyped = {path for pattern, field in schema.fields.items() for path in paths_of(pattern, after.document)
                 if after.shown(path) not in (None, TYPES[field["type"]], before.shown(path))}
-    return {("type", path) for path in mistyped} | {
+    return {("type", path) for path in mistyped} | excess_gains(schema, before, after) | {
         (rule, path) for rule, path in violations(schema, before.document, after.document)
         if path not in mistyped or rule in ("immutable", "transitions")}
 

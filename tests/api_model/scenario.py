@@ -3,8 +3,12 @@ import collections
 import time
 from typing import Callable, Collection, Optional
 
+import entries
+import erasures
+import feeds
 import listeners
 import past
+import players
 import races
 import reads
 import schema_changes
@@ -20,12 +24,17 @@ from world import KEYS, REGIONS, TYPES
 STEPS: dict[str, Callable[[Session, Step], object]] = {
     "patch": writes.write, "put": writes.write, "delete": writes.write, "events": writes.write, "retry": writes.retry,
     "read": reads.read, "read_all": reads.read_all, "list": reads.list_type, "query": reads.query,
-    "entries": reads.entries, "history": past.history, "past": past.past, "rollback": past.rollback,
+    "entries": entries.entries, "history": past.history, "past": past.past, "rollback": past.rollback,
     "rollback_twice": past.rollback_twice, "schema": schema_changes.set_schema, "violations": verdicts.violations,
     "race": races.race, "listen": listeners.listen, "disconnect": listeners.disconnect, "hear": listeners.hear,
-    "subscribe": workers.subscribe, "take": workers.take, "drain": workers.drain, "abandon": workers.abandon,
+    "subscribe": workers.subscribe, "take": workers.take, "take_all": workers.take_all, "abandon": workers.abandon,
+    "park": workers.park, "create": writes.write, "move_home": writes.move_home, "erase": erasures.erase,
+    "export": erasures.export, "player_read": players.player_read, "public_read": players.public_read,
+    "new_entries": entries.new_entries,
+    "feed": feeds.feed, "search": feeds.search, "conflicts": feeds.conflicts, "catalog": feeds.catalog,
     "sleep": lambda session, step: None,  # a `lapse` of this scenario alone; `play` waits
 }
+NEED_WRITABLE_REGION = ("rollback", "schema", "hear", "subscribe", "park", "erase")
 MARGIN_SECONDS = 0.05  # no step begins this close to an expiry time
 NEAR_SECONDS = 60  # `lapse` and `sleep` wait for the expiry times that are nearer than this
 
@@ -104,6 +113,11 @@ class Scenario:
         region = step.get("in")
         if region is not None and region == self.regions.stopped:
             raise Skip("the region is stopped")
+        if step["do"] in NEED_WRITABLE_REGION and region == self.regions.drained:
+            raise Skip("the region is drained")
+        if "on" in step and STEPS[step["do"]] is not writes.write and self.world.is_erased(step["on"], region):
+            erasures.check_hidden(self.session, step)
+            return
         places = {(region, key) for key in keys_in(step)}
         watches_loads = len(places) == 1 and places <= self.maybe_evicted
         loads = watches_loads and self.regions.metric(region, "gs_cold_loads_total")
@@ -134,7 +148,7 @@ class Scenario:
         """If separated regions disagree on an expiry time, the result is defined only once the node has deleted."""
         for event in self.world.since_separation():
             (key, *_), region = event.changes, event.region
-            if event.kind != "expiry" or self.world.schema(key).ttl:
+            if event.kind != "expiry" or self.world.schema(key).ttl or self.world.is_erased(key, region):
                 continue
             when = self.world.state_of(key, event.saw).expiry
             if not self.world.is_disputed(event, key):
@@ -168,8 +182,9 @@ class Scenario:
         steps += [{"do": "list", "in": REGIONS[index], "type": kind} for index, kind in enumerate(TYPES)]
         steps += [{"do": "history", "in": REGIONS[index % 3], "on": key} for index, key in enumerate(KEYS)
                   if self.world.history(key, self.world.events)]
+        steps += [{"do": "feed", "in": REGIONS[1], "type": TYPES[0], "limit": 1000}]
         steps += [{"do": "hear", "n": 0, "in": each.region, "who": who} for who, each in self.session.listeners.items()]
-        return [*steps, {"do": "violations", "in": REGIONS[0]}, {"do": "drain"}]
+        return [*steps, {"do": "violations", "in": REGIONS[0]}, {"do": "take_all"}]
 
     def finish(self) -> None:
         length = len(self.script)

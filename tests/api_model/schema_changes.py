@@ -20,6 +20,8 @@ def next_schema(session: Session, step: Step) -> Schema:
         raise Skip("a new time to live for existing aggregates")
     stored_names = {record.path[0] for key in keys for event in world.history(key, world.events)
                     for record in event.changes[key] if record.path}
+    if stored_names & {path[0] for path in new.gain_paths() - old.gain_paths()}:
+        raise Skip("`maxGain` for a counter with earlier gains")
     if stored_names & new.aliases.keys():
         raise Skip("an aggregate has or had a field of its own under the new name")
     if document and any((stored,) not in new.fields or new.aliases.get(alias, stored) != stored

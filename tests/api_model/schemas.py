@@ -34,6 +34,9 @@ class Schema:
     def initial_paths(self) -> list[Path]:
         return [path for path, field in self.fields.items() if "initial" in field]
 
+    def gain_paths(self) -> set[Path]:
+        return {path for path, field in self.fields.items() if "maxGain" in field}
+
     def shown(self, document: Optional[dict[str, Any]]) -> Optional[dict[str, Any]]:
         """A document shows a renamed field under all of its names."""
         if document is None:

@@ -1,6 +1,7 @@
 """What the steps of one scenario share: the model, the regions, and the comparison of an aggregate between the two."""
 import collections
 import datetime
+import re
 from dataclasses import dataclass
 from typing import Any, Callable, Collection, Iterable, Optional
 
@@ -16,7 +17,8 @@ EXPIRED_DURING_STEP = "an expiry time passed during a step"
 STATUS = {"invalid_argument": 400, "number_out_of_range": 400, "not_found": 404, "version_conflict": 409,
           "insufficient_rights": 409, "rights_left": 409, "already_rolled_back": 409, "idempotency_key_reused": 409,
           "rename_conflict": 409, "precondition_failed": 412, "type_mismatch": 422, "guard_failed": 422,
-          "rule_violated": 422, "volatile_type": 422, "not_indexed": 422, "home_unreachable": 503}
+          "rule_violated": 422, "volatile_type": 422, "not_indexed": 422, "home_unreachable": 503,
+          "draining": 503, "erased": 410, "forbidden": 403, "wrong_season": 409}
 
 
 def seconds(timestamp: str) -> float:
@@ -59,6 +61,7 @@ class Sent:
     region: str
     answer: Answer
     keys: list[str]
+    actor: str
 
 
 class Session:
@@ -69,6 +72,10 @@ class Session:
         self.sent: dict[int, Sent] = {}
         self.written: dict[int, list[Event]] = collections.defaultdict(list)
         self.aliases_ever: dict[str, dict[str, str]] = collections.defaultdict(dict)  # of all schemas, by type
+        self.chosen: dict[str, str] = {}  # the ids that nodes chose, by aggregate; see `prefix_of`
+        self.player_events: dict[str, Event] = {}  # by event id, because their actor does not identify the step
+        self.entry_ids: dict[Any, dict[Any, list[str]]] = collections.defaultdict(dict)  # see entry_ids.py
+        self.log_reads: dict[str, tuple[str, frozenset[Event]]] = {}  # the last `since` token, and what it covers
         self.verdicts: list[Any] = []  # see verdicts.py
         self.listeners: dict[str, Any] = {}  # see listeners.py
         self.queue: Any = None  # see workers.py
@@ -77,13 +84,33 @@ class Session:
     def name(self, key: str) -> str:
         """The name in the cluster of a type or an aggregate. Each scenario has types of its own."""
         kind, slash, rest = key.partition("/")
-        return f"{kind}-{self.serial}{slash}{rest}"
+        return f"{kind}-{self.serial}{slash}{self.chosen.get(key, rest)}"
 
     def address(self, key: str) -> dict[str, str]:
         return dict(zip(("aggregateType", "aggregateId"), self.name(key).split("/")))
 
     def key_of(self, item: dict[str, Any]) -> str:
-        return f"{item['aggregateType'].removesuffix(f'-{self.serial}')}/{item['aggregateId']}"
+        kind, identifier = item["aggregateType"].removesuffix(f"-{self.serial}"), item["aggregateId"]
+        key = f"{kind}/{identifier.split('-')[0]}"
+        return key if self.chosen.get(key) == identifier else f"{kind}/{identifier}"
+
+    def adopt(self, key: str, identifier: str) -> None:
+        """Records the id that a node chose for the aggregate."""
+        if not re.fullmatch(prefix_of(key) + "[0-9a-f]{32}", identifier) or identifier in self.regions.chosen_ids:
+            raise Difference("chosen id: malformed or used before", identifier)
+        self.chosen[key] = identifier
+        self.regions.chosen_ids.add(identifier)
+        self.took_effect(key, "chosen id")
+
+    def pages(self, what: str, region: str, path: str, member: str) -> list[Any]:
+        items, rest = [], ""
+        while rest is not None:
+            answer = self.get(region, path + rest)
+            expect_status(what, answer, 200)
+            page = answer.json
+            items += page[member]
+            rest = page.get("next") and f"{'&' if '?' in path else '?'}cursor={page['next']}"
+        return items
 
     def get(self, region: str, path: str, headers: Optional[dict[str, str]] = None) -> Answer:
         return self.regions.call(region, "GET", path, None, headers)
@@ -106,12 +133,20 @@ class Session:
     def identify(self, item: dict[str, Any], region: str, what: str) -> Optional[Event]:
         """The model's event for one that a region reports. None for an event of a node itself."""
         identity = (item["actor"], item["eventType"])
-        if not item["actor"].startswith("step") or item["eventType"].startswith("gs.") and identity[1] != "gs.rollback":
+        if item["actor"].startswith("player:") and not item["eventType"].startswith("gs."):
+            identity = getattr(self.player_events.get(item["eventId"]), "identity", None)
+        elif not item["actor"].startswith("step") or identity[1].startswith("gs.") and identity[1] != "gs.rollback":
             return None
         found = next((event for event in self.world.known[region] if event.identity == identity), None)
         if found is None:
             raise Difference(f"{what}: an event that was refused or cannot be here", f"{region}: {text(item)}")
         return found
+
+    def check_erased(self, what: str, item: dict[str, Any], region: str) -> None:
+        """An event shows no operations of an erased aggregate."""
+        for change in item.get("changes", [item]):
+            if change.get("ops") and self.world.is_erased(self.key_of(change), region):
+                raise Difference(f"{what}: operations of an erased aggregate", text(item))
 
     def shown(self, key: str, region: str) -> Optional[dict[str, Any]]:
         return self.world.schema(key).shown(self.world.state(key, region).document)
@@ -130,7 +165,7 @@ class Session:
 
     def fetch(self, key: str, region: str) -> Optional[dict[str, Any]]:
         answer = self.get(region, "/state/" + self.name(key))
-        expect_status("read", answer, 200, 404)
+        expect_status("read", answer, *[410] if self.world.is_erased(key, region) else [200, 404])
         return answer.json if answer.status == 200 else None
 
     def verify(self, what: str, key: str, region: str) -> None:
@@ -167,6 +202,11 @@ class Session:
 
     def keys_of(self, kind: str) -> list[str]:
         return [key for key in KEYS if type_of(key) == kind]
+
+
+def prefix_of(key: str) -> str:
+    """A chosen id begins with the model's id, so that both have the same order."""
+    return key.split("/")[1] + "-"
 
 
 def actor_of(step: Step) -> str:

@@ -3,12 +3,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, Iterable, Optional
 
-from model import BOUNDED, COUNTER, LEADERBOARD, MAP, SCORE, Record, View
+from model import BOUNDED, COUNTER, LEADERBOARD, MAP, SCORE, TYPE_NAMES, Record, View
 
 Path = tuple[str, ...]
 # Kinds of records beside those of model.py: a season begins; a bounded counter receives an amount under a name; a
-# rollback makes a name usable again; the expiry time is set; a whole change uses a name (at the empty path).
-SEASON, GRANT, RELEASE, EXPIRY, NAMED = 201, 202, 203, 204, 205
+# rollback makes a name usable again; the expiry time is set; a whole change uses a name (at the empty path); a
+# member is struck from an ended season.
+SEASON, GRANT, RELEASE, EXPIRY, NAMED, STRIKE = 201, 202, 203, 204, 205, 206
 
 
 @dataclass
@@ -40,6 +41,8 @@ class Period:
 
 class Entry(Record):
     season = 0  # of the leaderboard, as the writer saw it
+    seasons: dict[Path, int] = {}  # of all leaderboards, likewise
+    time = 0.0  # of a score, if the leaderboard breaks ties by time
     name: Optional[tuple[str, int]] = None  # a `once` name, and how often it had been released before
     voids: frozenset[Any] = frozenset()  # the dots of the bounded counter's records whose rights are given up
     unspecified = False  # presence of which the docs do not say whether it exists
@@ -103,6 +106,34 @@ class State(View):
     def document(self) -> Optional[dict[str, Any]]:
         """With the stored names of the fields. None if the aggregate is absent."""
         return self.value() if self.exists else None
+
+    def score_writes(self, path: Path, member: str) -> list[Entry]:
+        """Of equal `max` or `min` writes, the earliest counts."""
+        writes = super().score_writes(path, member)
+        equal = [each for each in writes if each.how == writes[0].how != "to" and each.value == writes[0].value]
+        return sorted(equal, key=lambda each: each.time) + [each for each in writes if each not in equal]
+
+    def score_time(self, path: Path, member: str) -> float:
+        return max(each.time for each in self.score_writes(path, member)[:1] + self.score_steps(path, member))
+
+    def board(self, path: Path) -> list[dict[str, Any]]:
+        return sorted(super().board(path), key=lambda row: (-row["score"], self.score_time(path, row["member"])))
+
+    def table(self, path: Path, season: int) -> "State":
+        """The leaderboard at `path` without the changes of later seasons, and without struck members."""
+        struck = {record.member for record in self.of_kind(STRIKE) if (record.path, record.value) == (path, season)}
+        return State(record for record in self.records if record.path == path[:len(record.path)]
+                     and record.member not in struck
+                     and (record.kind in (LEADERBOARD, SCORE, SEASON) or record.takes and record.kind not in TYPE_NAMES)
+                     and (record.value if record.kind == SEASON else record.seasons.get(path, 0)) <= season)
+
+    def gained(self, path: Path) -> int:
+        """All that a counter has ever gained. Each use of a name counts once."""
+        amounts: dict[Any, int] = {}
+        for record in self.records:
+            if record.path == path and record.kind in (COUNTER, BOUNDED, GRANT):
+                amounts[record.name or record.dot] = max(record.value, amounts.get(record.name or record.dot, 0))
+        return sum(amounts.values())
 
     def bounded_paths(self) -> list[Path]:
         return sorted({record.path for record in self.alive if record.kind == BOUNDED})

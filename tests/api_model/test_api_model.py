@@ -41,6 +41,7 @@ class Run:
     def account(self, scenarios: list[Scenario]) -> None:
         for scenario in scenarios:
             self.totals.update(scenarios=1, steps=len(scenario.script))
+            self.regions.usage.used.update(*scenario.session.features.values())
             self.skipped += scenario.skipped
             if scenario.undetermined:
                 self.undetermined[scenario.undetermined] += 1
@@ -127,6 +128,8 @@ def main() -> None:
     with Regions(options.program, options.patience) as regions:
         run = Run(regions, options)
         run.replay_files(options.script or ([] if options.no_regressions else sorted(scripts.REGRESSIONS.glob("*"))))
+        if not (options.script or options.no_regressions or run.failures) and regions.usage.unused():
+            raise AssertionError(f"the model never uses these parts of the OpenAPI document: {regions.usage.unused()}")
         if not options.script:
             run.play_random()
         run.print_summary(time.monotonic() - start)

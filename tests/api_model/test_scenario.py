@@ -1,10 +1,14 @@
-"""A scenario discards only the differences that an expiry explains, and never reports a wrong state as a timeout."""
+"""A scenario discards only the differences that an expiry explains, and never reports a wrong state as a timeout.
+The invariants and the coverage check fail when they should."""
 import itertools, types, unittest
 
+import invariants
+from invariants import Intent
 from outcomes import Difference
 from scenario import Scenario
 from support.http_client import Answer
 from support.waits import wait_for_progress
+from usage import Usage
 from world import KEYS, REGIONS
 
 
@@ -45,6 +49,46 @@ class Outcomes(unittest.TestCase):
     def test_a_lasting_wrong_state_counts_while_another_aggregate_expires(self):
         difference = play(lambda session: session.settle("write", KEYS[0], REGIONS), KEYS[1]).difference
         self.assertEqual((difference.kind, difference.is_timeout), ("write: state", False))
+
+
+class Invariants(unittest.TestCase):
+    GRANT = Intent([(("gold",), {"op": "increment", "by": 5, "once": "daily"})])
+
+    def judge(self, kind, check, right, wrong):
+        check(right)
+        self.assertRaisesRegex(Difference, kind, check, wrong)
+
+    def test_an_untouched_field_stays(self):
+        self.judge(invariants.UNTOUCHED, lambda after: invariants.check_untouched([self.GRANT], {"n": 1}, after),
+                   {"n": 1, "gold": 5}, {"gold": 5})
+
+    def test_a_save_restores_no_entry(self):
+        save = Intent([], read={"mail": [1, 2]}, saved={"mail": [9, 2]})
+        self.judge(invariants.RETURNED,
+                   lambda after: invariants.check_saved_elements(save, ("mail",), {"mail": [1]}, after, False),
+                   {"mail": [9]}, {"mail": [9, 2]})
+
+    def test_only_a_concurrent_write_brings_an_element_back(self):
+        add = Intent([(("items",), {"op": "add", "value": "ada"})])
+        self.judge(invariants.RETURNED, lambda merged: invariants.check_deletions({"items": []}, [add], merged),
+                   {"items": ["ada"]}, {"items": ["ada", "bob"]})
+
+    def test_a_name_pays_once(self):
+        self.judge(invariants.PAID_TWICE, lambda after: invariants.check_payments([self.GRANT] * 2, set(), {}, after),
+                   {"gold": 5}, {"gold": 10})
+
+
+class Coverage(unittest.TestCase):
+    def test_a_new_route_or_operation_is_reported_until_it_is_used(self):
+        route = {"operationId": "", "tags": [], "parameters": []}
+        usage = Usage({
+            "paths": {"/state/{type}/{id}/entries": {"get": route},
+                      "/mail/{id}": {"post": {**route, "x-scope": "state:write"}}},
+            "components": {"schemas": {"FieldType": {"enum": []}, "Swap": {"properties": {"op": {}}},
+                                       "Op": {"discriminator": {"mapping": {"swap": "#/components/schemas/Swap"}}}}}})
+        self.assertEqual(usage.unused(), ["POST /mail/{id}", "op swap op"])
+        usage.note("POST", "/mail/7", {"ops": [{"op": "swap"}]})
+        self.assertEqual(usage.unused(), [])
 
 
 if __name__ == "__main__":

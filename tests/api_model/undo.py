@@ -1,36 +1,86 @@
 """What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
-from typing import Iterable
+from typing import Any, Iterable, Optional
 
 import logs
 from editor import Editor
 from outcomes import Skip, text
-from state import GRANT, NAMED, RELEASE, SEASON, Entry, Path, State
+from state import GRANT, NAMED, RELEASE, SEASON, STRIKE, Entry, Path, State
 from world import Event, World
-from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LOG, MAP, SCORE, SET, TYPE_NAMES, UNSET
+from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LEADERBOARD, LOG, MAP, MAX, MIN, SCORE, SET, TYPE_NAMES, UNSET
+from values import to_pointer
+
+IDEMPOTENT_OPS = ("observe", "remove", "unset")
 
 
 def commutes(record: Entry) -> bool:
     return record.kind in (BOUNDED, GRANT) or record.kind in (COUNTER, SCORE, SET) and not record.takes
 
 
+def contest_of(path: Path, op: dict[str, Any]) -> Optional[tuple[Path, Optional[str], str]]:
+    """The field, the member and the direction, if the operation keeps the best value."""
+    how = op["op"] if op["op"] != "score" else next(name for name in ("max", "min", "to", "by") if name in op)
+    return (path, op.get("member"), how) if how in ("max", "min") else None
+
+
+def only_competes(event: Event, key: str) -> bool:
+    ops = event.intents[key].ops if key in event.intents else []
+    return bool(ops) and all(contest_of(*each) for each in ops) and all(
+        record.kind in (LEADERBOARD, MAX, MIN) for record in event.changes[key])
+
+
+def check_independent(key: str, event: Event, later: Event) -> list[tuple[Path, dict[str, Any]]]:
+    """Returns the later operations that count as if `event` had never been written: those that compete with it for a
+    best value, and those that had no effect."""
+    def ops_on(each: Event, field: Path) -> list[tuple[Path, dict[str, Any]]]:
+        ops = each.intents[key].ops if key in each.intents else []
+        return [(path, op) for path, op in ops if path[:1] == field and op["op"] != "require"]
+
+    again = []
+    for field in sorted({record.path[:1] for record in event.changes[key] if record.kind != NAMED}):
+        ours = [record for record in event.changes[key] if record.path[:1] == field and record.kind != NAMED]
+        theirs = [record for record in later.changes[key] if record.kind != NAMED and (
+            record.path[:1] in (field, ()) or not field and any(each.kind != MAP for each in ours))]
+        first, second = ops_on(event, field), ops_on(later, field)
+        contests = {contest_of(*each) for each in first + second}
+        attempts = [(path, op) for path, op in second if contest_of(path, op) or op["op"] in IDEMPOTENT_OPS]
+        if first and second and None not in contests and len({contest[2] for contest in contests}) == 1:
+            again += [each for each in second if contest_of(*each) in [contest_of(*other) for other in first]]
+        elif theirs and (attempts or not all(map(commutes, ours + theirs))):
+            raise Skip("a later event depends on the cancelled one")
+        elif attempts and event not in later.saw:
+            raise Skip("an operation without effect is concurrent with the cancelled event")
+        else:
+            again += attempts
+    return again
+
+
 def state_without(world: World, key: str, region: str, cancelled: Iterable[Event]) -> State:
     """The docs define this state only if the later events do not depend on the cancelled ones."""
     cancelled = set(cancelled)
     remaining = [event for event in world.history(key, world.known[region]) if event not in cancelled]
-    for event in cancelled:
-        records = event.changes.get(key, [])
-        if any(record.kind in (SEASON, RELEASE) for record in records) or event.kind != "write" or event.drops_rights:
-            raise Skip("cancelling a deletion, a rollback or the start of a season")
+    again: dict[Event, list[tuple[Path, dict[str, Any]]]] = {event: [] for event in remaining}
+    for event in world.history(key, cancelled):
+        records = event.changes[key]
+        if event.kind != "write" or event.drops_rights or any(
+                record.kind in (SEASON, STRIKE, RELEASE) for record in records):
+            raise Skip("cancelling a deletion, a rollback, a strike or the start of a season")
         grants = {(record.path, record.name) for record in records if record.name}
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
             raise Skip("cancelling one of several events that made the same grant")
-        records = [record for record in records if record.kind != NAMED]
         for later in (other for other in remaining if other.clock > event.clock):
-            for ours, theirs in ((ours, theirs) for ours in records for theirs in later.changes[key]):
-                overlap = ours.path[:1] == theirs.path[:1] or not theirs.path or not ours.path and ours.kind != MAP
-                if overlap and theirs.kind != NAMED and not (commutes(ours) and commutes(theirs)):
-                    raise Skip("a later event depends on the cancelled one")
-    return world.state_of(key, remaining)
+            again[later] += check_independent(key, event, later)
+    kept: list[Entry] = []
+    for event, ops in again.items():
+        redone = {(path, op.get("member")) for path, op in ops}
+        kept += [record for record in event.changes[key] if (record.path, record.member) not in redone]
+        if ops:
+            editor = Editor(State(kept), event.schemas[key], world.origins[event.region], event.clock)
+            editor.seq += 0.5  # so that its dots differ from those of the event
+            editor.run([{**op, "path": to_pointer(path)} for path, op in ops])
+            if editor.refusals or any(record.kind == BOUNDED for record in editor.made):
+                raise Skip("a later event depends on the cancelled one")
+            kept += editor.made
+    return State(kept)
 
 
 def restore(editor: Editor, target: State, releases_names: bool) -> None:
@@ -77,6 +127,8 @@ def restore_field(editor: Editor, target: State, path: Path) -> None:
         editor.set_counter(path, target.value(path), editor.view.value(path))
     elif kind is not None and (not editor.view.types(path) or text(now.value(path)) != text(target.value(path))):
         restore_value(editor, target, path, kind)
+    elif kind == LEADERBOARD:
+        restore_scores(editor, target, path)  # their times may differ
 
 
 def remove(editor: Editor, path: Path) -> None:
@@ -112,23 +164,19 @@ def restore_counter(editor: Editor, target: State, path: Path) -> None:
 
 
 def restore_log(editor: Editor, target: State, path: Path) -> None:
-    """Entries return to the positions of their clocks. Those of one clock are replaced together if one is missing."""
-    def entries(state: State) -> list[tuple[int, int, str]]:
-        return [(entry.placed or entry.clock, entry.keep, text(entry.value)) for entry in logs.visible(state, path)]
-
+    """Entries return to their positions under their ids."""
     restore_presence(editor, target, path, LOG)
-    now, wanted = entries(editor.view), entries(target)
-    staying: set[int] = set()
-    missing: set[int] = set()
-    for clock in {entry[0] for entry in wanted}:
-        rest = iter(enumerate(now))
-        found = [next((at for at, other in rest if other == entry), -1) for entry in wanted if entry[0] == clock]
-        (missing if -1 in found else staying).update([clock] if -1 in found else found)
-    for index in sorted(set(range(len(now))) - staying, reverse=True):
-        logs.delete(editor, path, index, 1)
-    for entry in logs.visible(target, path):
-        if (entry.placed or entry.clock) in missing:
-            editor.append(path, [entry.value], entry.keep, entry.placed or entry.clock)
+    wanted = {logs.id_of(entry): entry for entry in logs.visible(target, path)}
+    now = {logs.id_of(entry): logs.value_of(editor.view, entry) for entry in logs.visible(editor.view, path)}
+    for index, dot in reversed(list(enumerate(now))):
+        if dot not in wanted:
+            logs.delete(editor, path, index, 1)
+    for dot, entry in wanted.items():
+        value = logs.value_of(target, entry)
+        if dot not in now:
+            editor.append(path, [value], entry.keep, logs.place(entry)[0], [logs.id_text(dot)])
+        elif text(now[dot]) != text(value):
+            logs.update(editor, path, logs.id_text(dot), value)
 
 
 def restore_value(editor: Editor, target: State, path: Path, kind: int) -> None:
@@ -142,5 +190,21 @@ def restore_value(editor: Editor, target: State, path: Path, kind: int) -> None:
     if kind == HYPERLOGLOG:
         for record in target.at(path, HYPERLOGLOG):
             editor.observe(path, record.value)
+    elif kind == LEADERBOARD and value:
+        restore_scores(editor, target, path)
     else:
         editor.set(path, value, in_document=True)
+
+
+def restore_scores(editor: Editor, target: State, path: Path) -> None:
+    """A best score is restored as a best score, so that a better one from another region still counts."""
+    for member in target.members(path):
+        now, score, time = editor.view, target.score(path, member), target.score_time(path, member)
+        if member in now.members(path) and (now.score(path, member), now.score_time(path, member)) == (score, time):
+            continue
+        how = next((write.how for state in (target, now) for write in state.score_writes(path, member)), "to")
+        editor.take_member(LEADERBOARD, path, member, score)
+        editor.made[-1].how, editor.made[-1].time = how, time
+        editor.commit()
+    for member in set(editor.view.members(path)) - set(target.members(path)):
+        editor.remove(path, member)

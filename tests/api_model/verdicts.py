@@ -1,6 +1,7 @@
 """What happens when separated regions meet again: merged states, verdicts and compensation (docs/rules.md)."""
 from dataclasses import dataclass
 
+import audits
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -54,6 +55,11 @@ def breaches(world: World, separated: list[Event]) -> list[Verdict]:
                 continue
             kept = [other for other in earlier if other not in compensated]
             broken = rules.merged_violations(schema, world.state_of(key, kept), world.state_of(key, [*kept, event]))
+            if any(record.path in schema.gain_paths() and not world.has_certain_gains(key, record.path)
+                   for record in event.changes[key]):
+                raise Undetermined("`maxGain` after a rollback")
+            if broken and any(world.is_erased(each, REGIONS[0]) for each in event.changes):
+                raise Undetermined("a violation by an event that changed an erased aggregate")
             if broken:
                 found.append(Verdict(event, key, broken, schema))
     return found
@@ -86,7 +92,7 @@ def merge(session: Session, separated: list[Event]) -> None:
     world = session.world
     by_key = {key: list(world.history(key, separated)) for key in KEYS}
     for key, events in by_key.items():
-        if not world.schema(key).ttl:
+        if not world.schema(key).ttl and not world.is_erased(key, REGIONS[0]):
             check_determined(world, key, events)
     verdicts = breaches(world, separated)
     compensate(world, verdicts)
@@ -98,6 +104,7 @@ def merge(session: Session, separated: list[Event]) -> None:
                 session.has_expired(key, REGIONS[0])):
             session.settle("after the regions met", key, REGIONS)
         elif events:
+            audits.after_merge(world, key, events, session.fetch(key, REGIONS[0]))
             for region in REGIONS:
                 session.verify("after the regions met", key, region)
         changing = [event for event in events if event.identity[0] and not event.optional]
@@ -119,19 +126,20 @@ def listed(session: Session, region: str) -> list[list[str]]:
     return sorted(rows)
 
 
-def expected(session: Session) -> list[list[str]]:
-    return sorted([repr(each.event), each.key, each.done, text(sorted(each.violations))] for each in session.verdicts)
+def expected(session: Session, region: str) -> list[list[str]]:
+    return sorted([repr(each.event), each.key, each.done, text(sorted(each.violations))] for each in session.verdicts
+                  if not session.world.is_erased(each.key, region))
 
 
 def await_verdicts(session: Session) -> None:
     for region in REGIONS:
         session.eventually(lambda: Difference("violations: a breach has no verdict",
-                                              f"got {listed(session, region)}, expected {expected(session)}"),
-                           lambda: {tuple(row[:3]) for row in expected(session)} <= {
+                                              f"got {listed(session, region)}, expected {expected(session, region)}"),
+                           lambda: {tuple(row[:3]) for row in expected(session, region)} <= {
                                tuple(row[:3]) for row in listed(session, region)})
         violations(session, {"in": region})
     session.regions.synchronise()
 
 
 def violations(session: Session, step: Step) -> None:
-    expect("violations", listed(session, step["in"]), expected(session), step["in"])
+    expect("violations", listed(session, step["in"]), expected(session, step["in"]), step["in"])

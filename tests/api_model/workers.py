@@ -1,4 +1,4 @@
-"""The steps of a named subscription (docs/subscriptions.md): `subscribe`, `take`, `abandon` and `drain`."""
+"""The steps of a named subscription (docs/subscriptions.md): `subscribe`, `take`, `take_all`, `abandon` and `park`."""
 import json
 import time
 from typing import Any
@@ -46,6 +46,8 @@ class Queue:
         expect_status("take", answer, 200)
         items, received = answer.json["events"], time.time()
         events = [event for item in items if (event := self.session.identify(item, self.region, "worker"))]
+        for item in items:
+            self.session.check_erased("worker", item, self.region)
         if len(items) > limit:
             raise Difference("worker: more events than the limit", text(answer.json))
         for index, event in enumerate(events):
@@ -78,14 +80,14 @@ class Queue:
         if answer.status == 204 and not failed:
             self.done.update(events)
 
-    def drain(self) -> None:
+    def take_all(self) -> None:
         self.session.eventually(lambda: Difference("worker: an event never comes", str(self.pending())),
                                 lambda: self.take(100, "done") or not self.pending())
 
 
 def find(session: Session) -> Queue:
-    if session.queue is None or session.queue.region == session.regions.stopped:
-        raise Skip("there is no subscription in a running region")
+    if session.queue is None or session.queue.region not in session.regions.writable():
+        raise Skip("there is no subscription in a region that accepts writes")
     return session.queue
 
 
@@ -103,8 +105,8 @@ def take(session: Session, step: Step) -> None:
     find(session).take(step["limit"], step["outcome"])
 
 
-def drain(session: Session, _: Step) -> None:
-    find(session).drain()
+def take_all(session: Session, _: Step) -> None:
+    find(session).take_all()
 
 
 def abandon(session: Session, step: Step) -> None:
@@ -122,3 +124,36 @@ def abandon(session: Session, step: Step) -> None:
     status = session.get(queue.region, queue.path).json
     expect("worker: events leased to a worker that has disconnected", status["leased"], 0)
     expect("worker: parked events", status["parked"], 0)
+
+
+def park(session: Session, step: Step) -> None:
+    """An event that fails without retries is parked, and is delivered again on request."""
+    region, name = step["in"], session.name(f"once{step['n']}")
+    if not session.world.is_linked or session.world.schema(step["on"]).ttl:
+        raise Skip("the regions are separated, or the aggregate is volatile")
+
+    def call(method: str, rest: str = "", body: Any = None) -> Any:
+        answer = session.regions.call(region, method, f"/subscriptions/{name}{rest}", body)
+        expect_status(f"parking: {method} {rest}", answer, 200, 201, 204)
+        return answer.json if answer.body else None
+
+    def check(what: str, page: dict[str, Any]) -> None:
+        expect(f"parking: {what}", [repr(session.identify(item, region, what)) for item in page["events"]],
+               list(map(repr, session.written[step["n"]])))
+
+    call("PUT", "", {"types": [session.address(step["on"])["aggregateType"]], "eventTypes": ["event0"], "retries": 0,
+                     "ackSeconds": 3600})
+    try:
+        listed = session.pages("subscriptions", region, "/subscriptions", "items")
+        expect("subscriptions", [each["retries"] for each in listed if each["name"] == name], [0])
+        writes.write(session, {"do": "events", "n": step["n"], "in": region, "events": [{step["on"]: []}]})
+        if not session.written[step["n"]]:
+            return
+        check("delivery", taken := call("POST", "/take", {"waitMs": 30000}))
+        call("POST", "/done", {"lease": taken["lease"], "failed": [item["eventId"] for item in taken["events"]]})
+        check("list", call("GET", "/parked"))
+        expect("parking: count", call("GET")["parked"], 1)
+        expect("parking: retry", call("POST", "/parked/retry", {}), {"retried": 1, "parked": 0})
+        check("second delivery", call("POST", "/take", {"waitMs": 30000}))
+    finally:
+        call("DELETE")

@@ -1,18 +1,19 @@
 """The events of one scenario, and which region has which of them. States are computed from these sets."""
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Collection, Iterable, Iterator
 
 from editor import Editor
+from invariants import Intent
 from outcomes import Skip
 from schemas import Schema
-from state import Entry, Interval, State
+from state import Entry, Interval, Path, State
 
 REGIONS = ("eu", "us", "ap")
 DURABLE_TYPES, VOLATILE_TYPE = ("hero", "item"), "spot"
 TYPES = (*DURABLE_TYPES, VOLATILE_TYPE)
-IDS = ("a", "b")
-KEYS = tuple(f"{kind}/{name}" for kind in TYPES for name in IDS)
+IDS, CHOSEN_ID = ("a", "b"), "c"  # the last one is used only once a node has chosen an id for it
+KEYS = tuple(f"{kind}/{name}" for kind in TYPES for name in (*IDS, CHOSEN_ID))
 Groups = tuple[tuple[str, ...], ...]
 
 
@@ -22,7 +23,7 @@ def type_of(key: str) -> str:
 
 @dataclass(eq=False)
 class Event:
-    """`kind` is write, delete or rollback for a client's event, and expiry or compensation for a node's own."""
+    """`kind` is write, delete or rollback for a client's event, and otherwise expiry, compensation or erasure."""
 
     kind: str
     region: str
@@ -32,6 +33,8 @@ class Event:
     identity: tuple[str, str] = ("", "")  # the actor and the event type, by which the test recognises the event
     optional: bool = False  # the event changes nothing, and the docs do not say whether it is written
     drops_rights: bool = False  # each region then gives up its own rights, in an event of its own
+    intents: dict[str, Intent] = field(default_factory=dict)  # of a write or delete, by aggregate
+    schemas: dict[str, Schema] = field(default_factory=dict)  # that applied to them
 
     def concurrent_with(self, other: "Event") -> bool:
         return other is not self and other not in self.saw and self not in other.saw
@@ -67,12 +70,22 @@ class World:
         events = self.history(key, among)
         if self.schema(key).ttl:
             events = events[-1:]  # the later write wins as a whole
+        if any(event.kind == "erasure" for event in events):
+            events = ()
         if (key, events) not in self.states:
             self.states[key, events] = State(record for event in events for record in event.changes[key])
         return self.states[key, events]
 
     def state(self, key: str, region: str) -> State:
         return self.state_of(key, self.known[region])
+
+    def is_erased(self, key: str, region: str) -> bool:
+        return any(event.kind == "erasure" and key in event.changes for event in self.known[region])
+
+    def has_certain_gains(self, key: str, path: Path) -> bool:
+        """The docs do not say what a rollback or a compensation does to the gains of a counter."""
+        return not any(record.path == path[:len(record.path)] for event in self.history(key, self.events)
+                       if event.kind in ("rollback", "compensation") for record in event.changes[key])
 
     def state_after(self, key: str, prefix: list[Event]) -> State:
         """The state after the client events `prefix` of a region's history, and the nodes' events before them."""

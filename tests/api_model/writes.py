@@ -1,13 +1,17 @@
-"""The write steps: `patch`, `put`, `delete`, `events` (one event, a batch or an atomic batch), and `retry`."""
+"""The write steps: `patch`, `put`, `create`, `delete`, `events` (one event or a batch), `retry` and `move_home`."""
 import time
 from typing import Any, Optional
 
+import access
+import audits
+import entry_ids
 from outcomes import Difference, Skip, Undetermined, expect, text
 from predict import DELETE, Ops, Prediction, predict
 from regions import TRANSIENT, Answer, code_of
-from session import Sent, Session, Step, Version, actor_of, expect_refusal, expect_status, timestamp
-from state import Interval, Period
-from world import Event
+from schemas import Schema
+from session import Sent, Session, Step, Version, actor_of, expect_refusal, expect_status, prefix_of, timestamp
+from state import Interval, Period, State
+from world import Event, type_of
 from values import pointer, to_pointer
 
 SEPARATED_WAIT_MS, LINKED_WAIT_MS = 50, 10_000
@@ -20,9 +24,17 @@ class Write:
         self.session, self.world, self.step, self.region = session, session.world, step, step["in"]
         self.route, self.mode = step["do"], step.get("mode", "single")
         self.period = Period(time.time())
-        self.events = [{key: [self.timed(op) for op in ops] for key, ops in event.items()} for event in events_of(step)]
+        self.events = [{key: [self.timed(entry_ids.resolve(session, key, self.region, op)) for op in ops]
+                        for key, ops in event.items()} for event in events_of(step)]
         self.keys = sorted({key for event in self.events for key in event})
-        self.headers = {"Wait": str(LINKED_WAIT_MS if self.world.is_linked else SEPARATED_WAIT_MS)}
+        self.actor = "player:" + step["player"] if "player" in step else actor_of(step)
+        # The aggregates whose ids the node chooses.
+        self.chosen = [key for key in self.keys if self.route == "create" or key in step.get("chosen", ())]
+        if any(self.world.history(key, self.world.events) for key in self.chosen):
+            raise Skip("the aggregate already has an id")
+        # Homes and rights remain available while a drained region is stopped.
+        self.reaches_all = self.world.is_linked or session.regions.drained is not None
+        self.headers = {"Wait": str(LINKED_WAIT_MS if self.reaches_all else SEPARATED_WAIT_MS)}
         if step.get("keyed"):
             self.headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
         self.members: dict[str, Any] = {}  # of the body, beside the operations
@@ -72,10 +84,15 @@ class Write:
 
     def request(self) -> tuple[str, str, Any, dict[str, str]]:
         def sendable(ops: Ops) -> Ops:
-            return [{name: value for name, value in op.items() if name != "when"} for op in ops]
+            return [{name: value for name, value in op.items() if name not in ("when", "entry")} for op in ops]
+
+        def address(key: str) -> dict[str, str]:
+            if key in self.chosen:
+                return {"aggregateType": self.session.name(type_of(key)), "prefix": prefix_of(key)}
+            return self.session.address(key)
 
         def event_body(index: int) -> dict[str, Any]:
-            changes = [{**self.session.address(key), "ops": sendable(ops)} for key, ops in self.events[index].items()]
+            changes = [{**address(key), "ops": sendable(ops)} for key, ops in self.events[index].items()]
             return {"eventType": self.event_type(index), **name(index),
                     **(changes[0] if len(changes) == 1 else {"changes": changes})}
 
@@ -86,12 +103,15 @@ class Write:
             bodies = [event_body(index) for index in range(len(self.events))]
             body = bodies[0] if self.mode == "single" else {"events": bodies, "atomic": self.mode == "atomic"}
             return "POST", "/events", body, self.headers
+        if self.route == "create":
+            path = f"/state/{self.session.name(type_of(self.keys[0]))}?prefix={prefix_of(self.keys[0])}"
+            return "POST", path, self.step["document"], self.headers
         body = {"patch": {"ops": sendable(self.events[0][self.keys[0]]), **self.members, **name(0)},
                 "put": self.step.get("document"), "delete": None}[self.route]
         return self.route.upper(), "/state/" + self.session.name(self.keys[0]), body, self.headers
 
     def event_type(self, index: int) -> str:
-        return f"event{index}" if self.route == "events" else "state." + self.route
+        return f"event{index}" if self.route == "events" else "state." + self.route.replace("create", "put")
 
     def predict(self, index: int) -> Prediction:
         prediction = predict(self.world, self.region, self.events[index], self.period, self.step.get("keyed", False),
@@ -99,7 +119,20 @@ class Write:
         prediction.refusals |= set() if prediction.is_applied else self.precondition_refusals
         if self.mode == "atomic" and len({bool(self.world.schema(key).ttl) for key in self.keys}) > 1:
             prediction.refusals.add("volatile_type")
+        if "player" in self.step:
+            key, ops = self.keys[0], self.step["ops"]
+            if self.names[0] or not access.may_write(*self.player_context(self.before[key]), ops):
+                prediction.refusals = {"forbidden"}
+        if self.region == self.session.regions.drained:
+            prediction.refusals.add("draining")
         return prediction
+
+    def player_context(self, state: State) -> tuple[Schema, State, str, str]:
+        key = self.keys[0]
+        return self.world.schema(key), state, self.session.address(key)["aggregateId"], self.step["player"]
+
+    def may_read(self, state: State) -> bool:
+        return "player" not in self.step or access.may_read(*self.player_context(state))
 
     def predict_all(self) -> list[Prediction]:
         """Each event sees those before it that are accepted. The model is left as it was."""
@@ -116,13 +149,14 @@ class Write:
     # Refusals that depend on where rights and homes are
 
     def home_is_unreachable(self) -> bool:
-        homed = [key for key in self.keys if self.world.schema(key).has_homes and not self.world.is_linked]
+        homed = [key for key in self.keys if self.world.schema(key).has_homes and not self.reaches_all
+                 and key not in self.chosen and not self.world.is_erased(key, self.region)]
         homes = [self.session.get(self.region, f"/state/{self.session.name(key)}/home").json["region"] for key in homed]
         return any(home not in self.world.group(self.region) for home in homes)
 
     def lacks_own_rights(self, predictions: list[Prediction]) -> bool:
         """A separated region is sure to spend only the rights that it holds itself."""
-        for key in self.keys:
+        for key in set(self.keys) - set(self.chosen):
             editors = [prediction.editors[key] for prediction in predictions if key in prediction.editors]
             for path in {path for editor in editors for path in editor.spent}:
                 rights = (self.session.fetch(key, self.region) or {}).get("rights", {}).get(to_pointer(path), {})
@@ -134,21 +168,22 @@ class Write:
         predictions = self.predict_all()
         if self.home_is_unreachable() and (not self.step.get("probe") or self.mode == "batch"):
             raise Skip("the home is unreachable")
-        self.may_lack_rights = not self.world.is_linked and self.lacks_own_rights(predictions)
+        self.may_lack_rights = not self.reaches_all and self.lacks_own_rights(predictions)
         self.drops_rights = any(prediction.event.drops_rights for prediction in predictions)
 
         def is_transient(answer: Answer) -> bool:
             code = code_of(answer)
             if code == "insufficient_rights":  # a loaded machine can make a linked region look unreachable
-                return answer.json["reason"] == "unreachable" and not self.may_lack_rights
+                return answer.json.get("reason") == "unreachable" and not self.may_lack_rights
             return code in TRANSIENT and not (code == "home_unreachable" and self.home_is_unreachable())
 
         if not self.world.is_linked:
             time.sleep(0.002)  # so that the nodes' clocks order concurrent writes as the model's clock does
         request = self.request()
-        answer = self.session.regions.call(self.region, *request, transient=is_transient, actor=actor_of(self.step))
+        answer = self.session.regions.call(self.region, *request, transient=is_transient, actor=self.actor,
+                                           via=self.step.get("via", "json"))
         self.period.end(time.time())
-        if self.mode == "batch":
+        if self.mode == "batch" and code_of(answer) != "draining":
             self.judge_batch(answer)
         else:
             self.judge_whole(answer, predictions)
@@ -156,12 +191,12 @@ class Write:
             "error" in result for result in answer.json["events"])
         is_recorded = b'"status":503' not in answer.body and b'"reason":"unreachable"' not in answer.body
         if self.step.get("keyed") and not is_refused and is_recorded:
-            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys)
+            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor)
         self.follow_up(answer)
 
     def is_permitted_refusal(self, problem: dict[str, Any], predictions: list[Prediction]) -> bool:
         """Rights can be unreachable only for a write that a region with all rights would accept."""
-        if problem.get("code") == "insufficient_rights" and problem["reason"] == "unreachable":
+        if problem.get("code") == "insufficient_rights" and problem.get("reason") == "unreachable":
             is_valid = not any(prediction.refusals for prediction in predictions)
             if not is_valid or not self.may_lack_rights:
                 raise Difference("write: rights are unreachable", text(problem), is_timeout=is_valid)
@@ -179,15 +214,24 @@ class Write:
             return
         exists = predictions[-1].editors[self.keys[0]].view.exists if self.route != "events" else True
         exists = exists or self.names[0] is not None
-        if (self.base is None or self.route != "put") and not self.drops_rights:
-            created = self.route == "put" and not self.before[self.keys[0]].exists or self.route == "events" and any(
-                not prediction.is_applied for prediction in predictions)
+        is_readable = self.route != "patch" or self.may_read(predictions[0].editors[self.keys[0]].view)
+        if not is_readable:
+            expect_status("write of a player who may not read", answer, 204)
+        elif (self.base is None or self.route != "put") and not self.drops_rights:
+            created = "document" in self.step and not self.before[self.keys[0]].exists or (
+                self.route == "events" and any(not prediction.is_applied for prediction in predictions))
             expect_status("write", answer, 201 if created else 200 if exists and self.route != "delete" else 204)
         expect_status("write", answer, 200, 201, 204)
+        if self.route == "create":
+            self.session.adopt(self.keys[0], answer.headers["location"].split("/")[-1])
         for index, prediction in enumerate(predictions):
             self.accept(index, prediction, body["events"][index] if self.mode == "atomic" else body)
-        if self.route in ("patch", "put") and not self.drops_rights:
-            self.session.compare("answer", self.keys[0], self.region, body if "state" in body else None)
+        if self.route in ("patch", "put", "create") and not self.drops_rights and is_readable:
+            self.compare("answer", self.keys[0], body if "state" in body else None)
+
+    def compare(self, what: str, key: str, item: Optional[dict[str, Any]]) -> None:
+        audits.after_write(self.world, key, self.session.written.get(self.step["n"], []), self.before[key], item)
+        self.session.compare(what, key, self.region, item)
 
     def judge_batch(self, answer: Answer) -> None:
         expect_status("batch", answer, 200, 201, 207)
@@ -213,6 +257,10 @@ class Write:
 
     def judge_refusal(self, status: int, body: Any, predictions: list[Prediction], refusals: set[str]) -> None:
         expect_refusal("write", status, body, refusals)
+        if not self.may_read(self.before[self.keys[0]]):
+            expect("write: details for a player who may not read",
+                   body["code"] == "rule_violated" and "violations" in body, False)
+            return
         refused = next(prediction for prediction in predictions if prediction.refusals)
         if body["code"] == "guard_failed":
             reasons = [reason for editor in refused.editors.values() for reason in editor.reasons]
@@ -228,7 +276,10 @@ class Write:
         expect("write: alreadyApplied", result.get("alreadyApplied"), self.names[index] and prediction.is_applied)
         if prediction.is_applied:
             return
-        event.optional = self.route != "events" and not self.names[index] and all(
+        for key, change in zip(self.events[index], result.get("changes", [result])):
+            if self.route == "events" and key in self.chosen:
+                self.session.adopt(key, change["aggregateId"])
+        event.optional |= self.route != "events" and not self.names[index] and all(
             text(editor.start.document) == text(editor.view.document) for editor in prediction.editors.values())
         for key, editor in prediction.editors.items():
             if self.route == "events" and not editor.schema.ttl:
@@ -238,6 +289,11 @@ class Write:
                 self.check_single_home(key, event)
             self.session.took_effect(key, *self.features(key, prediction))
         self.session.commit(self.step, event, self.event_type(index))
+        if "player" in self.step and not self.world.schema(self.keys[0]).ttl:
+            answer = self.session.get(self.region, f"/events/{self.session.name(self.keys[0])}?limit=1000")
+            for item in answer.json["events"]:
+                if (item["actor"], item["eventType"]) == (self.actor, "state.patch"):
+                    self.session.player_events.setdefault(item["eventId"], event)
 
     def check_single_home(self, key: str, event: Event) -> None:
         rivals = [other for other in self.world.history(key, self.world.events) if other not in event.saw]
@@ -255,6 +311,8 @@ class Write:
             "base version": self.base is not None and any(event not in self.base for event in history),
             "several aggregates": len(prediction.editors) > 1,
             "retry": editor.schema.ttl and self.step.get("keyed"),  # a volatile write has no other effect of its key
+            "drain": self.session.regions.drained,
+            "player": "player" in self.step,
             "batch": self.mode != "single",
         }
         return [*editor.features, *(name for name, applies in found.items() if applies)]
@@ -267,8 +325,8 @@ class Write:
                 expect("home: header", answer.headers.get("home"), self.region)
             if schema.ttl or self.drops_rights:
                 self.session.settle("after a write", key, self.world.group(self.region))
-            elif self.route not in ("patch", "put") or answer.status >= 400:
-                self.session.verify("after a write", key, self.region)
+            elif self.route not in ("patch", "put") or answer.status >= 204:
+                self.compare("after a write", key, self.session.fetch(key, self.region))
             if state.expiry is not self.before[key].expiry:
                 self.session.regions.synchronise()
 
@@ -277,7 +335,7 @@ def events_of(step: Step) -> list[dict[str, Ops]]:
     if step["do"] == "events":
         return step["events"]
     put = [{"op": "set", "path": "", "value": step.get("document")}]
-    return [{step["on"]: {"patch": step.get("ops"), "put": put, "delete": DELETE}[step["do"]]}]
+    return [{step["on"]: {"patch": step.get("ops"), "put": put, "create": put, "delete": DELETE}[step["do"]]}]
 
 
 def compare_ops(listed: Ops, requested: Ops, counted_names: list[str]) -> None:
@@ -310,10 +368,21 @@ def write(session: Session, step: Step) -> None:
     Write(session, step).play()
 
 
-def event_summaries(body: Optional[dict[str, Any]]) -> list[Any]:
+def move_home(session: Session, step: Step) -> None:
+    key, world, path = step["on"], session.world, f"/state/{session.name(step['on'])}/home"
+    if not (world.is_linked and world.schema(key).has_homes and world.state(key, step["in"]).exists) or (
+            session.regions.drained):
+        raise Skip("the aggregate has no home that can move")
+    expect_status("home: transfer", session.regions.call(step["in"], "POST", path, {"region": step["to"]}), 200)
+    expect("home: after a transfer", session.get(step["to"], path).json["region"], step["to"])
+    session.verify("after a transfer of the home", key, step["to"])
+
+
+def event_summaries(body: dict[str, Any], with_ops: bool) -> list[Any]:
     return [event["error"]["code"] if "error" in event else
             [event.get("eventId"), event.get("alreadyApplied"),
-             [change["ops"] for change in event.get("changes", [event])]]
+             [[change.get("aggregateId"), change.get("ops") if with_ops else None]
+              for change in event.get("changes", [event])]]
             for event in body.get("events", [body])]
 
 
@@ -325,18 +394,24 @@ def retry(session: Session, step: Step) -> None:
     if not world.is_linked and (region != sent.region or any(world.schema(key).has_homes for key in sent.keys)):
         raise Skip("the region may not have heard of the first request")
     method, path, body, headers = sent.request
-    actor = actor_of({"n": step["of"]})
+    actor = sent.actor
+    is_erased = any(world.is_erased(key, region) for key in sent.keys)
+    if step.get("altered") and (is_erased or actor.startswith("player:")):
+        raise Skip("another request under the key, which may be refused for another reason")
     if step.get("altered"):
         other = {"ops": [{"op": "increment", "path": "/altered", "by": 1}]}
         answer = session.regions.call(region, "PATCH", "/state/" + session.name(sent.keys[0]), other,
                                       {"Idempotency-Key": headers["Idempotency-Key"]}, actor=actor)
         expect_refusal("reused key", answer.status, answer.json if answer.body else {}, ["idempotency_key_reused"])
         return
-    answer = session.regions.call(region, method, path, body, headers, actor=actor)
+    answer = session.regions.call(region, method, path, body, headers, actor=actor, via=step.get("via", "json"))
     expect_status("retry", answer, 200, 201, 204, 207)
     expect("retry: Idempotency-Replayed", answer.headers.get("idempotency-replayed"), "true")
-    if method == "POST":
-        expect("retry: events", event_summaries(answer.json), event_summaries(sent.answer.json))
+    expect("retry: Location", answer.headers.get("location"), sent.answer.headers.get("location"))
+    if method == "POST" and "?prefix=" not in path and not (is_erased and answer.status == 204):
+        expect("retry: events", *(event_summaries(each.json, not is_erased) for each in (answer, sent.answer)))
+        for item in answer.json.get("events", [answer.json]):
+            session.check_erased("retry", item, region)
     for key in sent.keys:
         session.verify("after a retry", key, region)
         if any(key in event.changes and not event.optional for event in session.written.get(step["of"], [])):
