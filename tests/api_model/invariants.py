@@ -80,7 +80,8 @@ def check_untouched(intents: list[Intent], before: Document, after: Document) ->
         require(is_touched or is_same(before, after, path), UNTOUCHED, path, before, after)
 
 
-def check_saved_elements(intent: Intent, path: Path, before: Document, after: Document, may_drop: bool) -> None:
+def check_saved_elements(intent: Intent, path: Path, before: Document, after: Document, may_drop: bool,
+                         is_log: bool = False) -> None:
     """An element that a PUT leaves in its place is neither doubled, restored nor lost. A log `may_drop` old entries."""
     read, saved = ([text(each) for each in value] if isinstance(value := lookup(document, path), list) else []
                    for document in (intent.read, intent.saved))
@@ -91,6 +92,9 @@ def check_saved_elements(intent: Intent, path: Path, before: Document, after: Do
               for name, each in zip(elements(document, path), read if document is intent.read else saved)
               if each not in kept}
     old, new = (collections.Counter(elements(document, path)) for document in (before, after))
+    lost = (old - new) & (old - collections.Counter(read))
+    if is_log and lost.total() <= (collections.Counter(each for each in read if each not in saved) - old).total():
+        edited |= set(lost)  # the client deleted these entries, which another write had updated since the read
     for element in {*old, *new} - edited:
         require(new[element] == old[element] or may_drop and new[element] < old[element],
                 UNTOUCHED if old[element] else RETURNED, path, before, after)
