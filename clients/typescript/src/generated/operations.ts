@@ -43,8 +43,8 @@ export interface Operations {
         }; result: Api.Feed };
     /** Write events: `POST /events`. */
     postEvents: { arguments: { idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
-        wait?: number | undefined; storedIn?: number | undefined; body: Api.NewEvents }; result: Api.WrittenEvents
-        | Api.EventBatch };
+        wait?: number | undefined; storedIn?: number | undefined; body: Api.NewEventsWithPrefix };
+        result: Api.WrittenEvents | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
     getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
         actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
@@ -167,8 +167,7 @@ export interface Operations {
     /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
     rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
         idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent
-        | undefined };
+        | undefined; storedIn?: number | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name }; result: Api.Stability };
     /** Create a WebSocket ticket: `POST /stream/ticket`. */
