@@ -231,7 +231,14 @@ def message_packs(_):
                + body + "}}").encode()
 
 
+def used_names(_data):
+    runs = f"{1:020x}:1-3 {1:020x}:7-7 {2:020x}:2-1000000"
+    for paths in (["/a"], ["", "/a/b", "/a", "/a"], ["/a" * 16]):
+        yield json.dumps([{"path": path, "names": runs} for path in paths]).encode()
+
+
 SEEDS = {
+    "used_names": used_names,
     "message_pack": message_packs,
     "sheet": sheets,
     "compress": frames,
