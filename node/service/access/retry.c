@@ -19,10 +19,10 @@ bool gs_retry_is_required(const struct gs_request *request) {
 
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault) {
     int error = gs_readiness_check(request, fault);
-    return error != 0
-               ? error
-               : gs_problem_set(&fault->problem, GS_EBUSY, NULL,
-                                "this region has no result for the Idempotency-Key, and did not apply this attempt");
+    return error != 0 ? error
+                      : gs_problem_set(
+                            &fault->problem, GS_EBUSY, NULL,
+                            "this attempt was not applied, and the region has no complete result of an earlier one");
 }
 
 void gs_retry_correct_fault(struct gs_request *request) {

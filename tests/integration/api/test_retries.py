@@ -61,6 +61,7 @@ class Retries(unittest.TestCase):
         batch = "POST", "/events", {"events": [event("hero/eva", ONE), event("item/" + item, ONE)]}, key("batch")
         first = self.eu.call(*batch).json["events"]
         self.assertEqual(first[1]["error"]["code"], "home_unreachable")
+        self.assertIn("no complete result", self.eu.call("POST", "/events?replayOnly=true", *batch[2:]).json["detail"])
         self.network.heal()
         succeed(self.eu.call("PUT", "/subscriptions/mail", {"types": ["letter"], "ackSeconds": 600}))
         self.eu.write("letter/a", ONE)
