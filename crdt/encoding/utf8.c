@@ -45,8 +45,22 @@ size_t gs_utf8_sequence(const uint8_t *bytes, size_t length) {
     return size;
 }
 
+/* For 1 to 8 bytes, which overlapping loads cover without a loop. Most member names are that short. */
+static bool is_short_ascii(const uint8_t *at, size_t length) {
+    uint32_t head, tail;
+    if (length < sizeof head) {
+        return (at[0] | at[length / 2] | at[length - 1]) < 0x80;
+    }
+    memcpy(&head, at, sizeof head);
+    memcpy(&tail, at + length - sizeof tail, sizeof tail);
+    return ((head | tail) & UINT32_C(0x80808080)) == 0;
+}
+
 bool gs_utf8_valid(const void *bytes, size_t length) {
     const uint8_t *at = bytes;
+    if (length > 0 && length <= 8 && is_short_ascii(at, length)) {
+        return true;
+    }
     while (length > 0) {
         if (length >= sizeof(uint64_t)) {
             uint64_t word;

@@ -439,6 +439,13 @@ static bool naive_utf8(const uint8_t *bytes, size_t length) {
 static void test_utf8(void **state) {
     (void)state;
     assert_true(gs_utf8_valid(NULL, 0));
+    for (size_t length = 1; length <= 10; length++) {
+        for (size_t at = 0; at <= length; at++) {
+            uint8_t text[] = "abcdefghijk";
+            text[at] = 0x80;
+            assert_int_equal(gs_utf8_valid(text, length), at == length);
+        }
+    }
     for (uint32_t bits = 0; bits < 1 << 24; bits++) {
         uint8_t bytes[3] = {(uint8_t)(bits >> 16), (uint8_t)(bits >> 8), (uint8_t)bits};
         if (gs_utf8_valid(bytes, 3) != naive_utf8(bytes, 3)) {
