@@ -69,6 +69,15 @@ class Mailboxes(unittest.TestCase):
         response = node.call("POST", f"/state/{self.key}/rollback", body)
         self.assertEqual(response.status, 201, response)
 
+    def test_a_new_letter_with_its_own_id_survives_the_deletion_of_the_old_one(self):
+        old, new = ({"id": item, "read": False} for item in ("sword", "shield"))
+        ids = self.fill([old])
+        self.partition()
+        self.us.write(self.key, op("delete", "/mail", id=ids[0]))
+        self.assertEqual(self.save(self.read(), [new]).status, 200)
+        self.heal()
+        self.assertEqual(self.column("value"), [new])
+
     def test_a_paid_letter_does_not_return(self):
         ids = self.fill()
         claim = op("delete", "/mail", id=ids[1]), op("increment", "/gold", by=100, once=ids[1])
