@@ -226,10 +226,11 @@ static int push_delete(uint64_t count, uint64_t position, bool is_rewrite, const
     return error;
 }
 
-/* True if one of the deleted values is inserted elsewhere, or resembles one of the values that replace them. */
+/* True if as many values replace the deleted ones, or if one of these is inserted elsewhere or resembles a replacement.
+ */
 static bool is_rewrite(struct text deleted, struct text replacing, const struct gs_value_index *inserted) {
     enum { NEAR = 8 }; /* positions on each side that are compared */
-    bool found = false;
+    bool found = deleted.count == replacing.count;
     for (uint32_t i = 0; i < deleted.count && !found; i++) {
         found = gs_value_index_has(inserted, deleted.at[i]);
         for (uint32_t j = i > NEAR ? i - NEAR : 0; j < replacing.count && j <= i + NEAR && !found; j++) {

@@ -58,6 +58,13 @@ static bool advance(struct members *members) {
     return members->reader.error == 0;
 }
 
+/* Unrelated values often share a member such as "read":false. */
+static bool is_flag(struct gs_slice value) {
+    struct gs_reader reader = open_value(value);
+    (void)gs_read_bool(&reader);
+    return reader.error == 0;
+}
+
 uint32_t gs_value_likeness(struct gs_slice a, struct gs_slice b) {
     struct members x = {.reader = open_value(a)};
     struct members y = {.reader = open_value(b)};
@@ -67,7 +74,7 @@ uint32_t gs_value_likeness(struct gs_slice a, struct gs_slice b) {
     for (int order = 0; (order > 0 || advance(&x)) && (order < 0 || advance(&y));) {
         order = gs_slice_compare(x.name, y.name);
         if (order == 0 && gs_value_same(x.value, y.value)) {
-            common++;
+            common += is_flag(x.value) ? 0 : 1;
         } else if (order == 0 && gs_slice_is(x.name, "id")) {
             return 0;
         }

@@ -6,7 +6,8 @@
 
 /* Equal for values that are the same (gs_value_same). It is not collision-resistant. */
 uint64_t gs_value_hash(struct gs_slice value);
-/* The number of members that two objects have in common. 0 for other values, and if their members `id` differ. */
+/* The number of members that two objects have in common, except booleans. 0 for other values, and if their members `id`
+ * differ. */
 uint32_t gs_value_likeness(struct gs_slice a, struct gs_slice b);
 
 /* The positions of values by their hashes. */

@@ -94,12 +94,15 @@ static int push_aligned(struct deleting *deleting, struct reading now, const str
         const struct gs_op create = {.kind = GS_OP_CREATE, .path = *deleting->path, .type = GS_TYPE_LOG};
         error = gs_op_list_append(deleting->list, &create);
     }
-    deleting->is_rewrite = alignment->moves;
+    /* If as many values replace the last entries, they may be edits that bear no resemblance. */
+    const uint32_t tail = alignment->paired > 0 ? alignment->partners[alignment->paired - 1] + 1 : 0;
+    const bool replaces_tail = alignment->old_count - tail == alignment->new_count - alignment->paired;
     for (uint32_t i = 0, j = 0; now.entry && error == 0; i++, advance(&now)) {
         if (j < alignment->paired && alignment->partners[j] == i) {
             const struct gs_slice wanted = alignment->new[j++];
             error = keep_next(deleting, now.entry, gs_value_same(now.value, wanted) ? (struct gs_slice){0} : wanted);
         } else {
+            deleting->is_rewrite = alignment->moves || (replaces_tail && i >= tail);
             error = delete_next(deleting);
         }
     }

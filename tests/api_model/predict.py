@@ -126,6 +126,10 @@ def edits_stale_entry(editor: Editor, now: State) -> bool:
         return {logs.id_of(entry): logs.value_of(state, entry) if entry.kind == LOG else entry.value
                 for entry in logs.visible(state, path) + state.sequence(path)}
 
+    for record in (record for record in editor.made if record.is_rewrite):
+        read, present = values(editor.start, record.path), values(now, record.path)
+        if any(dot not in present or present[dot] != read[dot] for dot in record.ids or record.takes):
+            return True
     for record in (record for record in editor.made if record.kind in (LIST, LOG, UPDATE) and not record.presence):
         read, saved, present = (values(state, record.path) for state in (editor.start, editor.view, now))
         for dot, value in read.items():

@@ -84,4 +84,5 @@ class ListWriter:
             position, at = position + inserts, at + inserts
             if deletes:
                 self.delete(path, position, deletes)
+                self.made[-1].is_rewrite = deletes == inserts
             position, at = position + stays, at + stays

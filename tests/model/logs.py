@@ -101,7 +101,7 @@ def key(value: Any) -> bytes:
 def likeness(a: Any, b: Any) -> int:
     if not isinstance(a, dict) or not isinstance(b, dict) or ("id" in a and "id" in b and key(a["id"]) != key(b["id"])):
         return 0
-    return sum(key(a[name]) == key(b[name]) for name in a.keys() & b.keys())
+    return sum(key(a[name]) == key(b[name]) for name in a.keys() & b.keys() if not isinstance(a[name], bool))
 
 
 def align(old: list[Any], new: list[Any]) -> list[int]:
@@ -139,6 +139,7 @@ def set_log(writer: Any, path: Path, value: Any) -> None:
     for j, (before, i) in enumerate(zip([-1] + partners, partners + [len(old)])):
         if i > before + 1:
             delete(writer, path, j, i - before - 1)
+            writer.made[-1].is_rewrite = i == len(old) and i - before - 1 == len(value) - len(partners)
         if i < len(old) and key(old[i]) != key(value[j]):
             update(writer, path, id_text(id_of(shown[i])), value[j])
     if value[len(partners):]:

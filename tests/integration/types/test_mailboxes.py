@@ -70,7 +70,19 @@ class Mailboxes(unittest.TestCase):
         self.assertEqual(response.status, 201, response)
 
     def test_a_new_letter_with_its_own_id_survives_the_deletion_of_the_old_one(self):
-        old, new = ({"id": item, "read": False} for item in ("sword", "shield"))
+        self.check_new_letter({"id": 1, "gold": 5}, {"id": 2, "gold": 5})
+
+    def test_a_shared_flag_does_not_make_a_new_letter_an_edit(self):
+        self.check_new_letter({"item": "sword", "read": False}, {"item": "shield", "read": False})
+
+    def test_an_edited_string_does_not_return(self):
+        for kind in ("list", "log"):
+            ids, read = self.fill(["a", "b", "c"], kind), self.read()
+            self.eu.write(self.key, op("delete", "/mail", id=ids[0]), op("delete", "/mail", id=ids[2]))
+            self.assertEqual(self.save(read, ["a", "b", "c-read"]).json.get("code"), "version_conflict", kind)
+            self.assertEqual(self.save(read, ["b", "c", "d"]).json["state"]["mail"], ["b", "d"], kind)
+
+    def check_new_letter(self, old, new):
         ids = self.fill([old])
         self.partition()
         self.us.write(self.key, op("delete", "/mail", id=ids[0]))
