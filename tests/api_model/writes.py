@@ -11,6 +11,7 @@ from regions import TRANSIENT, Answer, code_of
 from schemas import Schema
 from session import Sent, Session, Step, Version, actor_of, expect_refusal, expect_status, prefix_of, timestamp
 from state import Interval, Period, State
+from usage import ops_in
 from world import Event, type_of
 from values import pointer, to_pointer
 
@@ -404,14 +405,15 @@ def retry(session: Session, step: Step) -> None:
                                       {"Idempotency-Key": headers["Idempotency-Key"]}, actor=actor)
         expect_refusal("reused key", answer.status, answer.json if answer.body else {}, ["idempotency_key_reused"])
         return
-    answer = session.regions.call(region, method, path, body, headers, actor=actor, via=step.get("via", "json"))
+    via = "json" if path.endswith("/rollback") else step.get("via", "json")  # a WebSocket has no rollback route
+    answer = session.regions.call(region, method, path, body, headers, actor=actor, via=via)
     expect_status("retry", answer, 200, 201, 204, 207)
     expect("retry: Idempotency-Replayed", answer.headers.get("idempotency-replayed"), "true")
     expect("retry: Location", answer.headers.get("location"), sent.answer.headers.get("location"))
     if method == "POST" and "?prefix=" not in path and not (is_erased and answer.status == 204):
         expect("retry: events", *(event_summaries(each.json, not is_erased) for each in (answer, sent.answer)))
-        for item in answer.json.get("events", [answer.json]):
-            session.check_erased("retry", item, region)
+        if is_erased:  # the response may repeat the request, but reveals nothing else
+            expect("retry: erased operations", [op for op in ops_in(answer.json) if op not in ops_in(body)], [])
     for key in sent.keys:
         session.verify("after a retry", key, region)
         if any(key in event.changes and not event.optional for event in session.written.get(step["of"], [])):
