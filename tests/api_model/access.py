@@ -17,7 +17,8 @@ def admits(rules: list[str], schema: Schema, state: State, identifier: str, play
 
 
 def may_read(schema: Schema, state: State, identifier: str, player: str) -> bool:
-    return admits(schema.document.get("access", {}).get("read", []), schema, state, identifier, player)
+    default = ["*"] if "public" in schema.document else []
+    return admits(schema.document.get("access", {}).get("read", default), schema, state, identifier, player)
 
 
 def may_write(schema: Schema, state: State, identifier: str, player: str, ops: list[dict[str, Any]]) -> bool:

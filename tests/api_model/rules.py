@@ -5,7 +5,7 @@ from typing import Any, Iterator, Optional
 from outcomes import Skip
 from schemas import Schema
 from state import ABSENT, EXPIRY, Entry, Path, State, lookup
-from model import LIST, LOG, MVREGISTER, SET, SET_RW, TYPES, UNSET, UPDATE
+from model import LIST, LOG, MVREGISTER, REMOVE_RW, SET, SET_RW, TYPES, UNSET, UPDATE
 from values import is_int, is_number, whole
 
 Document = Optional[dict[str, Any]]
@@ -60,10 +60,11 @@ def violations(schema: Schema, before: Document, after: Document) -> set[tuple[s
 
 
 def oversized_elements(schema: Schema, before: State, records: list[Entry]) -> set[tuple[str, Path]]:
-    """`maxLength` and `maxBytes` of a collection apply to each element that a change writes."""
+    """`maxLength` and `maxBytes` of a collection apply to each element that a change stores. A remove-wins set also
+    stores the elements that are removed."""
     def broken(record: Entry) -> set[tuple[str, Path]]:
         field = schema.field(record.path) or {}
-        if record.kind not in (LIST, LOG, MVREGISTER, SET, SET_RW, UPDATE) or record.presence:
+        if record.kind not in (LIST, LOG, MVREGISTER, SET, SET_RW, REMOVE_RW, UPDATE) or record.presence:
             return set()
         return {(rule, record.path) for value in (record.value if record.kind == MVREGISTER else [record.value])
                 for rule, length in (("maxLength", len(value) if isinstance(value, str) else float("inf")),
@@ -76,7 +77,7 @@ def oversized_elements(schema: Schema, before: State, records: list[Entry]) -> s
                 record.kind != UNSET):
             raise Skip("a size rule for a field of another type")
     found = set().union(*map(broken, records))
-    if found and any(found & broken(record) for record in before.alive + before.of_kind(UPDATE)):
+    if found and any(found & broken(record) for record in before.kept + before.of_kind(UPDATE)):
         raise Skip("an oversized element may replace another")
     return found
 
