@@ -6,6 +6,7 @@
  *   new R ORIGIN                      → ok        replica number R, empty; ORIGIN in hex
  *   op R SEQ CLOCK INDEX OPS          → delta N COUNT HEX | empty | error CODE FIELD      prepares and applies
  *   named R SEQ CLOCK SOLE NAME OPS   → likewise, as a named change; SOLE 1: stamp.is_sole_writer
+ *   ladder R SEQ CLOCK OPS            → likewise, with attempts and runners-up; /timed ranks its ties by time
  *   applied R NAME                    → true | false                                      gs_aggregate_has_applied
  *   beside R T SEQ CLOCK S DOCUMENT    → done OPS | empty | error …  T := R and what leads from S to it (stamp.base)
  *   put R SEQ CLOCK DOCUMENT          → delta N COUNT HEX OPS | empty | error …           gs_aggregate_diff
@@ -29,6 +30,7 @@
 #include <globalstate/once.h>
 #include <globalstate/packer.h>
 #include <globalstate/rights.h>
+#include <globalstate/schema.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -247,6 +249,29 @@ static void do_op(struct driver *driver, const struct words *words) {
                              .first_index = (uint32_t)number(words->word[4]),
                              .draws = may_draw(words)};
     write_text(driver, replica, &stamp, words->word[5]);
+}
+
+static void do_ladder(struct driver *driver, const struct words *words) {
+    static const char text[] = "{\"fields\":{\"/timed\":{\"type\":\"leaderboard\",\"ties\":\"first\"}}}";
+    struct replica *replica = replica_get(driver, words->word[1]);
+    struct gs_buffer value = {0};
+    struct gs_arena arena = {0};
+    struct gs_problem problem = {0};
+    struct gs_schema schema = {0};
+    struct gs_stamp stamp = {.origin = replica->origin,
+                             .seq = number(words->word[2]),
+                             .clock = number(words->word[3]),
+                             .schema = &schema,
+                             .records_attempts = true};
+    int error = gs_json_parse(text, strlen(text), GS_VALUE_DEPTH_MAX, &value, &problem);
+    error = error != 0 ? error : gs_schema_read(gs_slice_make(value.bytes, value.length), &arena, &schema, &problem);
+    if (error != 0) {
+        say_error(driver, "broken", error, &problem);
+    } else {
+        write_text(driver, replica, &stamp, words->word[4]);
+    }
+    gs_arena_close(&arena);
+    gs_buffer_close(&value);
 }
 
 static void do_named(struct driver *driver, const struct words *words) {
@@ -708,6 +733,7 @@ static const struct command commands[] = {
     {"reset", 1, do_reset},
     {"new", 3, do_new},
     {"op", 6, do_op},
+    {"ladder", 5, do_ladder},
     {"named", 7, do_named},
     {"applied", 3, do_applied},
     {"put", 5, do_put},

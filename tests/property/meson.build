@@ -17,6 +17,7 @@ test('property_list_trace', python3, suite: 'property', timeout: 300,
   args: [files('list_trace.py'), driver, files('../data/sveltecomponent.json.gz')])
 test('property_require', python3, suite: 'property', timeout: 300, args: [files('require.py'), driver])
 test('property_named', python3, suite: 'property', timeout: 300, args: [files('named.py'), driver])
+test('property_ladders', python3, suite: 'property', timeout: 300, args: [files('ladders.py'), driver])
 test('model', python3, suite: 'property', args: files('../model/test_model.py'))
 test('crdt_vectors', python3, suite: 'property',
   args: [files('../model/vectors.py'), '--check', files('../data/crdt_vectors.json'), '--driver', driver])
