@@ -2,6 +2,7 @@
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
+#include "crdt/encoding/number.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/release.h"
 #include "crdt/types/type.h"
@@ -258,6 +259,15 @@ static int record_attempt(struct gs_preparing *preparing, const struct gs_op *op
     return 0;
 }
 
+/* A schema checks only the winner, which bounds the other values on one side. This checks the opposite limit. */
+static bool is_out_of_range(const struct gs_preparing *preparing, const struct gs_change *change) {
+    bool is_max = change->kind == GS_OP_MAX;
+    const struct gs_schema_field *rule =
+        is_max || change->kind == GS_OP_MIN ? gs_schema_find(preparing->stamp->schema, &change->path) : NULL;
+    return rule && (is_max ? rule->min.length > 0 && gs_number_compare(change->value, rule->min) < 0
+                           : rule->max.length > 0 && gs_number_compare(change->value, rule->max) > 0);
+}
+
 int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_op *op, int kind,
                                const struct gs_field *field) {
     const struct gs_kind_info *info = gs_kind_find(kind);
@@ -275,6 +285,9 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
     const struct gs_type_ops *ops = gs_type_find(info->type);
     const union gs_store *store = field ? &field->store : NULL;
     int result = ops->resolve(store, op, &preparing->stamp->origin, preparing->arena, &change);
+    if (result == 0 && is_out_of_range(preparing, &change)) {
+        return 0;
+    }
     if (result == 0 && store && preparing->stamp->records_attempts && (info->traits & GS_KIND_BEST) && !op->again) {
         result = ops->resolve_runner_up(store, preparing->arena, &change);
     }

@@ -4,6 +4,7 @@
 
 #include <globalstate/leaderboard.h>
 #include <globalstate/traits.h>
+#include <globalstate/whole.h>
 
 static bool names_element(enum gs_op_kind kind) {
     return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
@@ -114,6 +115,30 @@ static int retry(const struct gs_attempts *attempts, struct gs_replay *replay, c
     return result > 0 ? repeat(replay, change, clock) : result;
 }
 
+/* Attempts run after their event's changes, so a score includes the increments that followed it in the event. */
+static int retry_attempt(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
+                         struct gs_change attempt, bool *revived) {
+    int64_t score = 0;
+    if ((attempt.kind != GS_OP_SCORE_MAX && attempt.kind != GS_OP_SCORE_MIN) ||
+        !gs_places_overlap(&attempts->blocked, &attempt) || !gs_whole_read(attempt.value, &score)) {
+        return retry(attempts, replay, &attempt, delta->clock, revived);
+    }
+    const struct gs_op op = op_of(&attempt);
+    for (uint32_t i = 0; i < delta->count; i++) {
+        const struct gs_change *later = &delta->changes[i];
+        if (later->kind == GS_OP_SCORE_BY && later->index >= attempt.index && gs_op_overlaps(&op, later) &&
+            __builtin_add_overflow(score, later->by, &score)) {
+            score = later->by > 0 ? INT64_MAX : INT64_MIN;
+        }
+    }
+    struct gs_buffer value = {0};
+    gs_write_int(&value, score);
+    attempt.value = gs_slice_make(value.bytes, value.length);
+    int error = value.failed != 0 ? value.failed : retry(attempts, replay, &attempt, delta->clock, revived);
+    gs_buffer_close(&value);
+    return error;
+}
+
 /* True if the event also sets or removes the score that `best` offers to improve. */
 static bool is_overwritten(const struct gs_delta *delta, const struct gs_change *best) {
     const struct gs_op op = op_of(best);
@@ -187,7 +212,7 @@ int gs_attempts_apply(struct gs_attempts *attempts, struct gs_replay *replay, co
         }
     }
     for (uint32_t i = 0; error == 0 && i < delta->attempt_count; i++) {
-        error = retry(attempts, replay, &delta->attempts[i], delta->clock, ret_revived);
+        error = retry_attempt(attempts, replay, delta, delta->attempts[i], ret_revived);
     }
     return error;
 }

@@ -258,6 +258,25 @@ class Ladders(unittest.TestCase):
         wait_for("the compensation", lambda: all(self.state(node)["tickets"] == 1 for node in self.cluster))
         self.assert_tables([("bob", 500), ("ada", 500), ("eve", 300)])
 
+    def test_attempt_keeps_its_place_among_increments(self):
+        for bonus in (5, -5):
+            self.begin()
+            false = self.write(score(to=99))
+            self.write(score(by=1), score(max=50), score(by=bonus), score("bob", by=2))
+            succeed(self.cancel(false))
+            self.assertEqual(self.table(), [("ada", 50 + bonus), ("bob", 2)])
+
+    def test_rollback_reveals_no_value_outside_the_schema_range(self):
+        fields = {"/" + kind: {"type": kind, "min": 10, "max": 100} for kind in ("max", "min")}
+        succeed(self.eu.call("PUT", "/schema/ranged", {"fields": fields}))
+        for low, high, expected in ((9, 101, {}), (10, 100, {"max": 10, "min": 100})):
+            self.begin("ranged")
+            self.write(op("set", "/name", value="ada"))
+            false = self.write(op("max", "/max", by=50), op("min", "/min", by=50))
+            self.write(op("max", "/max", by=low), op("min", "/min", by=high))
+            succeed(self.cancel(false))
+            self.assertEqual(self.state(), {"name": "ada", **expected})
+
     def test_erasure_covers_attempts(self):
         succeed(self.eu.call("PUT", "/schema/person", {"personal": True}))
         for kind in ("plain", "person"):
