@@ -62,11 +62,6 @@ static int parse_ops(const struct parsing *parsing, struct gs_slice array, const
 static int parse_id(const struct parsing *parsing, struct gs_slice value, const char *prefix,
                     struct gs_write_change *change) {
     struct gs_problem *problem = parsing->problem;
-    if (value.bytes == NULL) {
-        char field[GS_FIELD_SIZE];
-        gs_field_join(field, prefix, gs_text_slice(member_names[ID]));
-        return gs_problem_set(problem, GS_EINVAL, field, "is missing; to let the node choose it, send \"prefix\":\"\"");
-    }
     int error = gs_member_name(value, prefix, member_names[ID], &change->aggregate_id, problem);
     if (error == 0 && !gs_principal_covers(parsing->request->principal, change->aggregate_type, change->aggregate_id)) {
         error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include %.*s/%.*s",
