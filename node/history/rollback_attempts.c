@@ -61,12 +61,23 @@ bool gs_places_overlap(const struct gs_places *places, const struct gs_change *c
     return false;
 }
 
+static bool adds_entries(enum gs_op_kind kind) {
+    return kind == GS_OP_APPEND || kind == GS_OP_RESTORE;
+}
+
+static bool may_resize_log(enum gs_op_kind kind) {
+    return adds_entries(kind) || kind == GS_OP_DELETE_ENTRIES || kind == GS_OP_DELETE_IDS || kind == GS_OP_UNSET;
+}
+
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < delta->count + delta->attempt_count; i++) {
         const struct gs_change *change = i < delta->count ? &delta->changes[i] : &delta->attempts[i - delta->count];
         if (i < delta->count && (gs_op_may_be_attempt((int)change->kind) || gs_op_names_member((int)change->kind))) {
             error = gs_places_add(&attempts->blocked, replay->arena, change);
+        }
+        if (error == 0 && i < delta->count && may_resize_log(change->kind)) {
+            error = gs_places_add(&attempts->logs, replay->arena, change);
         }
         if (error == 0 && gs_op_keeps_best((int)change->kind)) {
             error = gs_places_add(&attempts->best, replay->arena, change);
@@ -178,12 +189,37 @@ static int list_offers(const struct gs_attempts *attempts, struct gs_replay *rep
     return offers->failed;
 }
 
+/* Where canceled events changed a log, its oldest entries may differ from those that an append superseded, so the
+ * append trims it anew. Other logs must stay as they are: a trim also drops concurrent entries that are hidden only for
+ * now. */
+static int apply_trimming(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {
+    struct gs_arena arena = {0};
+    struct gs_change *changes = NULL;
+    struct gs_delta replayed = *delta;
+    for (uint32_t i = 0; i < delta->count; i++) {
+        if (!adds_entries(delta->changes[i].kind) || !gs_places_overlap(&attempts->logs, &delta->changes[i])) {
+            continue;
+        }
+        changes = changes != NULL ? changes : gs_arena_copy(&arena, delta->changes, delta->count * sizeof *changes);
+        if (changes == NULL) {
+            gs_arena_close(&arena);
+            return GS_ENOMEM;
+        }
+        changes[i].dot_count = 0;
+        changes[i].trims = true;
+        replayed.changes = changes;
+    }
+    int error = gs_aggregate_apply(replay->state, &replayed);
+    gs_arena_close(&arena);
+    return error;
+}
+
 static int apply_with_offers(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
                              bool *revived) {
     struct gs_buffer offers = {0};
     struct gs_reader reader;
     int error = list_offers(attempts, replay, delta, &offers, revived);
-    error = error != 0 ? error : gs_replay_apply(replay, delta);
+    error = error != 0 ? error : apply_trimming(attempts, replay, delta);
     gs_reader_init(&reader, offers.bytes, offers.length);
     while (error == 0 && reader.at != reader.end) {
         struct gs_change earlier = delta->changes[gs_read_uint(&reader)];
@@ -199,7 +235,7 @@ int gs_attempts_apply(struct gs_attempts *attempts, struct gs_replay *replay, co
                       bool *ret_revived) {
     *ret_revived = false;
     if (attempts->actual == NULL) {
-        return gs_replay_apply(replay, delta);
+        return apply_trimming(attempts, replay, delta);
     }
     int error = apply_with_offers(attempts, replay, delta, ret_revived);
     error = error != 0 ? error : gs_aggregate_apply(attempts->actual, delta);

@@ -27,11 +27,12 @@ struct gs_attempts {
     struct gs_aggregate *actual; /* with the canceled events; owned; NULL until there are `blocked` places */
     struct gs_places blocked;    /* where canceled changes can have made later operations ineffective */
     struct gs_places best;       /* where canceled events wrote or attempted a `max` or `min` */
+    struct gs_places logs;       /* where canceled changes can have added or removed log entries */
 };
 
 /* For a canceled event, before anything of it is applied to the replay. */
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta);
-/* As gs_replay_apply, with the event's attempts. `*ret_revived` is true if an operation has an effect only without the
+/* Applies an event that stays, with its attempts. `*ret_revived` is true if an operation has an effect only without the
  * canceled events. */
 int gs_attempts_apply(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
                       bool *ret_revived);

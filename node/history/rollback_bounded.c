@@ -17,28 +17,6 @@ struct gs_stamp gs_replay_stamp(struct gs_replay *replay, gs_hlc clock) {
     return stamp;
 }
 
-int gs_replay_apply(struct gs_replay *replay, const struct gs_delta *delta) {
-    struct gs_arena arena = {0};
-    struct gs_change *changes = NULL;
-    struct gs_delta replayed = *delta;
-    for (uint32_t i = 0; i < delta->count; i++) {
-        if (delta->changes[i].kind != GS_OP_APPEND && delta->changes[i].kind != GS_OP_RESTORE) {
-            continue;
-        }
-        changes = changes != NULL ? changes : gs_arena_copy(&arena, delta->changes, delta->count * sizeof *changes);
-        if (changes == NULL) {
-            gs_arena_close(&arena);
-            return GS_ENOMEM;
-        }
-        changes[i].dot_count = 0;
-        changes[i].trims = true;
-        replayed.changes = changes;
-    }
-    int error = gs_aggregate_apply(replay->state, &replayed);
-    gs_arena_close(&arena);
-    return error;
-}
-
 int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t by) {
     const struct gs_stamp stamp = gs_replay_stamp(replay, 1);
     const struct gs_change change = {.kind = GS_OP_INCREMENT_BC, .path = *path, .bound = INT64_MAX, .by = by};

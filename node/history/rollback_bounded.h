@@ -22,10 +22,6 @@ struct gs_replay {
 /* A stamp of an origin that is used only once, so that its first event is always next. */
 struct gs_stamp gs_replay_stamp(struct gs_replay *replay, gs_hlc clock);
 
-/* Applies an event that stays. Its appends trim their logs as they are in this state, where the oldest entries may be
- * others than those that the writer superseded. */
-int gs_replay_apply(struct gs_replay *replay, const struct gs_delta *delta);
-
 /* Adds to the bounded counter at `path`, which becomes visible. */
 int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t by);
 /* Spends all rights at and below `path`, so that it can be unset. */
