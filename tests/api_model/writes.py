@@ -259,8 +259,9 @@ class Write:
     def judge_refusal(self, status: int, body: Any, predictions: list[Prediction], refusals: set[str]) -> None:
         expect_refusal("write", status, body, refusals)
         if not self.may_read(self.before[self.keys[0]]):
-            expect("write: details for a player who may not read",
-                   body["code"] == "rule_violated" and "violations" in body, False)
+            if body["code"] == "rule_violated":  # every 422 has `violations`; this one only repeats the problem
+                expect("write: details for a player who may not read", [body["detail"], body["violations"]],
+                       [body["title"], [{"rule": "rule_violated", "path": "", "detail": body["title"]}]])
             return
         refused = next(prediction for prediction in predictions if prediction.refusals)
         if body["code"] == "guard_failed":
