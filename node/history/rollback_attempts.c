@@ -5,6 +5,7 @@
 #include <globalstate/leaderboard.h>
 #include <globalstate/traits.h>
 #include <globalstate/whole.h>
+#include <sodium.h>
 
 static bool names_element(enum gs_op_kind kind) {
     return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
@@ -38,6 +39,88 @@ static int copy_slice(struct gs_arena *arena, struct gs_slice from, struct gs_sl
     return from.length > 0 && ret_copy->bytes == NULL ? GS_ENOMEM : 0;
 }
 
+/* The index is a digital search tree of hashes, so its depth is at most 64 whatever the names are. A key stands for
+ * the places of one kind at or below a path, with one name or with any. */
+struct gs_place_key {
+    struct gs_place_key *children[2];
+    uint64_t hash;
+    uint32_t item; /* the first such place */
+};
+
+enum place_kind { PLACE_FIELD, PLACE_ELEMENT, PLACE_MEMBER, PLACE_KINDS };
+enum { ANY_NAME = 0 };
+
+static uint64_t hash_name(uint64_t seed, struct gs_slice name) {
+    const uint64_t key[crypto_shorthash_KEYBYTES / sizeof seed] = {seed};
+    uint64_t hash = 0;
+    crypto_shorthash((uint8_t *)&hash, name.bytes, name.length, (const uint8_t *)key);
+    return hash;
+}
+
+static unsigned classify(const struct gs_change *change, uint64_t *ret_name) {
+    if (names_element(change->kind)) {
+        *ret_name = hash_name(0, change->value);
+        return PLACE_ELEMENT;
+    }
+    const bool is_member = gs_op_names_member((int)change->kind);
+    *ret_name = is_member ? hash_name(0, change->member) : ANY_NAME;
+    return is_member ? PLACE_MEMBER : PLACE_FIELD;
+}
+
+static uint64_t hash_key(uint64_t path, bool is_below, unsigned kind, uint64_t name) {
+    const uint64_t parts[] = {is_below, kind, name};
+    return hash_name(path, gs_slice_make(parts, sizeof parts));
+}
+
+static struct gs_place_key **find_key(struct gs_place_key **link, uint64_t hash) {
+    for (uint64_t bits = hash; *link != NULL && (*link)->hash != hash; bits >>= 1) {
+        link = &(*link)->children[bits & 1];
+    }
+    return link;
+}
+
+static int add_key(struct gs_places *places, struct gs_arena *arena, uint64_t hash) {
+    struct gs_place_key **link = find_key(&places->index, hash);
+    if (*link == NULL) {
+        const struct gs_place_key key = {.hash = hash, .item = places->count - 1};
+        *link = gs_arena_copy(arena, &key, sizeof key);
+    }
+    return *link != NULL ? 0 : GS_ENOMEM;
+}
+
+static int index_last(struct gs_places *places, struct gs_arena *arena, const struct gs_change *change) {
+    uint64_t name = 0;
+    uint64_t path = 0;
+    const unsigned kind = classify(change, &name);
+    int error = 0;
+    for (uint32_t depth = 0; error == 0 && depth <= change->path.depth; depth++) {
+        const bool is_below = depth < change->path.depth;
+        error = add_key(places, arena, hash_key(path, is_below, kind, ANY_NAME));
+        error = error != 0 ? error : add_key(places, arena, hash_key(path, is_below, kind, name));
+        path = is_below ? hash_name(path, change->path.names[depth]) : path;
+    }
+    return error;
+}
+
+/* The key of a place that overlaps the change unless hashes collide, or NULL if no place does. */
+static const struct gs_place_key *find_candidate(struct gs_place_key *index, const struct gs_change *change) {
+    uint64_t name = 0;
+    uint64_t path = 0;
+    const unsigned own = classify(change, &name);
+    for (uint32_t depth = 0; depth <= change->path.depth + 1; depth++) {
+        const bool is_below = depth > change->path.depth;
+        for (unsigned kind = 0; kind < PLACE_KINDS; kind++) {
+            const uint64_t hash = hash_key(path, is_below, kind, kind == own ? name : ANY_NAME);
+            const struct gs_place_key *key = *find_key(&index, hash);
+            if (key != NULL) {
+                return key;
+            }
+        }
+        path = depth < change->path.depth ? hash_name(path, change->path.names[depth]) : path;
+    }
+    return NULL;
+}
+
 int gs_places_add(struct gs_places *places, struct gs_arena *arena, const struct gs_change *change) {
     struct gs_op place = {.kind = change->kind};
     int error = gs_arena_grow(arena, &places->items, places->count, &places->capacity, 8, sizeof place);
@@ -48,11 +131,16 @@ int gs_places_add(struct gs_places *places, struct gs_arena *arena, const struct
     }
     if (error == 0) {
         places->items[places->count++] = place;
+        error = index_last(places, arena, change);
     }
     return error;
 }
 
 bool gs_places_overlap(const struct gs_places *places, const struct gs_change *change) {
+    const struct gs_place_key *key = find_candidate(places->index, change);
+    if (key == NULL || gs_op_overlaps(&places->items[key->item], change)) {
+        return key != NULL;
+    }
     for (uint32_t i = 0; i < places->count; i++) {
         if (gs_op_overlaps(&places->items[i], change)) {
             return true;

@@ -12,6 +12,7 @@
 struct gs_places {
     struct gs_op *items; /* in an arena */
     uint32_t count, capacity;
+    struct gs_place_key *index; /* in the same arena */
 };
 
 int gs_places_add(struct gs_places *places, struct gs_arena *arena, const struct gs_change *change);
