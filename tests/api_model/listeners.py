@@ -25,6 +25,7 @@ class Listener:
         self.socket: Optional[WebSocket] = None
         self.cursor: Optional[str] = None
         self.has_moved = False  # it catches up in another region, which leaves out the events that it has heard
+        self.may_jump: set[str] = set()  # aggregates whose last events that catch-up may have left out
         self.retargeted: set[str] = set()  # types in which a name of `fields` has begun or ceased to be an alias
         self.covered = self.world.known[self.region]  # events from before its snapshot
         self.heard: dict[tuple[Event, str], int] = {}  # each change of a client event, with its place in the order
@@ -39,7 +40,7 @@ class Listener:
     def connect(self, region: str) -> None:
         self.session.get(region, "/state/none/none")  # the region has applied all that the model says it has
         self.has_moved |= region != self.region
-        self.region, self.on_connection, self.versions = region, set(), {}
+        self.region, self.on_connection, self.versions, self.may_jump = region, set(), {}, set()
         self.erased = {key for key in self.keys if self.world.is_erased(key, region)}
         bearer = token(exp=int(time.time()) + TOKEN_SECONDS)
         self.socket = WebSocket(self.session.regions.cluster[region].stream_port, bearer, timeout=60)
@@ -103,10 +104,11 @@ class Listener:
             return
         if key in self.versions and not self.fields:
             skipped = change["version"] - self.versions[key] - change["merged"]
-            if skipped < 0 or skipped and not self.has_moved:
+            if skipped < 0 or skipped and not self.has_moved and key not in self.may_jump:
                 raise Difference("listener: the version does not rise by `merged`",
                                  f"after {self.versions[key]}: {text(change)}")
         self.versions[key] = change["version"]
+        self.may_jump = self.may_jump | {key} if self.has_moved else self.may_jump - {key}
         events = [self.session.identify(item, self.region, "listener") for item in change["events"]]
         named = [event for event in events if event]
         if change["merged"] > len(events):  # only the newest events are named
