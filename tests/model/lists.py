@@ -77,12 +77,17 @@ class ListWriter:
             self.keep(path, LIST)
         old = [msgpack(settled(r.value)) for r in self.view.sequence(path)]
         new = [msgpack(settled(v)) for v in value]
-        position, at = 0, 0
+        position, at, read = 0, 0, 0
+        inserted, deletions = set(), []
         for deletes, inserts, stays in script(old, new):
             if inserts:
                 self.insert(path, position, value[at:at + inserts])
+                inserted.update(map(bytes, new[at:at + inserts]))
             position, at = position + inserts, at + inserts
             if deletes:
                 self.delete(path, position, deletes)
                 self.made[-1].is_rewrite = deletes == inserts
-            position, at = position + stays, at + stays
+                deletions.append((self.made[-1], old[read:read + deletes]))
+            position, at, read = position + stays, at + stays, read + deletes + stays
+        for record, deleted in deletions:
+            record.is_rewrite |= not inserted.isdisjoint(map(bytes, deleted))
