@@ -506,6 +506,15 @@ class Everything(unittest.TestCase):
         self.call("POST", path + "/erase", {"reason": "test"})
         self.assertEqual(self.call(*rollback).status, 204)
 
+    def test_5_an_ended_season(self):
+        score = {"ops": [{"op": "score", "path": "/board", "member": "ada", "by": 9, "season": 0}]}
+        event = {"aggregateType": "ladder", "aggregateId": "a", "eventType": "won", **score}
+        event_id = self.call("POST", "/events", event).json["eventId"]
+        self.call("PATCH", "/state/ladder/a", {"ops": [{"op": "reset", "path": "/board", "season": 1}]})
+        for request in (("PATCH", "/state/ladder/a", score), ("POST", "/events", event),
+                        ("POST", "/state/ladder/a/rollback", {"events": [event_id]})):
+            self.assertEqual(self.call(*request).json["code"], "wrong_season", request)
+
     def test_5_rollback(self):
         id, key = self.new_id(), {"Idempotency-Key": self.new_id()}
         path = f"/state/player/{id}/rollback"

@@ -3,6 +3,7 @@
 #include "tests/support/fake_quarantine.h"
 
 #include "node/core/home/home.h"
+#include "node/core/peers/forms.h"
 #include "node/core/write/write.h"
 #include "node/insight/feed.h"
 #include "node/model/erasure.h"
@@ -128,6 +129,7 @@ struct gs_gateway *fake_gateway_new(const char *region) {
     }
     gateway->trust = (struct gs_trust){.entries = gateway->regions, .count = 3};
     config.trust = &gateway->trust;
+    config.reads = GS_FORM_NEWEST;
     pthread_mutex_init(&gateway->lock, NULL);
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
@@ -255,6 +257,12 @@ static int command_fault(struct gs_gateway *gateway, const struct gs_command *co
     }
 }
 
+/* The other regions never declare a feature level, and would prevent every erasure and every season. */
+static bool ignores_other_regions(const struct gs_write *write) {
+    return gs_slice_is(write->event_type, GS_ERASE_EVENT_TYPE) ||
+           (write->change_count == 1 && gs_slice_is(write->changes[0].aggregate_type, "ladder"));
+}
+
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_lock(&gateway->lock);
     command->error = 0; /* as gs_gateway_submit does, because a command may be submitted again */
@@ -264,8 +272,8 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     }
     const uint32_t regions = gateway->trust.count;
     if (command->kind == GS_COMMAND_WRITE && command->request.write.count == 1 &&
-        gs_slice_is(command->request.write.writes[0].event_type, GS_ERASE_EVENT_TYPE)) {
-        gateway->trust.count = 1; /* the other regions never declare a feature level, and would prevent every erasure */
+        ignores_other_regions(&command->request.write.writes[0])) {
+        gateway->trust.count = 1;
     }
     if (error == GS_ENOTSTORED && command->kind == GS_COMMAND_WRITE && gs_write_allocate_results(command) != 0) {
         abort(); /* the core returns this error only with the results */
