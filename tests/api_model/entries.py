@@ -103,7 +103,6 @@ def new_entries(session: Session, step: Step) -> None:
         indexes = [row["index"] for row in page["entries"]]
         expect("new entries: order within a page", indexes, sorted(indexes))
     seen.sort(key=lambda row: row["index"])
-    copies = [logs.copies(state, [entry]) for entry in logs.visible(state, path)]
-    expect("new entries", seen, [row for row, dots in zip(rows_of(state, path, step), copies)
-                                 if {*dots, *(update.dot for update in state.updates(dots))} - earlier.keys()])
+    expect("new entries", seen, [row for row, entry in zip(rows_of(state, path, step), logs.visible(state, path))
+                                 if logs.last_write(state, entry).dot not in earlier])
     session.log_reads[key] = page["since"], world.known[region]

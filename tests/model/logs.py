@@ -35,9 +35,13 @@ def copies(view: Any, entries: list[Any]) -> list[Any]:
     return [r.dot for entry in entries for r in view.at(entry.path, LOG) if place(r) == place(entry)]
 
 
-def value_of(view: Any, entry: Any) -> Any:
+def last_write(view: Any, entry: Any) -> Any:
     """> the value of its live update with the greatest (clock, dot)"""
-    return max(view.updates(copies(view, [entry])), key=lambda r: (r.clock, r.dot), default=entry).value
+    return max(view.updates(copies(view, [entry])), key=lambda r: (r.clock, r.dot), default=entry)
+
+
+def value_of(view: Any, entry: Any) -> Any:
+    return last_write(view, entry).value
 
 
 def visible(view: Any, path: Path) -> list[Any]:
