@@ -61,10 +61,11 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         if editor.drops_rights and (base is not None or not world.is_linked):
             raise Skip("deleting rights with a Base-Version, or rights that a separated region may hold")
         prediction.event.drops_rights |= editor.drops_rights
-        after = State(before.records + editor.made) if base is not None else editor.view
+        after = editor.view
         if base is not None:
+            omit_ended_seasons(editor, before)
+            after = State(before.records + editor.made)
             check_base(world, key, region, base, editor, after)
-            # Changes to the members of an ended season are omitted.
             prediction.event.optional = editor.start.seasons != before.seasons and before.document == after.document
         check_determined(before, after, editor)
         prediction.refusals |= editor.refusals
@@ -118,6 +119,14 @@ def check_determined(before: State, after: State, editor: Editor) -> None:
         raise Skip("`required` for a write that removes all that it creates")
     if not before.exists and before.expiry_records and not any(record.kind == EXPIRY for record in editor.made):
         raise Skip("writing to an absent aggregate that still has an expiry time")
+
+
+def omit_ended_seasons(editor: Editor, now: State) -> None:
+    """A write with a Base-Version does not change the table of a season that has ended since."""
+    editor.made = [record for record in editor.made
+                   if record.member is None or record.season == now.seasons.get(record.path, 0)]
+    for record in editor.made:
+        record.seasons = now.seasons
 
 
 def edits_stale_entry(editor: Editor, now: State) -> bool:
