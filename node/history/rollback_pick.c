@@ -171,6 +171,22 @@ static int carry_out(struct gs_planning *planning, struct picking *picking, cons
     return error;
 }
 
+/* A copy of what an unset removes, without the entries of logs. NULL when out of memory. */
+static const struct gs_cleared *spare_logs(const struct gs_cleared *cleared, uint32_t count, struct gs_arena *arena) {
+    struct gs_cleared *copy = gs_arena_copy(arena, cleared, count * sizeof *copy);
+    for (uint32_t i = 0; copy != NULL && i < count; i++) {
+        if (copy[i].type == GS_TYPE_LOG) {
+            copy[i].dot_count = 0;
+        } else if (copy[i].type == GS_TYPE_MAP && copy[i].child_count > 0) {
+            copy[i].children = spare_logs(copy[i].children, copy[i].child_count, arena);
+            copy = copy[i].children != NULL ? copy : NULL;
+        }
+    }
+    return copy;
+}
+
+static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index);
+
 /* Applies an event without its deletions of log entries. Concurrent updates and deletions then still find those
  * entries, which they would not after a restoration. */
 static int apply_sparing_entries(struct gs_aggregate *state, const struct gs_delta *delta, struct gs_arena *arena) {
@@ -179,8 +195,15 @@ static int apply_sparing_entries(struct gs_aggregate *state, const struct gs_del
     sparing.changes = changes;
     sparing.count = 0;
     for (uint32_t i = 0; changes != NULL && i < delta->count; i++) {
-        if (delta->changes[i].kind != GS_OP_DELETE_ENTRIES && delta->changes[i].kind != GS_OP_DELETE_IDS) {
-            changes[sparing.count++] = delta->changes[i];
+        struct gs_change change = delta->changes[i];
+        if (change.kind == GS_OP_UNSET && change.cleared_count > 0 && !precedes_rewrite(delta, i)) {
+            change.cleared = spare_logs(change.cleared, change.cleared_count, arena);
+            if (change.cleared == NULL) {
+                return GS_ENOMEM;
+            }
+        }
+        if (change.kind != GS_OP_DELETE_ENTRIES && change.kind != GS_OP_DELETE_IDS) {
+            changes[sparing.count++] = change;
         }
     }
     return changes != NULL ? gs_aggregate_apply(state, &sparing) : GS_ENOMEM;
