@@ -33,6 +33,9 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
         raise Difference("separated regions spent the same rights", f"{key}: {text(state.document)}")
     if state.depends_on_unspecified():
         raise Undetermined("separated regions emptied a collection that a rollback restored")
+    for left in (world.state_of(key, event.saw | {event}) for event in events):
+        if state.exists and not left.exists and any(record in state.expiry_records for record in left.expiry_records):
+            raise Undetermined("a separated region may have removed the expiry time of an aggregate without fields")
     for removal in (event for event in events if any(record.kind == UNSET for record in event.changes[key])):
         for other in (event for event in events if event.concurrent_with(removal)):
             if any(event.kind == "expiry" and (other is event or other in event.saw) for event in events):
