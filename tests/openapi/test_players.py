@@ -14,7 +14,8 @@ from support.players import patch, player, put_schema
 from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
-ENTRIES = {"path", "from", "limit", "top", "around", "n", "members", "minScore", "maxScore", "last", "order", "cursor"}
+ENTRIES = {"path", "from", "limit", "top", "around", "n", "members", "minScore", "maxScore", "last", "order", "cursor",
+           "since", "separator"}
 # The operations that players may call: their query parameters, and the query and body of a successful request.
 ALLOWED = {
     "getState": ({"fields", "outline"}, "", None),
