@@ -12,7 +12,7 @@ shift $(($# < 3 ? $# : 3))
 
 sanitizers=address,undefined
 flags=(-std=c11 -D_XOPEN_SOURCE=700 -g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all
-    "-fsanitize=$sanitizers" -Wall -Wextra -I "$root" -I "$root/include")
+    -ffunction-sections "-fsanitize=$sanitizers" -Wall -Wextra -I "$root" -I "$root/include")
 
 # The pure libraries, compiled once for all targets that run at the same time, and again when a source has changed.
 build_library() {
@@ -22,7 +22,7 @@ build_library() {
     local http=$root/node/front/http
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
         "$http"/{head,framing,body}.c "$root/node/service/request/target.c" "$root/node/service/request/fault.c"
-        "$root"/node/service/request/{members,message_pack_read,message_pack_write}.c
+        "$root"/node/service/request/{members,message_pack_read,message_pack_write,query}.c
         "$root/node/service/pipeline/envelope_read.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")
     if [[ -f $out/library.a && -z $(find "${inputs[@]}" -newer "$out/library.a" -name '*.[chs]*') ]]; then
@@ -40,7 +40,8 @@ build_library() {
 
 build_library
 exec 9>&- # other targets may go on
-libraries=(-lsodium -lcrypto -lzstd -lm -lmsgpackc)
+# Unused functions are dropped, because some of them call parts of the node that the library lacks.
+libraries=("-Wl,--gc-sections,-z,start-stop-gc" -lsodium -lcrypto -lzstd -lm -lmsgpackc)
 if [[ $target == head ]]; then
     libraries+=(-lcivetweb)
 fi
