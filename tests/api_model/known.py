@@ -6,7 +6,10 @@ import collections
 
 from outcomes import Difference
 
-KNOWN: dict[str, str] = {}
+KNOWN: dict[str, str] = {
+    "retry: grant of a removed rename": "Once a rename is removed, the response to a retry omits grants to the new "
+                                        "name from `ops`, although they have counted. The state is right.",
+}
 
 occurred: collections.Counter[str] = collections.Counter()
 

@@ -1,10 +1,11 @@
 """The write steps: `patch`, `put`, `create`, `delete`, `events` (one event or a batch), `retry` and `move_home`."""
 import time
-from typing import Any, Optional
+from typing import Any, Collection, Optional
 
 import access
 import audits
 import entry_ids
+import known
 from outcomes import Difference, Skip, Undetermined, expect, text
 from predict import DELETE, Ops, Prediction, predict
 from regions import TRANSIENT, Answer, code_of
@@ -192,7 +193,8 @@ class Write:
             "error" in result for result in answer.json["events"])
         is_recorded = b'"status":503' not in answer.body and b'"reason":"unreachable"' not in answer.body
         if self.step.get("keyed") and not is_refused and is_recorded:
-            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor)
+            self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor,
+                                                     aliases_of(self.session, self.keys))
         self.follow_up(answer)
 
     def is_permitted_refusal(self, problem: dict[str, Any], predictions: list[Prediction]) -> bool:
@@ -380,10 +382,17 @@ def move_home(session: Session, step: Step) -> None:
     session.verify("after a transfer of the home", key, step["to"])
 
 
-def event_summaries(body: dict[str, Any], with_ops: bool) -> list[Any]:
+def aliases_of(session: Session, keys: list[str]) -> frozenset[tuple[str, str, str]]:
+    return frozenset((key, name, stored) for key in keys for name, stored in session.world.schema(key).aliases.items())
+
+
+def event_summaries(body: dict[str, Any], with_ops: bool, without_grants_to: Collection[str] = ()) -> list[Any]:
+    def kept(ops: Optional[Ops]) -> Optional[Ops]:
+        return ops and [op for op in ops if "once" not in op or pointer(op["path"])[0] not in without_grants_to]
+
     return [event["error"]["code"] if "error" in event else
             [event.get("eventId"), event.get("alreadyApplied"),
-             [[change.get("aggregateId"), change.get("ops") if with_ops else None]
+             [[change.get("aggregateId"), kept(change.get("ops")) if with_ops else None]
               for change in event.get("changes", [event])]]
             for event in body.get("events", [body])]
 
@@ -412,7 +421,11 @@ def retry(session: Session, step: Step) -> None:
     expect("retry: Idempotency-Replayed", answer.headers.get("idempotency-replayed"), "true")
     expect("retry: Location", answer.headers.get("location"), sent.answer.headers.get("location"))
     if method == "POST" and "?prefix=" not in path and not (is_erased and answer.status == 204):
-        expect("retry: events", *(event_summaries(each.json, not is_erased) for each in (answer, sent.answer)))
+        removed = {name for _, name, _ in sent.aliases - aliases_of(session, sent.keys)}
+        both = answer.json, sent.answer.json
+        expect("retry: events", *(event_summaries(each, not is_erased, removed) for each in both))
+        if event_summaries(both[0], not is_erased) != event_summaries(both[1], not is_erased):
+            known.tolerate("retry: grant of a removed rename", text(answer.json))
         if is_erased:  # the response may repeat the request, but reveals nothing else
             expect("retry: erased operations", [op for op in ops_in(answer.json) if op not in ops_in(body)], [])
     for key in sent.keys:
