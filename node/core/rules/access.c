@@ -56,24 +56,6 @@ int gs_access_admit_read(const struct gs_core *core, struct gs_command *command)
     return 0;
 }
 
-static bool has_name(struct gs_slice ops, const char *name) {
-    struct gs_reader reader;
-    bool found = false;
-    gs_reader_init(&reader, ops.bytes, ops.length);
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && !found; left--) {
-        found = gs_slice_is(gs_read_str(&reader, SIZE_MAX), name);
-    }
-    return found;
-}
-
-bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {
-    bool found = false;
-    for (uint32_t i = 0; i < access->write_count && !found; i++) {
-        found = has_name(access->writes[i].ops, gs_op_name((int)kind));
-    }
-    return found;
-}
-
 /* Stored names are compared, so every name of a renamed field has the same permissions. */
 static bool is_at_or_below(const struct subject *subject, const struct gs_path *path, const struct gs_path *above) {
     struct gs_slice names[2][GS_PATH_DEPTH_MAX];
@@ -102,7 +84,7 @@ static uint64_t find_admitting(const struct subject *subject) {
 static bool may_apply(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
     for (uint32_t i = 0; i < GS_ACCESS_PATHS_MAX && admitting >> i != 0; i++) {
         const struct gs_access_write *write = &subject->rules->access.writes[i];
-        if ((admitting >> i & 1) != 0 && has_name(write->ops, gs_op_name((int)op->kind)) &&
+        if ((admitting >> i & 1) != 0 && gs_access_has_op(write->ops, gs_op_name((int)op->kind)) &&
             is_at_or_below(subject, &op->path, &write->path)) {
             return true;
         }

@@ -43,6 +43,8 @@ int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struc
 /* Lets every player read, unless the schema has its own `read` rules. */
 void gs_access_default_to_public(struct gs_access *access);
 
+/* True if the `ops` of a write rule include this name. */
+bool gs_access_has_op(struct gs_slice ops, const char *name);
 /* True if a rule lets some players use this kind of operation. */
 bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind);
 

@@ -236,3 +236,21 @@ void gs_access_default_to_public(struct gs_access *access) {
         access->read.anybody = true;
     }
 }
+
+bool gs_access_has_op(struct gs_slice ops, const char *name) {
+    struct gs_reader reader;
+    bool found = false;
+    gs_reader_init(&reader, ops.bytes, ops.length);
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && !found; left--) {
+        found = gs_slice_is(gs_read_str(&reader, SIZE_MAX), name);
+    }
+    return found;
+}
+
+bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {
+    bool found = false;
+    for (uint32_t i = 0; i < access->write_count && !found; i++) {
+        found = gs_access_has_op(access->writes[i].ops, gs_op_name((int)kind));
+    }
+    return found;
+}
