@@ -815,7 +815,7 @@ class Writer(ListWriter):
     def apply(self, op):
         path, kind = pointer(op["path"]), op["op"]
         # > Where an integer is wanted, and for the elements of sets, a whole number is an integer however it is written
-        if kind not in ("set", "max", "min", "observe", "insert", "append"):
+        if kind not in ("set", "max", "min", "observe", "insert", "append", "update"):
             op = {name: whole(member) for name, member in op.items()}
         if kind == "unset":
             self.unset(path)
