@@ -278,6 +278,27 @@ static void test_a_write_keeps_its_turn_while_it_loads(void **state) {
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);
 }
 
+/* Checks the order during the load itself, because a younger write's request can miss that short interval. */
+static void test_a_loading_write_precedes_younger_ones(void **state) {
+    struct sim_world *world = *state;
+    struct gs_core *core = world->nodes[1].core;
+    const struct sim_home_call three = {.kind = SIM_HOME_SET, .count = 3};
+    finish(world, sim_homes_call(world, &world->nodes[1], &three, 0), SIM_HOME_WRITTEN);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    write_at(world, 0);
+    sim_run(world, 2 * GS_HOME_BACK_MS);
+    set_distance(world, 200);
+    const struct sim_home_call *older = sim_homes_call(world, &world->nodes[1], &three, 0);
+    sim_run(world, 100);
+    for (int ms = 0; ms < 1000 && core->cold.wait_count == 0; ms++) {
+        sim_run(world, 1);
+    }
+    assert_int_equal(core->cold.wait_count, 1);
+    assert_true(gs_homes_comes_first(core, gs_home_name(thing, gs_slice_make("1", 1)),
+                                     &world->nodes[2].core->origins.self->origin, UINT64_MAX));
+    finish(world, older, SIM_HOME_WRITTEN);
+}
+
 /* Its load waits behind others, and is never begun: who is asked for a home reads a state at once. */
 static void test_a_write_goes_on_when_another_has_read_its_state(void **state) {
     struct sim_world *world = *state;
@@ -620,6 +641,7 @@ int main(void) {
         SCENE(test_a_large_batch_asks_for_each_home_a_few_times),
         SCENE(test_a_far_region_does_not_run_after_the_home),
         cmocka_unit_test_setup_teardown(test_a_write_keeps_its_turn_while_it_loads, open_cold, close_world),
+        cmocka_unit_test_setup_teardown(test_a_loading_write_precedes_younger_ones, open_cold, close_world),
         cmocka_unit_test_setup_teardown(test_a_write_goes_on_when_another_has_read_its_state, open_cold, close_world),
         SCENE(test_a_batch_keeps_its_turn_until_there_is_room),
         cmocka_unit_test(test_every_write_ends_in_time),

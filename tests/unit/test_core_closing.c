@@ -281,6 +281,28 @@ static void test_our_own_earlier_life_is_closed(void **state) {
     assert_int_equal(final, 1);
 }
 
+static void test_the_rights_of_a_closed_incarnation_can_be_spent(void **state) {
+    struct core_fixture *fixture = *state;
+    core_write(fixture, "b",
+               "[{'op':'create','path':'/n','type':'bounded_counter'},{'op':'increment','path':'/n','by':5}]");
+    fixture->config.close_after_ms = 3000;
+    begin_anew(fixture);
+    core_tick(fixture, 3000);
+    core_settle(fixture);
+    struct gs_head proposal = our_head(fixture);
+    for (uint32_t i = 0; i < CORE_AUTHORS; i++) {
+        struct gs_buffer vote = author_write(fixture, i, "a", "[{'op':'set','path':'/x','value':1}]", &proposal);
+        core_link(fixture, i, NULL, 0);
+        push(fixture, i, &vote);
+    }
+    for (int i = 0; i < 2; i++) { /* the closing, and then the takeover */
+        core_tick(fixture, 1000);
+        core_settle(fixture);
+    }
+    core_write(fixture, "b", "[{'op':'increment','path':'/n','by':-5}]");
+    assert_shows(fixture, "b", "{'n':0}");
+}
+
 /* We trust the first `count` authors. */
 static void trust_authors(struct core_fixture *fixture, uint32_t count) {
     struct gs_problem problem = {0};
@@ -582,6 +604,7 @@ int main(void) {
         CLOSING(test_only_an_heir_takes_over),
         CLOSING(test_an_heir_takes_over),
         CLOSING(test_our_own_earlier_life_is_closed),
+        CLOSING(test_the_rights_of_a_closed_incarnation_can_be_spent),
         CLOSING(test_verdicts_on_an_earlier_incarnation_wait_for_its_closing),
         CLOSING(test_an_earlier_life_that_is_said_to_run_is_left_open),
         CLOSING(test_who_comes_after_a_retirement_holds_nothing_up),

@@ -163,8 +163,36 @@ static void test_with_a_spare_no_key_is_lost_while_the_shell_is_late(void **stat
     assert_true(replayed);
 }
 
+/* The last attempt has an item with an unknown key, so it cannot take the shortcut for a batch that is known whole. */
+static void test_a_retry_replays_the_item_after_a_rejected_one(void **state) {
+    struct test *test = *state;
+    static const char *const ops[] = {"[{'op':'delete','path':'/list','index':0}]",
+                                      "[{'op':'increment','path':'/n','by':1}]"};
+    for (int attempt = 0; attempt < 3; attempt++) {
+        const uint32_t count = attempt < 2 ? 2 : 3;
+        int answered = 0;
+        struct gs_command *command = core_write_new(count, &answered);
+        for (uint32_t i = 0; i < count; i++) {
+            struct gs_write *write = core_write_set(command, i, "a", ops[i == 0 ? 0 : 1]);
+            write->idempotency = key_of(1);
+            write->idempotency.item = i;
+        }
+        core_ask(&test->core, command);
+        core_settle(&test->core);
+        assert_int_equal(answered, 1);
+        assert_int_equal(command->error, 0);
+        assert_int_equal(command->result.write.items[0].error, GS_ERANGE);
+        assert_int_equal(command->result.write.items[1].error, 0);
+        assert_int_equal(command->result.write.items[1].replayed, attempt > 0);
+        gs_command_free(command);
+    }
+    assert_shows(&test->core, "a", "{'n':2}");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_retry_replays_the_item_after_a_rejected_one, open_fixture,
+                                        close_fixture),
         cmocka_unit_test_setup_teardown(test_requests_stay_until_they_are_kept, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_only_what_the_log_has_counts, open_fixture, close_fixture),
         cmocka_unit_test_setup_teardown(test_with_a_spare_no_key_is_lost_while_the_shell_is_late, open_fixture,

@@ -1,4 +1,5 @@
 /* Back to an earlier state by new operations. */
+#include "crdt/types/type.h"
 #include "tests/unit/failing_memory.h"
 #include "tests/unit/replica_fixture.h"
 
@@ -209,6 +210,30 @@ static void large_sets_and_boards_come_back(void **state) {
                             5, 60000, "[{'op':'remove','path':'/s','value':7}]");
 }
 
+/* The inverse of a leaderboard does not use the type's diff, so this test calls it directly. */
+static void the_diff_of_a_board_exceeds_the_limit_of_one_value(void **state) {
+    (void)state;
+    enum { NODES_PER_MEMBER = 5, MEMBERS = GS_VALUE_NODES_MAX / NODES_PER_MEMBER + 1 };
+    struct gs_arena arena = {0};
+    struct gs_buffer board = {0};
+    gs_write_array(&board, MEMBERS);
+    for (int i = 0; i < MEMBERS; i++) {
+        char json[48];
+        (void)snprintf(json, sizeof json, "{'member':'%d','score':5}", i);
+        const struct gs_slice entry = value_of(&arena, json);
+        gs_buffer_append(&board, entry.bytes, entry.length);
+    }
+    const struct gs_slice name = gs_slice_make("b", 1);
+    const struct gs_path path = {.depth = 1, .names = &name};
+    const union gs_store empty = {.map = &(struct gs_dot_map){0}};
+    struct gs_op_list list = {.arena = &arena};
+    assert_int_equal(
+        gs_type_find(GS_TYPE_LEADERBOARD)->diff(&empty, &path, gs_slice_make(board.bytes, board.length), &list), 0);
+    assert_int_equal(list.count, MEMBERS);
+    gs_buffer_close(&board);
+    gs_arena_close(&arena);
+}
+
 /* Values that stand side by side may be more than one write can bring: better refused than an event that nobody reads.
  */
 static void what_no_peer_could_read_is_not_written(void **state) {
@@ -293,6 +318,7 @@ int main(void) {
         cmocka_unit_test(bounded_counters_come_back_where_all_is_gone),
         cmocka_unit_test(large_lists_come_back),
         cmocka_unit_test(large_sets_and_boards_come_back),
+        cmocka_unit_test(the_diff_of_a_board_exceeds_the_limit_of_one_value),
         cmocka_unit_test(what_no_peer_could_read_is_not_written),
         cmocka_unit_test(what_is_gone_is_not_taken_back),
         cmocka_unit_test(every_failing_allocation_is_reported),

@@ -104,6 +104,19 @@ static void a_set_keeps_concurrent_edits(void **state) {
     gs_arena_close(&arena);
 }
 
+/* The fallback for long scripts pairs the occurrences of a value in order, and would move each 0 here. */
+static void a_set_with_repeated_values_uses_the_shortest_script(void **state) {
+    (void)state;
+    struct gs_arena arena = {0};
+    struct replica a = replica_new(1);
+    replica_write(&a, 1, "[{'op':'insert','path':'/l','index':0,'values':[0,1,0,2,0,3,0,4]}]", &arena);
+    struct gs_delta delta = replica_write(&a, 1, "[{'op':'set','path':'/l','value':[1,0,2,0,3,0,4,5]}]", &arena);
+    assert_int_equal(delta.count, 2); /* one deletion and one insertion */
+    assert_json(a.state, "{'l':[1,0,2,0,3,0,4,5]}");
+    gs_aggregate_free(a.state);
+    gs_arena_close(&arena);
+}
+
 /* Whatever the documents are, a set ends in the one that was asked for; far apart ones too. */
 static void a_set_reaches_its_value(void **state) {
     (void)state;
@@ -270,6 +283,7 @@ int main(void) {
         cmocka_unit_test(ops_do_what_they_say),
         cmocka_unit_test(misfits_are_refused),
         cmocka_unit_test(a_set_keeps_concurrent_edits),
+        cmocka_unit_test(a_set_with_repeated_values_uses_the_shortest_script),
         cmocka_unit_test(a_set_reaches_its_value),
         cmocka_unit_test(concurrent_runs_do_not_interleave),
         cmocka_unit_test(anchors_that_are_not_there),

@@ -115,6 +115,17 @@ class Schemas(Base):
         succeed(self.node.call("DELETE", "/schema/" + self.type))
         self.assert_forbidden(self.get(ADA, name))
 
+    def test_rules_revoke_the_readers_of_a_cached_state(self):
+        """A view lists its readers only if the type had read rules when the view was cached."""
+        name = self.type + "/one"
+        put_schema(self.node, self.type, {"access": {"read": ["/owner"]}})
+        patch(self.node, name, op("set", "/owner", value=ADA), op("set", "/heir", value=BOB))
+        self.assertEqual([self.get(sub, name).status for sub in (ADA, ADA, BOB)], [200, 200, 403])
+        put_schema(self.node, self.type, {"access": {"read": ["/heir"]}})
+        self.assertEqual([self.get(sub, name).status for sub in (ADA, BOB, BOB)], [403, 200, 200])
+        succeed(self.node.call("DELETE", "/schema/" + self.type))
+        self.assert_forbidden(self.get(BOB, name))
+
     def test_renamed_fields(self):
         name = self.type + "/one"
         patch(self.node, name, op("set", "/owner", value=ADA), op("set", "/prefs/a", value=1))

@@ -99,10 +99,10 @@ static void open_loader(struct test *test, uv_loop_t *loop) {
 static void close_loader(struct test *test, const struct client *client) {
     struct gs_loader_stats stats;
     gs_loader_get_stats(test->loader, &stats);
-    assert_int_equal(stats.waiting, 0);
     gs_loader_detach(test->loader);
     gs_loader_close(test->loader, on_closed, test);
     TURN_UNTIL(client, test->closed);
+    assert_int_equal(stats.waiting, 0); /* last, because the teardown never ends while the loader is open */
 }
 
 static void load(struct test *test, const char *id, uint8_t hash) {
@@ -180,8 +180,9 @@ static void test_a_silent_store(void **state) {
     uint32_t answers = test.answers;
     uv_sleep(50);
     uv_run(world->loop, UV_RUN_NOWAIT);
-    assert_int_equal(test.answers, answers); /* the late ones are nobody's */
+    uint32_t later_answers = test.answers;
     close_loader(&test, &client);
+    assert_int_equal(later_answers, answers); /* the late ones are nobody's */
     assert_int_equal(first_error, GS_ESTORE);
     assert_in_range(first_ms, SILENT_MS, TURN_MS);
     assert_int_equal(second_error, GS_ESTORE);
