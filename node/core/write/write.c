@@ -109,6 +109,7 @@ static int leave_unchanged(struct gs_core *core, struct gs_command *command, con
             }
             continue;
         }
+        result->changes[i].remains = !cell->expired && gs_aggregate_exists(cell->aggregate);
         if (cell->last_group > *group) {
             *group = cell->last_group;
         }

@@ -75,6 +75,7 @@ struct gs_write {
 struct gs_change_result {
     uint64_t version;
     bool created;                  /* the aggregate did not exist before */
+    bool remains;                  /* the write changed nothing, and the durable aggregate exists */
     bool is_purged;                /* a replayed write's aggregate no longer exists here, so it has no vector clock */
     bool may_read;                 /* the command's player may read the state after it; not set for a volatile one */
     struct gs_named_vector vector; /* the aggregate's vector clock; empty for a volatile one */

@@ -256,7 +256,9 @@ static int answer_write(struct gs_request *request, struct gs_response *response
     }
     if (change->kind == GS_WRITE_DELETE) {
         response->status = 204;
-        return result->unchanged ? gs_fault_set(fault, GS_ENOTFOUND) : 0;
+        /* With an old Base-Version, everything that the client had read may be gone already. */
+        const bool is_outdated = making->base.present && result->changes[0].remains;
+        return result->unchanged && !is_outdated ? gs_fault_set(fault, GS_ENOTFOUND) : 0;
     }
     if (result->changes[0].view == NULL) { /* a replay has no view, so the response shows the current state */
         gs_step_catch(request, answer_unreadable);
