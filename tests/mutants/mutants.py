@@ -184,7 +184,7 @@ def verdict_of(status, output):
 def reason(output):
     """The line of a failed check that says most."""
     lines = [line.strip() for line in output.splitlines() if line.strip()]
-    for pattern in (r"^FAILED seed", r"^FAILED", r"\[  ERROR   \]", r"error|assert|signal|Fail"):
+    for pattern in (r"^FAILED seed", r"^AssertionError", r"^FAILED", r"\[  ERROR   \]", r"error|assert|signal|Fail"):
         for at, line in enumerate(lines):
             if re.search(pattern, line):
                 more = lines[at + 1] if line.endswith("]") and at + 1 < len(lines) else ""

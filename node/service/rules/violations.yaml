@@ -8,7 +8,8 @@
     description: |
       Returns events that were valid in their own region but violate a rule in combination with concurrent events,
       oldest first. If two events are valid separately and invalid together, the later one is reported. Events are
-      ordered by timestamp and then by region, so every region reports the same event.
+      ordered by timestamp and then by region, so every region reports the same event. The list orders the events of one
+      millisecond by the text of their ids.
 
       An event is evaluated only when no earlier event can still arrive. An unavailable region therefore delays the
       detection of violations, but this delay does not block reads or writes.

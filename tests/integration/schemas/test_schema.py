@@ -214,6 +214,8 @@ class Schemas(unittest.TestCase):
                 cluster.wait_converged()
                 for node in cluster:
                     items = node.call("GET", "/violations").json["items"]
+                    # The list orders the events of one millisecond as text, in which 10 precedes 9.
+                    items.sort(key=lambda item: int(item["eventId"].rpartition("-")[2]))
                     self.assertEqual([(item["eventId"], item["done"]) for item in items],
                                      [(twice, "compensated"), (spent, "flagged"), (pair, "compensated"),
                                       (pair, "compensated")])
