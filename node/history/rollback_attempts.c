@@ -149,12 +149,30 @@ bool gs_places_overlap(const struct gs_places *places, const struct gs_change *c
     return false;
 }
 
+bool gs_places_overlap_delta(const struct gs_places *places, const struct gs_delta *delta) {
+    bool any = false;
+    for (uint32_t i = 0; i < delta->count + delta->attempt_count && !any; i++) {
+        any = gs_places_overlap(places, i < delta->count ? &delta->changes[i] : &delta->attempts[i - delta->count]);
+    }
+    return any;
+}
+
 static bool adds_entries(enum gs_op_kind kind) {
     return kind == GS_OP_APPEND || kind == GS_OP_RESTORE;
 }
 
 static bool may_resize_log(enum gs_op_kind kind) {
     return adds_entries(kind) || kind == GS_OP_DELETE_ENTRIES || kind == GS_OP_DELETE_IDS || kind == GS_OP_UNSET;
+}
+
+/* An increment without a name is a rollback's reversal of other increments. */
+static bool removes_amounts(const struct gs_change *change) {
+    return change->kind == GS_OP_UNSET || (change->kind == GS_OP_INCREMENT_ONCE && change->member.length == 0);
+}
+
+static bool writes_value(const struct gs_change *change) {
+    return gs_op_keeps_best((int)change->kind) || names_element(change->kind) || change->kind == GS_OP_SCORE_TO ||
+           gs_type_has(gs_change_type(change), GS_TRAIT_BOOLEAN | GS_TRAIT_ANY_VALUE | GS_TRAIT_MULTI_VALUE);
 }
 
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {
@@ -166,6 +184,15 @@ int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, c
         }
         if (error == 0 && i < delta->count && may_resize_log(change->kind)) {
             error = gs_places_add(&attempts->logs, replay->arena, change);
+        }
+        if (error == 0 && i < delta->count) {
+            error = gs_places_add(&attempts->written, replay->arena, change);
+        }
+        if (error == 0 && i < delta->count && removes_amounts(change)) {
+            error = gs_places_add(&attempts->unset, replay->arena, change);
+        }
+        if (error == 0 && writes_value(change)) {
+            error = gs_places_add(&attempts->values, replay->arena, change);
         }
         if (error == 0 && gs_op_keeps_best((int)change->kind)) {
             error = gs_places_add(&attempts->best, replay->arena, change);
@@ -302,11 +329,50 @@ static int apply_trimming(const struct gs_attempts *attempts, struct gs_replay *
     return error;
 }
 
+static int supersede(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_change *change,
+                     const struct gs_seen *seen) {
+    return gs_places_overlap(&attempts->written, change)
+               ? gs_replay_supersede(replay, change, seen, gs_places_overlap(&attempts->unset, change))
+               : 0;
+}
+
+/* Even for an assumed writer, a removal includes the restored best values, which stay beside later, better ones. */
+static int supersede_for_changes(const struct gs_attempts *attempts, struct gs_replay *replay,
+                                 const struct gs_delta *delta, const struct gs_seen *seen) {
+    int result = 0;
+    for (uint32_t i = 0; result >= 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (!seen->is_assumed || change->kind == GS_OP_REMOVE_MEMBER ||
+            (change->kind == GS_OP_UNSET && gs_places_overlap(&attempts->best, change))) {
+            result = supersede(attempts, replay, change, seen);
+        }
+    }
+    return result < 0 ? result : 0;
+}
+
+/* Bounded counters have no dots, so they are removed only if the state with all events has nothing there. */
+static int retry_removal(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_change *attempt,
+                         const struct gs_seen *seen, bool *revived) {
+    int result = supersede(attempts, replay, attempt, seen);
+    *revived = *revived || result > 0;
+    if (result >= 0 && attempt->kind == GS_OP_UNSET && gs_places_overlap(&attempts->blocked, attempt)) {
+        result = was_blocked(attempts, replay, attempt);
+        result = result > 0 ? gs_replay_drop_counters(replay, &attempt->path) : result;
+    }
+    return result == GS_ENOMEM ? result : 0;
+}
+
 static int apply_with_offers(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
-                             bool *revived) {
+                             const struct gs_seen *seen, bool *revived) {
     struct gs_buffer offers = {0};
     struct gs_reader reader;
     int error = list_offers(attempts, replay, delta, &offers, revived);
+    error = error != 0 ? error : supersede_for_changes(attempts, replay, delta, seen);
+    for (uint32_t i = 0; error == 0 && i < delta->attempt_count; i++) {
+        if (gs_op_only_removes(delta->attempts[i].kind)) {
+            error = retry_removal(attempts, replay, &delta->attempts[i], seen, revived);
+        }
+    }
     error = error != 0 ? error : apply_trimming(attempts, replay, delta);
     gs_reader_init(&reader, offers.bytes, offers.length);
     while (error == 0 && reader.at != reader.end) {
@@ -320,23 +386,18 @@ static int apply_with_offers(const struct gs_attempts *attempts, struct gs_repla
 }
 
 int gs_attempts_apply(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
-                      bool *ret_revived) {
+                      const struct gs_seen *seen, bool *ret_revived) {
     *ret_revived = false;
-    if (attempts->actual == NULL) {
-        return apply_trimming(attempts, replay, delta);
+    int error = seen != NULL ? apply_with_offers(attempts, replay, delta, seen, ret_revived)
+                             : gs_aggregate_apply(replay->state, delta);
+    if (error != 0 || attempts->actual == NULL) {
+        return error;
     }
-    int error = apply_with_offers(attempts, replay, delta, ret_revived);
-    error = error != 0 ? error : gs_aggregate_apply(attempts->actual, delta);
-    /* A restored best value stays beside later, better ones, and a removal names only those. */
-    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
-        const struct gs_change *change = &delta->changes[i];
-        if (change->kind == GS_OP_REMOVE_MEMBER ||
-            (change->kind == GS_OP_UNSET && gs_places_overlap(&attempts->best, change))) {
-            error = retry(attempts, replay, change, delta->clock, &(bool){false});
+    error = gs_aggregate_apply(attempts->actual, delta);
+    for (uint32_t i = 0; error == 0 && seen != NULL && i < delta->attempt_count; i++) {
+        if (!gs_op_only_removes(delta->attempts[i].kind)) {
+            error = retry_attempt(attempts, replay, delta, delta->attempts[i], ret_revived);
         }
-    }
-    for (uint32_t i = 0; error == 0 && i < delta->attempt_count; i++) {
-        error = retry_attempt(attempts, replay, delta, delta->attempts[i], ret_revived);
     }
     return error;
 }

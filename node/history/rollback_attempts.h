@@ -6,7 +6,7 @@
 #ifndef GS_NODE_HISTORY_ROLLBACK_ATTEMPTS_H
 #define GS_NODE_HISTORY_ROLLBACK_ATTEMPTS_H
 
-#include "node/history/rollback_bounded.h"
+#include "node/history/rollback_supersede.h"
 
 /* The fields, set elements and leaderboard members that some changes wrote. Zero-initialize. */
 struct gs_places {
@@ -26,17 +26,22 @@ struct gs_op gs_change_removal(const struct gs_change *change);
 /* Zero-initialize; gs_attempts_close. */
 struct gs_attempts {
     struct gs_aggregate *actual; /* with the canceled events; owned; NULL until there are `blocked` places */
+    struct gs_places written;    /* where canceled events changed anything */
+    struct gs_places unset;      /* where they can have removed amounts, which have no dots */
     struct gs_places blocked;    /* where canceled changes can have made later operations ineffective */
     struct gs_places best;       /* where canceled events wrote or attempted a `max` or `min` */
+    struct gs_places values;     /* those, and where they wrote a register, a flag, a set or an absolute score */
     struct gs_places logs;       /* where canceled changes can have added or removed log entries */
 };
 
 /* For a canceled event, before anything of it is applied to the replay. */
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta);
-/* Applies an event that stays, with its attempts. `*ret_revived` is true if an operation has an effect only without the
- * canceled events. */
+/* True if the event changes or attempts anything at one of the places. */
+bool gs_places_overlap_delta(const struct gs_places *places, const struct gs_delta *delta);
+/* Applies an event that stays, with its attempts. `seen` is NULL if no canceled event can have affected it.
+ * `*ret_revived` is true if an operation has an effect only without the canceled events. */
 int gs_attempts_apply(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
-                      bool *ret_revived);
+                      const struct gs_seen *seen, bool *ret_revived);
 void gs_attempts_close(struct gs_attempts *attempts);
 
 #endif

@@ -17,6 +17,12 @@ struct gs_stamp gs_replay_stamp(struct gs_replay *replay, gs_hlc clock) {
     return stamp;
 }
 
+uint64_t gs_replay_stamp_number(const gs_origin *origin) {
+    uint64_t halves[2];
+    memcpy(halves, origin->bytes, sizeof halves);
+    return halves[1] == 0 ? halves[0] : 0;
+}
+
 int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t by) {
     const struct gs_stamp stamp = gs_replay_stamp(replay, 1);
     const struct gs_change change = {.kind = GS_OP_INCREMENT_BC, .path = *path, .bound = INT64_MAX, .by = by};
@@ -88,6 +94,17 @@ static int drop(struct gs_replay *replay, const struct gs_path *path) {
     return error;
 }
 
+int gs_replay_drop_counters(struct gs_replay *replay, const struct gs_path *path) {
+    struct balances all = {0};
+    int error = gs_replay_drain(replay, path);
+    error = error != 0 ? error : gs_aggregate_visit_rights_below(replay->state, path, add_balance, &all);
+    for (uint32_t i = 0; i < all.count && error == 0; i++) {
+        error = drop(replay, &all.list[i].path);
+    }
+    gs_arena_close(&all.arena);
+    return error;
+}
+
 /* Adds to a counter without reviving it if it was dropped. */
 static int refund(struct gs_replay *replay, const struct gs_path *path, int64_t by) {
     struct balance before;
@@ -113,6 +130,20 @@ static bool is_within(const struct gs_path *path, const struct gs_path *outer) {
         within = gs_slice_compare(path->names[i], outer->names[i]) == 0;
     }
     return within;
+}
+
+int gs_replay_prepare_drop(struct gs_replay *replay, const struct gs_delta *delta, uint32_t index) {
+    const struct gs_path *path = &delta->changes[index].path;
+    int error = gs_replay_drop_counters(replay, path);
+    for (uint32_t i = 0; i < index && error == 0; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        const bool is_amount =
+            change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
+        if (is_amount && change->by > INT64_MIN && is_within(&change->path, path)) {
+            error = refund(replay, &change->path, -change->by);
+        }
+    }
+    return error;
 }
 
 /* True if the change gives up a share of a counter that a later change of the delta unsets. */

@@ -14,6 +14,7 @@ struct gs_replay {
     struct gs_aggregate *state; /* without the cancelled events */
     struct gs_arena *arena;
     uint64_t stamps;                  /* origins that have been used for corrections */
+    uint64_t removals;                /* deltas that gs_replay_supersede has applied */
     struct gs_replayed_unset *unsets; /* from the first cancelled one on, oldest first; in the arena */
     uint32_t unset_count;
     uint32_t unset_capacity;
@@ -21,11 +22,17 @@ struct gs_replay {
 
 /* A stamp of an origin that is used only once, so that its first event is always next. */
 struct gs_stamp gs_replay_stamp(struct gs_replay *replay, gs_hlc clock);
+/* The number of the stamp with this origin, from 1; 0 for the origin of a region. */
+uint64_t gs_replay_stamp_number(const gs_origin *origin);
 
 /* Adds to the bounded counter at `path`, which becomes visible. */
 int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t by);
 /* Spends all rights at and below `path`, so that it can be unset. */
 int gs_replay_drain(struct gs_replay *replay, const struct gs_path *path);
+/* Drains and unsets the bounded counters at and below `path`. */
+int gs_replay_drop_counters(struct gs_replay *replay, const struct gs_path *path);
+/* The same before `delta` is applied, for its unset at `index`: the counters are at their bounds when that runs. */
+int gs_replay_prepare_drop(struct gs_replay *replay, const struct gs_delta *delta, uint32_t index);
 
 /* For a cancelled event, after it was applied and before it is taken back: spends the other regions' shares of the
  * counters that it drops, so that its whole effect is taken back, and records its unsets. */

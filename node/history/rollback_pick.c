@@ -1,19 +1,23 @@
 /* Single events taken out of the middle: the state as it would be without them, and with all others.
  *
- * The aggregate's events are applied again from before the first that goes. Behind each that goes its effect is taken
- * back, by operations of an origin that nobody has, which later events merge with as with any region's. A later event
- * that builds on what goes (it overwrote that, or took it away) is done once more as it was asked for: what it wanted
- * is there, whatever it found.
+ * The aggregate's events are applied again, starting before the first canceled one. A canceled change is omitted, so
+ * the values that it replaced keep their dots. If later changes build on it, as they do on amounts and list positions,
+ * it is applied and then reversed by an origin that no region has. A later write also replaces the values that its
+ * writer would have seen without the canceled events (rollback_supersede.h).
  *
  * An earlier rollback that is still in effect may have cancelled one of the events already. If it cancelled other
  * events too, the event is not cancelled again. Otherwise it is, except for its changes to lists, and the earlier
  * rollback's amounts of bounded counters are given back: a repetition can then still release `once` names. */
 #include "node/history/rollback_attempts.h"
+#include "node/history/rollback_canceled.h"
+#include "node/history/rollback_causality.h"
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
 
+#include <globalstate/leaderboard.h>
 #include <globalstate/rights.h>
 #include <globalstate/traits.h>
+#include <globalstate/whole.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +38,8 @@ struct picking {
     struct event_set undone_with_others; /* by all other earlier rollbacks */
     struct gs_replay replay;
     struct gs_attempts attempts;
+    struct gs_causality causality;
+    struct gs_vector deferred; /* of each origin, the first event that is canceled or follows a canceled one */
 };
 
 static bool is_picked(const struct gs_rollback_goal *goal, const gs_origin *origin, uint64_t seq) {
@@ -171,42 +177,24 @@ static int carry_out(struct gs_planning *planning, struct picking *picking, cons
     return error;
 }
 
-/* A copy of what an unset removes, without the entries of logs. NULL when out of memory. */
-static const struct gs_cleared *spare_logs(const struct gs_cleared *cleared, uint32_t count, struct gs_arena *arena) {
-    struct gs_cleared *copy = gs_arena_copy(arena, cleared, count * sizeof *copy);
-    for (uint32_t i = 0; copy != NULL && i < count; i++) {
-        if (copy[i].type == GS_TYPE_LOG) {
-            copy[i].dot_count = 0;
-        } else if (copy[i].type == GS_TYPE_MAP && copy[i].child_count > 0) {
-            copy[i].children = spare_logs(copy[i].children, copy[i].child_count, arena);
-            copy = copy[i].children != NULL ? copy : NULL;
-        }
+/* Removed increments return as an increment: `to` would replace the member's concurrent scores. */
+static int restore_increments(struct gs_planning *planning, struct picking *picking, const struct gs_op *to) {
+    uint32_t rank = 0;
+    int64_t score = 0;
+    int64_t by = 0;
+    (void)gs_leaderboard_rank(picking->replay.state, &to->path, to->member, &rank, &score);
+    if (!gs_whole_read(to->value, &by) || __builtin_sub_overflow(by, score, &by) || by == 0) {
+        return carry_out(planning, picking, to, 1);
     }
-    return copy;
-}
-
-static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index);
-
-/* Applies an event without its deletions of log entries. Concurrent updates and deletions then still find those
- * entries, which they would not after a restoration. */
-static int apply_sparing_entries(struct gs_aggregate *state, const struct gs_delta *delta, struct gs_arena *arena) {
-    struct gs_change *changes = gs_arena_alloc(arena, ((size_t)delta->count + 1) * sizeof *changes);
-    struct gs_delta sparing = *delta;
-    sparing.changes = changes;
-    sparing.count = 0;
-    for (uint32_t i = 0; changes != NULL && i < delta->count; i++) {
-        struct gs_change change = delta->changes[i];
-        if (change.kind == GS_OP_UNSET && change.cleared_count > 0 && !precedes_rewrite(delta, i)) {
-            change.cleared = spare_logs(change.cleared, change.cleared_count, arena);
-            if (change.cleared == NULL) {
-                return GS_ENOMEM;
-            }
-        }
-        if (change.kind != GS_OP_DELETE_ENTRIES && change.kind != GS_OP_DELETE_IDS) {
-            changes[sparing.count++] = change;
-        }
-    }
-    return changes != NULL ? gs_aggregate_apply(state, &sparing) : GS_ENOMEM;
+    struct gs_buffer value = {0};
+    gs_write_int(&value, by);
+    const struct gs_op increment = {.kind = GS_OP_SCORE_BY,
+                                    .path = to->path,
+                                    .member = to->member,
+                                    .value = gs_slice_make(value.bytes, value.length)};
+    int error = value.failed != 0 ? value.failed : carry_out(planning, picking, &increment, 1);
+    gs_buffer_close(&value);
+    return error;
 }
 
 /* Applies an event and takes its effect back. The stamp is older than any: whatever was written since wins. */
@@ -218,14 +206,18 @@ static int take_back(struct gs_planning *planning, struct picking *picking, cons
     bool lists_are_undone = contains(&picking->undone_alone, &delta->origin, delta->seq);
     int error = past == NULL       ? GS_ENOMEM
                 : lists_are_undone ? gs_aggregate_apply(picking->replay.state, delta)
-                                   : apply_sparing_entries(picking->replay.state, delta, &arena);
+                                   : gs_replay_apply_canceled(&picking->replay, delta, &arena);
     error = error != 0 ? error : gs_replay_cancel_unsets(&picking->replay, delta);
     if (error == 0) {
         error = gs_planning_invert(planning, picking->replay.state, past, &arena, &ops, &count);
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE || ops[i].kind == GS_OP_RESTORE;
-        error = changes_list && lists_are_undone ? 0 : carry_out(planning, picking, &ops[i], 1);
+        if (ops[i].kind == GS_OP_SCORE_TO && ops[i].reached == 0 && !lists_are_undone) {
+            error = restore_increments(planning, picking, &ops[i]);
+        } else if (!changes_list || !lists_are_undone) {
+            error = carry_out(planning, picking, &ops[i], 1);
+        }
     }
     gs_aggregate_free(past);
     gs_arena_close(&arena);
@@ -258,16 +250,6 @@ static bool spends_picked(const struct gs_aggregate *state, const struct gs_chan
            gs_aggregate_visit_rights_below(state, &change->path, is_below_bound, NULL) != 0;
 }
 
-static int repeat(struct gs_planning *planning, struct picking *picking, const struct gs_change *change, gs_hlc clock) {
-    const struct gs_op again = {.kind = change->kind,
-                                .path = change->path,
-                                .value = change->value,
-                                .member = change->member,
-                                .type = change->type,
-                                .again = change};
-    return carry_out(planning, picking, &again, clock);
-}
-
 static bool is_at_or_below(const struct gs_path *path, const struct gs_path *above) {
     bool is_below = path->depth >= above->depth;
     for (uint32_t i = 0; is_below && i < above->depth; i++) {
@@ -276,31 +258,9 @@ static bool is_at_or_below(const struct gs_path *path, const struct gs_path *abo
     return is_below;
 }
 
-/* True of the removal of a member to which the event then gives a score again. */
-static bool precedes_score(const struct gs_delta *delta, uint32_t index) {
-    const struct gs_op removal = gs_change_removal(&delta->changes[index]);
-    for (uint32_t i = index + 1; i < delta->count && i - index < REWRITE_DISTANCE_MAX; i++) {
-        if (gs_op_names_member((int)delta->changes[i].kind) && gs_op_overlaps(&removal, &delta->changes[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* True of an unset whose event then writes the field again. It is repeated before the event is applied, or it would
- * remove those writes. Not so if the event first spends rights there, which the unset would drain a second time. */
+/* True for an unset whose event then writes the field again. */
 static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index) {
     const struct gs_change *unset = &delta->changes[index];
-    if (unset->kind == GS_OP_REMOVE_MEMBER) {
-        return precedes_score(delta, index);
-    }
-    if (unset->kind != GS_OP_UNSET || index + 1 == delta->count) {
-        return false;
-    }
-    const struct gs_change *previous = index > 0 ? unset - 1 : NULL;
-    if (previous != NULL && previous->kind == GS_OP_INCREMENT_BC && is_at_or_below(&previous->path, &unset->path)) {
-        return false;
-    }
     uint32_t end = delta->count - index > REWRITE_DISTANCE_MAX ? index + REWRITE_DISTANCE_MAX : delta->count;
     for (uint32_t i = index + 1; i < end; i++) {
         if (delta->changes[i].kind != GS_OP_UNSET && is_at_or_below(&delta->changes[i].path, &unset->path)) {
@@ -310,32 +270,48 @@ static bool precedes_rewrite(const struct gs_delta *delta, uint32_t index) {
     return false;
 }
 
-/* An event that stays. */
-static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool *ret_builds) {
+/* An unset also removes the amounts by which canceled events changed the bounded counters at its path. */
+static int drop_counters(struct picking *picking, const struct gs_delta *delta, bool before_event) {
     int error = 0;
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
-        if (builds_on(picking->goal, delta, i) && precedes_rewrite(delta, i)) {
-            error = repeat(planning, picking, &delta->changes[i], delta->clock);
-        }
-    }
-    struct gs_delta staying = *delta;
-    staying.attempt_count = was_undone(picking, &delta->origin, delta->seq) ? 0 : delta->attempt_count;
-    error = error != 0 ? error : gs_attempts_apply(&picking->attempts, &picking->replay, &staying, ret_builds);
-    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
-        *ret_builds = *ret_builds || spends_picked(picking->replay.state, change);
-        if (!builds_on(picking->goal, delta, i)) {
-            continue;
-        }
-        *ret_builds = true;
-        /* Elements of lists have places of their own, which hold; and what counts once has counted. */
-        if (change->kind != GS_OP_INSERT && change->kind != GS_OP_DELETE && change->kind != GS_OP_INCREMENT_ONCE &&
-            change->kind != GS_OP_DELETE_ENTRIES && change->kind != GS_OP_DELETE_IDS && change->kind != GS_OP_UPDATE &&
-            !precedes_rewrite(delta, i)) {
-            error = repeat(planning, picking, change, delta->clock);
+        if (change->kind == GS_OP_UNSET &&
+            (builds_on(picking->goal, delta, i) || gs_places_overlap(&picking->attempts.unset, change)) &&
+            precedes_rewrite(delta, i) == before_event) {
+            error = before_event ? gs_replay_prepare_drop(&picking->replay, delta, i)
+                                 : gs_replay_drop_counters(&picking->replay, &change->path);
         }
     }
     return error;
+}
+
+/* An event that stays. An earlier rollback and its events neutralize each other, so they remove no restored values
+ * unless they build on a canceled event. */
+static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool is_rollback,
+                bool *ret_builds) {
+    static const struct gs_seen nothing = {.events = NULL};
+    const bool is_undone = was_undone(picking, &delta->origin, delta->seq);
+    const struct gs_seen *seen = NULL;
+    struct gs_delta staying = *delta;
+    bool builds = false;
+    staying.attempt_count = is_undone ? 0 : delta->attempt_count;
+    for (uint32_t i = 0; i < delta->count && !builds; i++) {
+        builds = builds_on(picking->goal, delta, i);
+    }
+    int error = gs_places_overlap_delta(&picking->attempts.written, &staying)
+                    ? gs_causality_find(&picking->causality, planning->past->reader, &planning->record, delta, &seen)
+                    : 0;
+    const bool removes = seen != NULL && (builds || !(is_undone || is_rollback));
+    seen = seen != NULL && !removes ? &nothing : seen;
+    error = error != 0 || !removes ? error : drop_counters(picking, delta, true);
+    error = error != 0 ? error : gs_attempts_apply(&picking->attempts, &picking->replay, &staying, seen, ret_builds);
+    for (uint32_t i = 0; i < delta->count && error == 0 && !*ret_builds; i++) {
+        *ret_builds = builds || spends_picked(picking->replay.state, &delta->changes[i]);
+    }
+    error = error != 0 || !removes ? error : drop_counters(picking, delta, false);
+    return error != 0 || seen == NULL
+               ? error
+               : gs_causality_add(&picking->causality, &planning->record, delta, &picking->replay, false);
 }
 
 static int replay(struct gs_planning *planning, uint64_t version, const struct gs_event *event, void *context) {
@@ -346,6 +322,8 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
         int error = gs_attempts_cancel(&picking->attempts, &picking->replay, delta);
         error = error != 0 ? error : gs_planning_note_seasons(planning, delta);
         error = error != 0 ? error : take_back(planning, picking, delta);
+        error = error != 0 ? error
+                           : gs_causality_add(&picking->causality, &planning->record, delta, &picking->replay, true);
         return error != 0 ? error : gs_planning_name(planning, version, event, &plan->cancelled[plan->count++]);
     }
     bool builds = false;
@@ -355,7 +333,8 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
     plan->repeats = plan->repeats || picked > 0;
     /* A region that gives up its share asks for nothing, so that is not done once more. */
     bool is_spent = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
-    int error = is_spent ? gs_aggregate_apply(picking->replay.state, delta) : keep(planning, picking, delta, &builds);
+    int error = is_spent ? gs_aggregate_apply(picking->replay.state, delta)
+                         : keep(planning, picking, delta, picked + others > 0, &builds);
     error = error != 0 ? error : gs_replay_correct_drops(&picking->replay, delta, is_spent);
     /* An earlier rollback of nothing but what goes has taken that back already. To do it twice comes to the same, but
      * for amounts of bounded counters: those are given back. */
@@ -365,16 +344,61 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
                : gs_planning_name(planning, version, event, &plan->dependents[plan->dependent_count++]);
 }
 
+static int is_deferred(void *context, const gs_origin *origin, gs_point at) {
+    const uint64_t first = gs_vector_seq(context, origin);
+    return first != 0 && at.seq >= first;
+}
+
+static int replay_concurrent(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
+                             void *context) {
+    struct picking *picking = context;
+    const struct gs_delta *delta = gs_planning_delta(planning, event);
+    const struct gs_seen *seen = NULL;
+    if (gs_vector_seq(&picking->deferred, &delta->origin) != 0) {
+        return 0;
+    }
+    const bool is_canceled = is_picked(picking->goal, &delta->origin, delta->seq);
+    int error = is_canceled
+                    ? gs_causality_add(&picking->causality, &planning->record, delta, &picking->replay, true)
+                    : gs_causality_find(&picking->causality, planning->past->reader, &planning->record, delta, &seen);
+    if (error != 0) {
+        return error;
+    }
+    if (is_canceled || seen != NULL || gs_delta_visit_claims(delta, is_deferred, &picking->deferred) != 0) {
+        return gs_vector_set(&picking->deferred, &(struct gs_head){.origin = delta->origin, .seq = delta->seq});
+    }
+    return replay(planning, version, event, picking);
+}
+
+static int replay_deferred(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
+                           void *context) {
+    struct picking *picking = context;
+    return is_deferred(&picking->deferred, &planning->record.head.origin, (gs_point){.seq = event->seq})
+               ? replay(planning, version, event, picking)
+               : 0;
+}
+
+/* Concurrent events come first, so that a reversal cannot restore an amount that one of them removes. */
+static int replay_all(struct gs_planning *planning, struct picking *picking, uint64_t first) {
+    int error = gs_planning_walk(planning, first, planning->plan->current, replay_concurrent, picking);
+    gs_causality_close(&picking->causality);
+    error = error != 0 ? error : gs_planning_walk(planning, first, planning->plan->current, replay_deferred, picking);
+    gs_causality_close(&picking->causality);
+    gs_vector_close(&picking->deferred);
+    return error;
+}
+
 static int build_target(struct gs_planning *planning, const struct gs_rollback_goal *goal, bool may_widen);
 
-/* Applies the part of `op` that concerns the best values of the canceled events. */
-static int apply_to_best(struct gs_planning *planning, struct picking *picking, const struct gs_op *op) {
+/* Applies the part of `op` that concerns the values that the canceled events wrote. */
+static int apply_to_values(struct gs_planning *planning, struct picking *picking, const struct gs_op *op) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < picking->attempts.best.count; i++) {
-        const struct gs_op *place = &picking->attempts.best.items[i];
-        const struct gs_change best = {.kind = place->kind, .path = place->path, .member = place->member};
-        const struct gs_op part = op->kind == GS_OP_UNSET ? gs_change_removal(&best) : *op;
-        if (gs_op_overlaps(op, &best) && gs_op_is_idempotent((int)op->kind) &&
+    for (uint32_t i = 0; error == 0 && i < picking->attempts.values.count; i++) {
+        const struct gs_op *place = &picking->attempts.values.items[i];
+        const struct gs_change written = {
+            .kind = place->kind, .path = place->path, .member = place->member, .value = place->value};
+        const struct gs_op part = op->kind == GS_OP_UNSET ? gs_change_removal(&written) : *op;
+        if (gs_op_overlaps(op, &written) && gs_op_is_idempotent((int)op->kind) &&
             carry_out(planning, picking, &part, 1) == GS_ENOMEM) {
             error = GS_ENOMEM;
         }
@@ -386,19 +410,11 @@ static int add_once(struct event_set *set, struct gs_arena *arena, const struct 
     return contains(set, &event->origin, event->seq) ? 0 : add_to(set, arena, event);
 }
 
-static bool writes_any(const struct gs_places *places, const struct gs_delta *delta) {
-    bool any = false;
-    for (uint32_t i = 0; i < delta->count + delta->attempt_count && !any; i++) {
-        any = gs_places_overlap(places, i < delta->count ? &delta->changes[i] : &delta->attempts[i - delta->count]);
-    }
-    return any;
-}
-
 struct widening {
-    const struct gs_places *best;
+    const struct gs_places *values;
     struct event_set canceled; /* by the goal, and by the rollbacks that are in effect */
     uint32_t found;            /* of those */
-    struct event_set omitted;  /* those events and rollbacks, as far as they concern `best` */
+    struct event_set omitted;  /* those events and rollbacks, as far as they concern `values` */
 };
 
 /* Events come newest first. */
@@ -408,8 +424,8 @@ static int widen(struct gs_planning *planning, uint64_t version, const struct gs
     struct gs_rollback_event named = {.origin = planning->record.head.origin, .seq = event->seq};
     const bool is_canceled = contains(&widening->canceled, &named.origin, named.seq);
     const struct gs_slice ids = is_canceled ? (struct gs_slice){0} : gs_planning_cancels(event);
-    const bool matters =
-        (is_canceled || ids.length > 0) && writes_any(widening->best, gs_planning_delta(planning, event));
+    const bool matters = (is_canceled || ids.length > 0) &&
+                         gs_places_overlap_delta(widening->values, gs_planning_delta(planning, event));
     struct gs_reader reader;
     (void)version;
     widening->found += is_canceled;
@@ -425,7 +441,7 @@ static int widen(struct gs_planning *planning, uint64_t version, const struct gs
 }
 
 static int list_omitted(struct gs_planning *planning, const struct picking *picking, struct event_set *ret_omitted) {
-    struct widening widening = {.best = &picking->attempts.best};
+    struct widening widening = {.values = &picking->attempts.values};
     const uint64_t current = planning->plan->current;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < picking->goal->event_count; i++) {
@@ -441,10 +457,10 @@ static int list_omitted(struct gs_planning *planning, const struct picking *pick
     return error;
 }
 
-/* An earlier rollback may have restored a best value that is canceled now, canceled the next best one, or missed one
+/* An earlier rollback may have restored a value that is canceled now, canceled its predecessor, or missed one
  * that had not arrived. Such values are taken from a replay without that rollback and its events, if the history still
  * allows one. */
-static int recompute_best(struct gs_planning *planning, struct picking *picking) {
+static int recompute_values(struct gs_planning *planning, struct picking *picking) {
     struct gs_rollback_plan plan = {.current = planning->plan->current};
     struct gs_problem problem = {0};
     struct gs_planning wider = {
@@ -459,7 +475,7 @@ static int recompute_best(struct gs_planning *planning, struct picking *picking)
                                                 &plan.op_count);
     }
     for (uint32_t i = 0; error == 0 && i < plan.op_count; i++) {
-        error = apply_to_best(&wider, picking, &plan.ops[i]);
+        error = apply_to_values(&wider, picking, &plan.ops[i]);
     }
     gs_past_record_close(&wider.record);
     gs_rollback_plan_close(&plan);
@@ -481,10 +497,10 @@ static int build_target(struct gs_planning *planning, const struct gs_rollback_g
     picking.goal = &remaining;
     error = error == 0 ? gs_planning_rebuild(planning, first - 1, &plan->target) : error;
     picking.replay = (struct gs_replay){.state = plan->target, .arena = &plan->arena};
-    error = error == 0 ? gs_planning_walk(planning, first, plan->current, replay, &picking) : error;
-    if (error == 0 && may_widen && picking.attempts.best.count > 0 &&
+    error = error == 0 ? replay_all(planning, &picking, first) : error;
+    if (error == 0 && may_widen && picking.attempts.values.count > 0 &&
         picking.undone_alone.count + picking.undone_with_others.count > 0) {
-        error = recompute_best(planning, &picking);
+        error = recompute_values(planning, &picking);
     }
     gs_attempts_close(&picking.attempts);
     return error;

@@ -103,26 +103,32 @@ static int apply_where_written(struct gs_survivors *target, const struct gs_op *
     return op->kind == GS_OP_UNSET ? unset_written(target, op, delta) : gs_survivors_apply_op(target, op, delta->clock);
 }
 
-/* Where the breach wrote, `target` gets the values that the aggregate has without the whole episode. */
-static int drop_other_breaches(const struct gs_compensation *compensation, const struct gs_survivors_range *range,
-                               struct gs_survivors *target) {
-    const struct gs_episode *episode = gs_breaches_episode(compensation->breaches, range->of);
-    if (episode == NULL || episode->count < 2) {
-        return 0;
-    }
-    struct gs_breach *members[GS_EPISODE_MAX];
+/* The breaches on the aggregate of `change` that are to be compensated. */
+static struct gs_exclusion list_episode(const struct gs_compensation *compensation,
+                                        const struct gs_event_change *change,
+                                        struct gs_breach *members[GS_EPISODE_MAX]) {
+    const struct gs_episode *episode = gs_breaches_episode(compensation->breaches, change);
     struct gs_exclusion all = {.breaches = members};
-    for (uint32_t i = 0; i < episode->count; i++) {
+    for (uint32_t i = 0; episode != NULL && episode->count > 1 && i < episode->count; i++) {
         if (!episode->members[i]->was_refused) {
             members[all.count++] = episode->members[i];
         }
+    }
+    return all;
+}
+
+/* Where the breach wrote, `target` gets the values that the aggregate has without the whole episode. */
+static int drop_other_breaches(const struct gs_compensation *compensation, const struct gs_survivors_range *range,
+                               const struct gs_exclusion *all, struct gs_survivors *target) {
+    if (all->count == 0) {
+        return 0;
     }
     struct gs_survivors survivors = {0};
     struct gs_arena arena = {0};
     struct gs_problem problem = {0};
     struct gs_op *ops = NULL;
     uint32_t count = 0;
-    int error = gs_survivors_build(&survivors, compensation->past, range, &all);
+    int error = gs_survivors_build(&survivors, compensation->past, range, all);
     if (error == 0 && gs_aggregate_inverse(target->replay.state, survivors.replay.state, &arena, &ops, &count,
                                            &problem) == GS_ENOMEM) {
         error = GS_ENOMEM;
@@ -139,7 +145,10 @@ static int drop_other_breaches(const struct gs_compensation *compensation, const
 static int plan(const struct gs_compensation *compensation, const struct gs_event_change *change,
                 struct gs_arena *arena, struct gs_write_change *ret_back, struct gs_problem *problem) {
     const struct gs_survivors_range range = {.of = change, .earlier_position = compensation->earlier_position};
-    const struct gs_exclusion alone = {.breaches = &compensation->breach, .count = 1};
+    struct gs_breach *members[GS_EPISODE_MAX];
+    const struct gs_exclusion all = list_episode(compensation, change, members);
+    const struct gs_exclusion alone = {
+        .breaches = &compensation->breach, .count = 1, .others = &all, .grants = &change->delta};
     struct gs_history_reader *reader = compensation->past->reader;
     struct gs_past_point head = {.kind = GS_POINT_VERSION};
     struct gs_survivors target = {0};
@@ -150,7 +159,7 @@ static int plan(const struct gs_compensation *compensation, const struct gs_even
     error = error != 0 ? error : check_distance(compensation, change, head.version, problem);
     error = error != 0 ? error : gs_survivors_build(&target, compensation->past, &range, &alone);
     if (error == 0 && !target.met_rollback) {
-        error = drop_other_breaches(compensation, &range, &target);
+        error = drop_other_breaches(compensation, &range, &all, &target);
         if (error == 0) {
             error =
                 gs_past_rebuild(compensation->past, change->aggregate_type, change->aggregate_id, &head, &now, problem);

@@ -1,5 +1,6 @@
 #include "node/verdicts/survivors.h"
 
+#include "node/history/rollback_canceled.h"
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
 
@@ -29,12 +30,6 @@ static bool is_built_upon(const struct gs_change *change) {
     }
 }
 
-/* True if the change takes effect only by superseding the dots that its writer saw. */
-static bool depends_on_dots(enum gs_op_kind kind) {
-    return kind == GS_OP_UNSET || kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_MEMBER || kind == GS_OP_DISABLE ||
-           kind == GS_OP_ENABLE_DW || kind == GS_OP_ADD_RW || kind == GS_OP_WRITE;
-}
-
 int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock) {
     struct gs_problem problem = {0};
     int error = gs_planning_apply_op(&survivors->replay, op, clock, &problem);
@@ -48,6 +43,7 @@ static int apply_and_reverse(struct gs_survivors *survivors, const struct gs_del
     struct gs_op *ops = NULL;
     uint32_t count = 0;
     int error = before == NULL ? GS_ENOMEM : gs_aggregate_apply(survivors->replay.state, delta);
+    error = error != 0 ? error : gs_replay_retract(&survivors->replay, delta);
     error = error != 0 ? error : gs_aggregate_inverse(survivors->replay.state, before, arena, &ops, &count, &problem);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         error = gs_survivors_apply_op(survivors, &ops[i], 1);
@@ -64,7 +60,6 @@ static int exclude(struct gs_survivors *survivors, const struct gs_delta *delta)
     part.changes = changes;
     part.count = 0;
     for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
-        error = gs_places_add(&survivors->omitted, &survivors->arena, &delta->changes[i]);
         if (is_built_upon(&delta->changes[i])) {
             changes[part.count++] = delta->changes[i];
         }
@@ -87,35 +82,20 @@ static int note_aware(struct gs_survivors *survivors, const struct gs_delta *del
     return gs_vector_seq(&survivors->aware, &delta->origin) == 0 ? gs_vector_set(&survivors->aware, &first) : 0;
 }
 
-/* An excluded increment has replaced nothing. Repeating an unset for its sake would remove concurrent increments. */
-static bool meets_omitted(const struct gs_survivors *survivors, const struct gs_change *change) {
-    for (uint32_t i = 0; i < survivors->omitted.count; i++) {
-        if (survivors->omitted.items[i].kind != GS_OP_INCREMENT &&
-            gs_op_overlaps(&survivors->omitted.items[i], change)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A writer that knew of an excluded change did not see what that had replaced, so its removals are carried out against
- * this state too. That comes first: the event may remove a field and write it anew. */
+/* A writer that knew of an excluded change did not see what that had replaced, so its event replaces that too. */
 static int include(struct gs_survivors *survivors, const struct gs_delta *delta) {
     bool aware = survivors->aware.count > 0 && (gs_vector_seq(&survivors->aware, &delta->origin) != 0 ||
                                                 gs_delta_visit_claims(delta, is_aware, &survivors->aware) != 0);
     int error = aware ? note_aware(survivors, delta) : 0;
     for (uint32_t i = 0; aware && error == 0 && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        const struct gs_op again = {.kind = change->kind,
-                                    .path = change->path,
-                                    .value = change->value,
-                                    .member = change->member,
-                                    .again = change};
-        if (depends_on_dots(change->kind) && meets_omitted(survivors, change)) {
-            error = gs_survivors_apply_op(survivors, &again, delta->clock);
+        if (change->kind == GS_OP_UNSET && gs_places_overlap(&survivors->attempts.written, change)) {
+            error = gs_replay_drop_counters(&survivors->replay, &change->path) == GS_ENOMEM ? GS_ENOMEM : 0;
         }
     }
-    error = error != 0 ? error : gs_attempts_apply(&survivors->attempts, &survivors->replay, delta, &(bool){false});
+    const struct gs_seen seen = {.events = &survivors->replaced, .is_assumed = !aware};
+    error =
+        error != 0 ? error : gs_attempts_apply(&survivors->attempts, &survivors->replay, delta, &seen, &(bool){false});
     error = error != 0 ? error : gs_replay_correct_drops(&survivors->replay, delta, false);
     return error == GS_ENOMEM ? error : 0;
 }
@@ -128,6 +108,35 @@ static bool is_excluded(const struct gs_exclusion *exclusion, const gs_origin *o
         }
     }
     return false;
+}
+
+static bool has_grant(const struct gs_delta *delta, const struct gs_change *grant) {
+    const struct gs_op place = {.kind = grant->kind, .path = grant->path};
+    for (uint32_t i = 0; grant->kind == GS_OP_INCREMENT_ONCE && grant->member.length > 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (change->kind == grant->kind && gs_slice_compare(change->member, grant->member) == 0 &&
+            gs_op_overlaps(&place, change)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int include_without_grants(struct gs_survivors *survivors, const struct gs_delta *delta,
+                                  const struct gs_delta *grants) {
+    struct gs_arena arena = {0};
+    struct gs_change *changes = gs_arena_alloc(&arena, delta->count * sizeof *changes + 1);
+    struct gs_delta part = *delta;
+    part.changes = changes;
+    part.count = 0;
+    for (uint32_t i = 0; changes != NULL && i < delta->count; i++) {
+        if (!has_grant(grants, &delta->changes[i])) {
+            changes[part.count++] = delta->changes[i];
+        }
+    }
+    int error = changes != NULL ? include(survivors, &part) : GS_ENOMEM;
+    gs_arena_close(&arena);
+    return error;
 }
 
 /* True for a rollback that cancels excluded breaches and nothing else. */
@@ -151,22 +160,19 @@ static bool cancels_excluded(struct gs_survivors *survivors, const struct gs_exc
 static bool follows_excluded_drop(const struct gs_survivors *survivors, const struct gs_event *event,
                                   const struct gs_delta *delta) {
     bool is_spent = delta->count > 0 && gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
-    for (uint32_t i = 0; is_spent && i < survivors->omitted.count; i++) {
-        if (survivors->omitted.items[i].kind == GS_OP_UNSET &&
-            gs_op_overlaps(&survivors->omitted.items[i], &delta->changes[0])) {
-            return true;
-        }
-    }
-    return false;
+    return is_spent && gs_places_overlap(&survivors->attempts.unset, &delta->changes[0]);
 }
 
 int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
                        const struct gs_event *event, const struct gs_delta *delta) {
     if (!is_excluded(exclusion, &delta->origin, delta->seq) && !cancels_excluded(survivors, exclusion, event) &&
         !follows_excluded_drop(survivors, event, delta)) {
-        return include(survivors, delta);
+        return exclusion->others != NULL && is_excluded(exclusion->others, &delta->origin, delta->seq)
+                   ? include_without_grants(survivors, delta, exclusion->grants)
+                   : include(survivors, delta);
     }
     int error = note_aware(survivors, delta);
+    error = error != 0 ? error : gs_seen_add_claims(&survivors->replaced, delta);
     error = error != 0 ? error : gs_attempts_cancel(&survivors->attempts, &survivors->replay, delta);
     return error != 0 ? error : exclude(survivors, delta);
 }
@@ -235,5 +241,6 @@ void gs_survivors_close(struct gs_survivors *survivors) {
     gs_attempts_close(&survivors->attempts);
     gs_arena_close(&survivors->arena);
     gs_vector_close(&survivors->aware);
+    gs_vector_close(&survivors->replaced);
     *survivors = (struct gs_survivors){0};
 }

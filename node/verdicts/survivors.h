@@ -15,7 +15,7 @@ struct gs_survivors {
     struct gs_replay replay; /* its state is the result, and is owned */
     bool met_rollback;       /* a rollback has already cancelled one of the excluded breaches */
     struct gs_arena arena;
-    struct gs_places omitted; /* the places of the changes that were left out */
+    struct gs_vector replaced; /* covers the dots that excluded events superseded */
     struct gs_attempts attempts;
     struct gs_vector aware; /* of each origin, the first event that was excluded or knew of an excluded one */
 };
@@ -24,6 +24,9 @@ struct gs_survivors {
 struct gs_exclusion {
     struct gs_breach *const *breaches;
     uint32_t count;
+    /* Optional. These breaches stay, except for their grants to counters that `grants` makes too. */
+    const struct gs_exclusion *others;
+    const struct gs_delta *grants;
 };
 
 /* Which of an aggregate's events are replayed. */

@@ -1,0 +1,153 @@
+#include "node/history/rollback_supersede.h"
+
+#include <globalstate/error.h>
+#include <globalstate/traits.h>
+
+/* Removals leave no dots, so one origin writes them all. */
+static const gs_origin remover = {.bytes = {[sizeof remover.bytes - 1] = 1}};
+
+struct filter {
+    const struct gs_seen *seen;
+    bool with_names;
+    struct gs_arena arena;
+    bool has_kept; /* the result removes something */
+    bool has_failed;
+};
+
+static int raise_to(void *context, const gs_origin *origin, gs_point at) {
+    const struct gs_head head = {.origin = *origin, .seq = at.seq};
+    return gs_vector_seq(context, origin) < at.seq ? gs_vector_set(context, &head) : 0;
+}
+
+int gs_seen_add_claims(struct gs_vector *events, const struct gs_delta *delta) {
+    int error = raise_to(events, &delta->origin, (gs_point){.seq = delta->seq});
+    return error != 0 ? error : gs_delta_visit_claims(delta, raise_to, events);
+}
+
+bool gs_op_only_removes(enum gs_op_kind kind) {
+    return kind == GS_OP_UNSET || kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_MEMBER;
+}
+
+static bool keeps(struct filter *filter, const gs_origin *origin, uint64_t seq) {
+    const struct gs_seen *seen = filter->seen;
+    const uint64_t stamp = gs_replay_stamp_number(origin);
+    const bool is_seen =
+        stamp != 0 ? stamp >= seen->stamp_count || seen->stamps[stamp] : seq <= gs_vector_seq(seen->events, origin);
+    filter->has_kept = filter->has_kept || is_seen;
+    return is_seen;
+}
+
+static void *allocate(struct filter *filter, uint32_t count, size_t size) {
+    void *items = count > 0 ? gs_arena_alloc(&filter->arena, count * size) : NULL;
+    filter->has_failed = filter->has_failed || (count > 0 && items == NULL);
+    return items;
+}
+
+static void filter_dots(struct filter *filter, const gs_dot **dots, uint32_t *count) {
+    gs_dot *kept = allocate(filter, *count, sizeof *kept);
+    uint32_t length = 0;
+    for (uint32_t i = 0; kept != NULL && i < *count; i++) {
+        kept[length] = (*dots)[i];
+        length += keeps(filter, &kept[length].origin, kept[length].at.seq);
+    }
+    *dots = kept;
+    *count = length;
+}
+
+static void filter_marks(struct filter *filter, const struct gs_counter_mark **marks, uint32_t *count) {
+    struct gs_counter_mark *kept = allocate(filter, *count, sizeof *kept);
+    uint32_t length = 0;
+    for (uint32_t i = 0; kept != NULL && i < *count; i++) {
+        kept[length] = (*marks)[i];
+        length += keeps(filter, &kept[length].origin, kept[length].at.seq);
+    }
+    *marks = kept;
+    *count = length;
+}
+
+static void filter_cleared(struct filter *filter, const struct gs_cleared **cleared, uint32_t *count) {
+    struct gs_cleared *kept = allocate(filter, *count, sizeof *kept);
+    uint32_t length = 0;
+    for (uint32_t i = 0; kept != NULL && i < *count; i++) {
+        struct gs_cleared field = (*cleared)[i];
+        if (field.type == GS_TYPE_BOUNDED_COUNTER) {
+            continue;
+        }
+        filter_dots(filter, &field.presence, &field.presence_count);
+        filter_dots(filter, &field.dots, &field.dot_count);
+        filter_marks(filter, &field.marks, &field.mark_count);
+        filter_cleared(filter, &field.children, &field.child_count);
+        field.once = filter->with_names ? field.once : NULL;
+        filter->has_kept = filter->has_kept || field.once != NULL;
+        kept[length++] = field;
+    }
+    *cleared = kept;
+    *count = length;
+}
+
+int gs_replay_remove(struct gs_replay *replay, const struct gs_change *change) {
+    const uint64_t previous = replay->removals++;
+    const struct gs_delta delta = {
+        .origin = remover, .seq = previous + 1, .previous = previous, .clock = 1, .count = 1, .changes = change};
+    return gs_aggregate_apply(replay->state, &delta);
+}
+
+/* Removes what `change` supersedes, as far as it was seen. */
+static int apply_removal(struct gs_replay *replay, struct gs_change change, struct filter *filter) {
+    const struct gs_cleared replaced = {
+        .type = (enum gs_type)gs_change_type(&change), .dots = change.dots, .dot_count = change.dot_count};
+    if (!gs_op_only_removes(change.kind)) {
+        change = (struct gs_change){.kind = GS_OP_UNSET, .path = change.path, .cleared = &replaced, .cleared_count = 1};
+    }
+    filter_dots(filter, &change.dots, &change.dot_count);
+    filter_marks(filter, &change.marks, &change.mark_count);
+    filter_cleared(filter, &change.cleared, &change.cleared_count);
+    if (filter->has_failed || !filter->has_kept) {
+        return filter->has_failed ? GS_ENOMEM : 0;
+    }
+    return gs_replay_remove(replay, &change);
+}
+
+/* The kind of operation that finds the values that a change of `kind` replaces, or GS_OP_KIND_COUNT for none. */
+static enum gs_op_kind probe_kind(enum gs_op_kind kind) {
+    switch (kind) {
+    case GS_OP_SCORE_TO:
+    case GS_OP_SCORE_MAX:
+    case GS_OP_SCORE_MIN:
+        return GS_OP_REMOVE_MEMBER;
+    case GS_OP_SET:
+    case GS_OP_WRITE:
+    case GS_OP_ADD:
+    case GS_OP_ADD_RW:
+    case GS_OP_REMOVE_RW:
+    case GS_OP_ENABLE:
+    case GS_OP_DISABLE:
+    case GS_OP_ENABLE_DW:
+    case GS_OP_DISABLE_DW:
+        return kind;
+    default:
+        return gs_op_only_removes(kind) ? kind : GS_OP_KIND_COUNT;
+    }
+}
+
+int gs_replay_supersede(struct gs_replay *replay, const struct gs_change *change, const struct gs_seen *seen,
+                        bool with_names) {
+    const struct gs_op probe = {.kind = probe_kind(change->kind),
+                                .path = change->path,
+                                .value = change->value,
+                                .member = change->member,
+                                .leaves_rights = true,
+                                .again = change};
+    if (probe.kind == GS_OP_KIND_COUNT || seen->events == NULL) {
+        return 0;
+    }
+    const struct gs_stamp stamp = {.origin = remover, .seq = replay->removals + 1, .clock = 1};
+    struct filter filter = {.seen = seen, .with_names = with_names};
+    struct gs_delta found = {0};
+    int error = gs_aggregate_prepare(replay->state, &probe, 1, &stamp, "", &filter.arena, &found, NULL);
+    for (uint32_t i = 0; error == 0 && i < found.count; i++) {
+        error = apply_removal(replay, found.changes[i], &filter);
+    }
+    gs_arena_close(&filter.arena);
+    return error == GS_ENOMEM ? error : filter.has_kept;
+}
