@@ -172,7 +172,19 @@ static bool removes_amounts(const struct gs_change *change) {
 
 static bool writes_value(const struct gs_change *change) {
     return gs_op_keeps_best((int)change->kind) || names_element(change->kind) || change->kind == GS_OP_SCORE_TO ||
+           change->kind == GS_OP_OBSERVE ||
            gs_type_has(gs_change_type(change), GS_TRAIT_BOOLEAN | GS_TRAIT_ANY_VALUE | GS_TRAIT_MULTI_VALUE);
+}
+
+int gs_attempts_note_undone(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
+        const struct gs_change *change = &delta->changes[i];
+        if (writes_value(change) && gs_places_overlap(&attempts->unset, change)) {
+            error = gs_places_add(&attempts->values, replay->arena, change);
+        }
+    }
+    return error;
 }
 
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {

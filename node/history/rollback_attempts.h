@@ -30,12 +30,14 @@ struct gs_attempts {
     struct gs_places unset;      /* where they can have removed amounts, which have no dots */
     struct gs_places blocked;    /* where canceled changes can have made later operations ineffective */
     struct gs_places best;       /* where canceled events wrote or attempted a `max` or `min` */
-    struct gs_places values;     /* those, and where they wrote a register, a flag, a set or an absolute score */
+    struct gs_places values;     /* those, and where they wrote anything but an amount, a list or a log */
     struct gs_places logs;       /* where canceled changes can have added or removed log entries */
 };
 
 /* For a canceled event, before anything of it is applied to the replay. */
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta);
+/* For an event that an earlier rollback canceled: adds to `values` where it can hide what a canceled unset removed. */
+int gs_attempts_note_undone(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta);
 /* True if the event changes or attempts anything at one of the places. */
 bool gs_places_overlap_delta(const struct gs_places *places, const struct gs_delta *delta);
 /* Applies an event that stays, with its attempts. `seen` is NULL if no canceled event can have affected it.

@@ -303,6 +303,7 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
                     : 0;
     const bool removes = seen != NULL && (builds || !(is_undone || is_rollback));
     seen = seen != NULL && !removes ? &nothing : seen;
+    error = error != 0 || !is_undone ? error : gs_attempts_note_undone(&picking->attempts, &picking->replay, delta);
     error = error != 0 || !removes ? error : drop_counters(picking, delta, true);
     error = error != 0 ? error : gs_attempts_apply(&picking->attempts, &picking->replay, &staying, seen, ret_builds);
     for (uint32_t i = 0; i < delta->count && error == 0 && !*ret_builds; i++) {

@@ -3,6 +3,7 @@
 The writes of each history go to one field: before, during and after a network partition.
 """
 import argparse
+import itertools
 import json
 import random
 from dataclasses import dataclass, field
@@ -68,8 +69,10 @@ def draw(rng, name, kind):
 def successive_rollbacks():
     """Undoes the last two writes, newest first."""
     for kind, ops in OPS.items():
-        for number, middle in enumerate((UNSET, ops[1])):
-            writes = [(BEFORE, "eu", op) for op in (ops[0], middle, ops[2 % len(ops)])]
+        for number, (middle, last) in enumerate(itertools.product((UNSET, ops[1]), ops[:3])):
+            if kind == "list" and middle == last:
+                continue  # the docs state this limit for equal neighbors
+            writes = [(BEFORE, "eu", op) for op in (ops[0], middle, last)]
             yield History(f"{kind}-twice{number}", kind, writes, [2, 1])
 
 
