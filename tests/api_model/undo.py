@@ -1,4 +1,5 @@
 """What a rollback or a compensation does (docs/api.md, "Roll back"): records that lead from one state to another."""
+import json
 from typing import Any, Iterable, Optional
 
 import logs
@@ -7,9 +8,14 @@ from outcomes import Skip, text
 from state import GRANT, NAMED, RELEASE, SEASON, STRIKE, Entry, Path, State
 from world import Event, World
 from model import BOUNDED, COUNTER, EMPTY, HYPERLOGLOG, LEADERBOARD, LOG, MAP, MAX, MIN, SCORE, SET, TYPE_NAMES, UNSET
-from values import to_pointer
+from values import to_pointer, whole
 
 IDEMPOTENT_OPS = ("observe", "remove", "unset")
+
+
+def are_same(a: Any, b: Any) -> bool:
+    """Ignores whether a whole number is written as a float."""
+    return len({text(json.loads(text(each), parse_float=lambda number: whole(float(number)))) for each in (a, b)}) == 1
 
 
 def commutes(record: Entry) -> bool:
@@ -88,7 +94,7 @@ def restore(editor: Editor, target: State, releases_names: bool) -> None:
     if releases_names:
         release_names(editor, target)
     restore_field(editor, target, ())
-    assert editor.refusals or text(editor.view.document) == text(target.document), "the model's rollback is wrong"
+    assert editor.refusals or are_same(editor.view.document, target.document), "the model's rollback is wrong"
 
 
 def release_names(editor: Editor, target: State) -> None:
@@ -125,7 +131,7 @@ def restore_field(editor: Editor, target: State, path: Path) -> None:
         if not editor.view.types(path):
             editor.change_cell(BOUNDED, path, 0, target.bound(path))
         editor.set_counter(path, target.value(path), editor.view.value(path))
-    elif kind is not None and (not editor.view.types(path) or text(now.value(path)) != text(target.value(path))):
+    elif kind is not None and (not editor.view.types(path) or not are_same(now.value(path), target.value(path))):
         restore_value(editor, target, path, kind)
     elif kind == LEADERBOARD:
         restore_scores(editor, target, path)  # their times may differ
