@@ -210,14 +210,14 @@ class Ladders(unittest.TestCase):
         self.assertEqual(self.table(), [("bob", 1)])
 
     def test_attempt_does_not_remove_a_concurrent_write(self):
-        self.write(op("set", "/x", value=1), op("set", "/n", value=1))
-        false = self.write(op("unset", "/x"), op("set", "/n", value=2))
+        self.write(op("set", "/x", value=1), op("set", "/n", value=1), op("set", "/bag/rope", value=1))
+        false = self.write(op("unset", "/x"), op("set", "/n", value=2), op("unset", "/bag"))
         self.part()
-        self.write(op("set", "/x", value=3))
-        self.write(op("unset", "/x"), node=self.us)
+        self.write(op("set", "/x", value=3), op("create", "/bag/gems", type="bounded_counter"))
+        self.write(op("unset", "/x"), op("unset", "/bag"), node=self.us)
         self.heal()
         succeed(self.cancel(false))
-        self.assertEqual(self.state(), {"x": 3, "n": 1})
+        self.assertEqual(self.state(), {"x": 3, "n": 1, "bag": {"gems": 0}})
 
     def test_rollback_keeps_concurrent_runs(self):
         def run(kind, number, node=None):
