@@ -167,6 +167,60 @@ static int drop_counter(void *context, const struct gs_rights *rights) {
     return follow_earlier(dropping, &rights->path, &held) && held > 0 ? spend(dropping->spending, rights, held) : 0;
 }
 
+/* The state after the first ops of a change. It is only built where follow_earlier cannot compute a counter. */
+struct preview {
+    struct gs_aggregate *state; /* owned, or NULL */
+    struct gs_stamp stamp;
+    uint32_t applied; /* ops of the spending */
+    bool has_failed;  /* the change itself reports why */
+};
+
+static bool needs_preview(const struct dropping *dropping) {
+    for (uint32_t i = 0; i < dropping->index; i++) {
+        const struct gs_op *op = &dropping->ops[i];
+        if ((op->kind == GS_OP_CREATE || op->kind == GS_OP_SET || op->kind == GS_OP_INCREMENT_ONCE) &&
+            gs_spend_is_touched(op, 1, &dropping->ops[dropping->index].path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int advance_preview(struct preview *preview, const struct gs_aggregate *aggregate,
+                           const struct spending *spending) {
+    struct gs_arena arena = {0};
+    struct gs_delta delta = {0};
+    preview->state = preview->state != NULL ? preview->state : gs_aggregate_clone(aggregate, NULL);
+    if (preview->state == NULL) {
+        return GS_ENOMEM;
+    }
+    int error = gs_aggregate_prepare(preview->state, spending->ops + preview->applied,
+                                     spending->count - preview->applied, &preview->stamp, "", &arena, &delta, NULL);
+    error = error == 0 && delta.count > 0 ? gs_aggregate_apply(preview->state, &delta) : error;
+    gs_arena_close(&arena);
+    preview->stamp.seq++;
+    preview->applied = spending->count;
+    preview->has_failed = error != 0;
+    return error == GS_ENOMEM ? error : 0;
+}
+
+/* `preview` is NULL if the node made the ops. */
+static int drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate, struct preview *preview) {
+    const struct gs_op *unset = &dropping.ops[dropping.index];
+    if (preview != NULL && !preview->has_failed && needs_preview(&dropping)) {
+        if (advance_preview(preview, aggregate, dropping.spending) != 0) {
+            return GS_ENOMEM;
+        }
+        if (!preview->has_failed) {
+            aggregate = preview->state;
+            dropping.ops = unset;
+            dropping.count -= dropping.index;
+            dropping.index = 0;
+        }
+    }
+    return gs_aggregate_visit_rights_below(aggregate, &unset->path, drop_counter, &dropping);
+}
+
 static bool takes_away(const struct gs_write_change *change, const struct gs_op *op) {
     static const uint8_t empty_map = 0x80;
     bool all = change->kind == GS_WRITE_BACK ||
@@ -192,8 +246,8 @@ bool gs_spend_stop_asking(struct gs_write_change *change) {
 }
 
 int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
-                       const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ops,
-                       uint32_t *count, const uint32_t **ret_numbers) {
+                       const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
+                       const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers) {
     struct spending spending = {
         .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena};
     spending.asks = !write->internal && asks(change);
@@ -205,15 +259,25 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
         any = any || takes_away(change, &(*ops)[i]);
     }
     *ret_numbers = NULL;
-    for (uint32_t i = 0; any && i < *count; i++) {
+    if (!any) {
+        return 0;
+    }
+    struct preview preview = {.stamp = {.origin = stamp->origin,
+                                        .seq = stamp->seq,
+                                        .clock = stamp->clock,
+                                        .schema = stamp->schema,
+                                        .draws = true,
+                                        .overdraws = true}};
+    const bool is_from_client = change->kind == GS_WRITE_OPS && !write->internal;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < *count; i++) {
         struct gs_op op = (*ops)[i];
-        int error = 0;
         if (takes_away(change, &op)) {
             bool forced = op.leaves_rights || change->kind == GS_WRITE_BACK;
             struct dropping dropping = {
                 .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = forced};
             op.leaves_rights = true;
-            error = gs_aggregate_visit_rights_below(aggregate, &op.path, drop_counter, &dropping);
+            error = drop_counters(dropping, aggregate, is_from_client ? &preview : NULL);
         }
         error = error != 0 ? error : add(&spending, &op);
         for (; error == 0 && numbered < spending.count; numbered++) {
@@ -222,16 +286,14 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
                 numbers[numbered] = i;
             }
         }
-        if (error != 0) {
-            return error;
-        }
     }
-    if (any) {
+    gs_aggregate_free(preview.state);
+    if (error == 0) {
         *ops = spending.ops;
         *count = spending.count;
         *ret_numbers = numbers;
     }
-    return 0;
+    return error;
 }
 
 static int is_there(void *context, const struct gs_rights *rights) {

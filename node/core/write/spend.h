@@ -14,6 +14,7 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_stamp;
 struct gs_update;
 
 /* An aggregate in which this region may still hold rights of a dropped counter. */
@@ -34,10 +35,11 @@ int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change
                         uint32_t *ret_count);
 
 /* The same for the ops of another change, if it may take counters away: `*ops` and `*count` become those that do;
- * `*ret_numbers`, if not NULL, says which of the given ones each of them stands for. 0 or GS_ENOMEM. */
+ * `*ret_numbers`, if not NULL, says which of the given ones each of them stands for. `stamp` is the change's. 0 or
+ * GS_ENOMEM. */
 int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
-                       const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ops,
-                       uint32_t *count, const uint32_t **ret_numbers);
+                       const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
+                       const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers);
 
 /* True if the change may drop counters, and asks the other regions for their shares. */
 bool gs_spend_is_asking(const struct gs_write_change *change);

@@ -293,11 +293,11 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     if (error == 0 && change->used_names.length > 0) {
         error = add_used_names(change, aggregate, arena, &ops, &count, &result->problem);
     }
+    stamp->schema = schema;
     if (error == 0) {
-        error = gs_spend_unset_ops(core, target->write, change, aggregate, arena, &ops, &count, &numbers);
+        error = gs_spend_unset_ops(core, target->write, change, aggregate, stamp, arena, &ops, &count, &numbers);
     }
     stamp->base = change->base;
-    stamp->schema = schema;
     stamp->records_attempts = gs_readable_records_attempts(core, target->write, change);
     if (error == 0) {
         error = gs_readable_admit(core, change, arena, &ops, &count, &result->problem);
