@@ -15,6 +15,7 @@ from tls_proxy import TlsProxy
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 PACKAGE = os.path.normpath(os.path.join(HERE, "..", "..", "clients", "csharp"))
 SOURCES = sorted(glob.glob(os.path.join(PACKAGE, "Runtime", "*.cs")))
+LAUNCHER = "-main:MonoLauncher", os.path.join(HERE, "..", "support", "MonoLauncher.cs")
 
 
 def read(*path):
@@ -36,7 +37,7 @@ class Mono(unittest.TestCase):
         cls.out = cls.enterClassContext(tempfile.TemporaryDirectory())
         cls.compile("GlobalState.dll", "-target:library", "-r:System.Net.Http.dll", *SOURCES)
         cls.library = "-r:" + os.path.join(cls.out, "GlobalState.dll")
-        cls.cases = cls.compile("Cases.exe", cls.library, os.path.join(HERE, "CsharpCases.cs"))
+        cls.cases = cls.compile("Cases.exe", cls.library, *LAUNCHER, os.path.join(HERE, "CsharpCases.cs"))
         cluster = cls.enterClassContext(Cluster(PROGRAM, regions=REGIONS[:1]))
         node = cls.node = cluster[REGIONS[0]]
         cls.urls = f"http://127.0.0.1:{node.http_port}", f"ws://127.0.0.1:{node.stream_port}/stream"
@@ -63,8 +64,26 @@ class Mono(unittest.TestCase):
         source = os.path.join(self.out, "Example.cs")
         with open(source, "w", encoding="utf-8") as file:
             file.write(code)
-        example = self.compile("Example.exe", self.library, source)
+        example = self.compile("Example.exe", self.library, *LAUNCHER, source)
         self.assertEqual(run("mono", example, *self.urls, TOKEN=token()), output)
+
+    def test_the_launcher_reports_failures_and_aborts_no_thread(self):
+        source = os.path.join(self.out, "Exits.cs")
+        with open(source, "w", encoding="utf-8") as file:
+            file.write("""using System; using System.Threading;
+                static class Exits { static int Main(string[] args) {
+                    var started = new ManualResetEvent(false);
+                    new Thread(() => {
+                        try { if (args[0] != "thread") { started.Set(); Thread.Sleep(-1); } }
+                        finally { throw new FormatException(); }
+                    }) { IsBackground = true }.Start();
+                    started.WaitOne();
+                    return int.Parse(args[0]);
+                } }""")
+        program = self.compile("Exits.exe", *LAUNCHER, source)
+        for argument, status in ("0", 0), ("3", 3), ("main", 1), ("thread", 1):
+            done = subprocess.run(["mono", program, argument], capture_output=True, text=True, timeout=500)
+            self.assertEqual((done.returncode, "FormatException" in done.stderr), (status, status == 1), done.stderr)
 
     def test_json(self):
         self.case("json")

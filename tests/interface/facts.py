@@ -83,7 +83,7 @@ def go(version: Version) -> Iterable[str]:
 def csharp(version: Version) -> Iterable[str]:
     with tempfile.TemporaryDirectory() as folder:
         output("mcs", "-langversion:7.2", "-r:System.Net.Http.dll", f"-out:{folder}/list.exe", "CsharpInterface.cs",
-               *version.source.glob("clients/csharp/Runtime/*.cs"))
+               "-main:MonoLauncher", "../support/MonoLauncher.cs", *version.source.glob("clients/csharp/Runtime/*.cs"))
         return output("mono", f"{folder}/list.exe").splitlines()
 
 

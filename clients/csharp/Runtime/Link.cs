@@ -77,7 +77,11 @@ namespace GlobalState
         public void Close()
         {
             lock (gate)
-                opening?.ContinueWith(opened => opened.Result?.Dispose(), TaskScheduler.Default);
+            {
+                // An open socket's timer must have stopped when the client's Dispose returns.
+                opening?.ContinueWith(opened => opened.Result?.Dispose(), CancellationToken.None,
+                    TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            }
         }
 
         private async Task<RequestSocket> OpenAsync(Credential credential, SynchronizationContext context)

@@ -16,7 +16,6 @@ static class Driver
     {
         for (string line; (line = Console.ReadLine()) != null;)
             Start(Json.Parse(line));
-        Environment.Exit(0);
     }
 
     // An unexpected exception in this async void method ends the process, so that the suite reports it.

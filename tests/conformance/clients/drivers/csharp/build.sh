@@ -6,6 +6,7 @@ out=$1
 options=(-langversion:7.2 -optimize+ -warnaserror -r:System.Net.Http.dll)
 
 mcs "${options[@]}" -target:library -out:"$out/GlobalState.dll" "$here"/../../../../../clients/csharp/Runtime/*.cs
-mcs "${options[@]}" -r:"$out/GlobalState.dll" -out:"$out/Driver.exe" "$here/Driver.cs"
+mcs "${options[@]}" -r:"$out/GlobalState.dll" -out:"$out/Driver.exe" "$here/Driver.cs" \
+    -main:MonoLauncher "$here/../../../../support/MonoLauncher.cs"
 printf '#!/usr/bin/env bash\nexec mono %q\n' "$out/Driver.exe" >"$out/driver"
 chmod +x "$out/driver"
