@@ -175,6 +175,7 @@ static int make_player(struct gs_principal *principal) {
     memcpy(subject + prefix, sub.bytes, sub.length);
     principal->subject = gs_slice_make(subject, prefix + sub.length);
     principal->player_sub = sub;
+    principal->player_names = gs_player_from_sub(sub);
     principal->player = true;
     return 0;
 }

@@ -7,6 +7,7 @@
 
 #include "node/auth/deny_list.h"
 #include "node/auth/jwt.h"
+#include "node/base/player_id.h"
 
 enum gs_scope {
     GS_SCOPE_STATE_READ = 1 << 0,
@@ -44,11 +45,12 @@ struct gs_principal {
     struct gs_slice subject;    /* for events, audit, bans, rate limits and idempotency keys */
     uint32_t scopes;            /* 0 for a player */
     bool player;                /* only the access rules of schemas give this token any permission */
-    struct gs_slice player_sub; /* of a player: the token's `sub`, any UTF-8 text, which access rules compare */
+    struct gs_slice player_sub; /* of a player: the token's `sub`, any UTF-8 text */
     int64_t expires_s;          /* with leeway: at this second it is no longer good */
     bool limited;               /* only aggregates that match a pattern; false if one of them matches everything */
     uint32_t pattern_count;
     struct gs_slice *patterns;
+    struct gs_player_names player_names; /* of a player: what access rules and bans compare */
 };
 
 void gs_principal_close(struct gs_principal *principal);

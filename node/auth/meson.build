@@ -17,10 +17,10 @@ auth_lib = static_library(
     'words.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [crdt, sodium, libcrypto, math],
+  dependencies: [base, crdt, sodium, libcrypto, math],
 )
 auth = declare_dependency(
   link_with: auth_lib,
   include_directories: root_include,
-  dependencies: [crdt, sodium, libcrypto, math],
+  dependencies: [base, crdt, sodium, libcrypto, math],
 )

@@ -29,9 +29,13 @@ struct gs_readers *gs_readers_new(bool anybody, const struct gs_slice *players, 
     return readers;
 }
 
-bool gs_readers_include(const struct gs_readers *readers, struct gs_slice player) {
-    return readers != NULL &&
-           (readers->anybody || bsearch(&player, readers->players, readers->count, sizeof player, compare) != NULL);
+bool gs_readers_have_name(const struct gs_readers *readers, struct gs_slice name) {
+    return bsearch(&name, readers->players, readers->count, sizeof name, compare) != NULL;
+}
+
+bool gs_readers_include(const struct gs_readers *readers, const struct gs_player_names *player) {
+    return readers != NULL && (readers->anybody || gs_readers_have_name(readers, gs_player_id(player)) ||
+                               (player->sub.length > 0 && gs_readers_have_name(readers, player->sub)));
 }
 
 int gs_readers_reject(struct gs_slice type, struct gs_slice id, struct gs_problem *problem) {

@@ -3,6 +3,8 @@
 #ifndef GS_NODE_MODEL_READERS_H
 #define GS_NODE_MODEL_READERS_H
 
+#include "node/base/player_id.h"
+
 #include <globalstate/codec.h>
 #include <globalstate/error.h>
 
@@ -13,19 +15,22 @@ struct gs_readers {
     size_t size; /* bytes of the allocation */
     uint32_t count;
     bool anybody;
-    struct gs_slice players[]; /* the `sub` of each, sorted; a name may repeat */
+    struct gs_slice players[]; /* the `sub` or player id of each, sorted; a name may repeat */
 };
 
 /* Copies the names. NULL when out of memory. */
 struct gs_readers *gs_readers_new(bool anybody, const struct gs_slice *players, uint32_t count);
-/* False if `readers` is NULL. */
-bool gs_readers_include(const struct gs_readers *readers, struct gs_slice player);
+/* True if exactly this name is listed. */
+bool gs_readers_have_name(const struct gs_readers *readers, struct gs_slice name);
+/* True if the player may read under either name. False if `readers` is NULL. */
+bool gs_readers_include(const struct gs_readers *readers, const struct gs_player_names *player);
 /* Fills in the problem of a player who may not read the aggregate, and returns GS_EACCESS. */
 int gs_readers_reject(struct gs_slice type, struct gs_slice id, struct gs_problem *problem);
 
 /* A player has gained or lost the permission to read an aggregate. If `id` is empty, the rules of the type changed. */
 struct gs_reader_change {
-    struct gs_slice type, id, player;
+    struct gs_slice type, id;
+    struct gs_slice player; /* the player id */
 };
 
 enum { GS_READER_CHANGES_BYTES_MAX = 4 * 1024 * 1024 };

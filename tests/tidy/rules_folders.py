@@ -16,7 +16,7 @@ MAY_INCLUDE = {
     "base": "",
     "model": "base",
     "script": "",
-    "auth": "",
+    "auth": "base",
     "sheet": "",
     "insight": "",
     "dashboard": "",

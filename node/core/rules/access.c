@@ -9,7 +9,8 @@
 
 /* One player and the present state of one aggregate. */
 struct subject {
-    struct gs_slice player, id;
+    const struct gs_player_names *player;
+    struct gs_slice id;
     const struct gs_rules *rules;         /* NULL: the type has none */
     const struct gs_aggregate *aggregate; /* NULL: it does not exist, or has expired */
 };
@@ -26,8 +27,8 @@ const struct gs_aggregate *gs_access_state(const struct gs_core *core, struct gs
     return aggregate != NULL && gs_aggregate_exists(aggregate) ? aggregate : NULL;
 }
 
-static struct subject find_subject(const struct gs_core *core, struct gs_slice player, struct gs_slice type,
-                                   struct gs_slice id) {
+static struct subject find_subject(const struct gs_core *core, const struct gs_player_names *player,
+                                   struct gs_slice type, struct gs_slice id) {
     return (struct subject){
         .player = player, .id = id, .rules = gs_rules_find(core, type), .aggregate = gs_access_state(core, type, id)};
 }
@@ -41,15 +42,21 @@ static bool may_read(const struct subject *subject) {
 }
 
 bool gs_access_may_read(const struct gs_core *core, struct gs_slice player, struct gs_slice type, struct gs_slice id) {
-    const struct subject subject = find_subject(core, player, type, id);
+    const struct gs_player_names names = gs_player_from_sub(player);
+    const struct subject subject = find_subject(core, &names, type, id);
     return may_read(&subject);
 }
 
 int gs_access_admit_read(const struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
-    for (uint32_t i = 0; command->player.length > 0 && i < command->request.read.count; i++) {
+    if (command->player.length == 0) {
+        return 0;
+    }
+    const struct gs_player_names player = gs_player_from_sub(command->player);
+    for (uint32_t i = 0; i < command->request.read.count; i++) {
         const struct gs_read_key *key = &command->request.read.keys[i];
-        if (!gs_access_may_read(core, command->player, key->aggregate_type, key->aggregate_id)) {
+        const struct subject subject = find_subject(core, &player, key->aggregate_type, key->aggregate_id);
+        if (!may_read(&subject)) {
             return gs_readers_reject(key->aggregate_type, key->aggregate_id, &command->problem);
         }
     }
@@ -75,7 +82,7 @@ static uint64_t find_admitting(const struct subject *subject) {
     for (uint32_t i = 0; subject->rules != NULL && i < subject->rules->access.write_count; i++) {
         const struct gs_access_list *who = &subject->rules->access.writes[i].who;
         const bool creates =
-            subject->rules->volatile_ttl_ms > 0 && who->by_id && gs_slice_compare(subject->id, subject->player) == 0;
+            subject->rules->volatile_ttl_ms > 0 && who->by_id && gs_player_has_name(subject->player, subject->id);
         bits |= creates || (subject->aggregate != NULL && admits(subject, who)) ? UINT64_C(1) << i : 0;
     }
     return bits;
@@ -127,7 +134,8 @@ int gs_access_admit_write(const struct gs_core *core, struct gs_command *command
         return result->error;
     }
     const struct gs_write_change *change = &write->changes[0];
-    const struct subject subject = find_subject(core, command->player, change->aggregate_type, change->aggregate_id);
+    const struct gs_player_names player = gs_player_from_sub(command->player);
+    const struct subject subject = find_subject(core, &player, change->aggregate_type, change->aggregate_id);
     result->may_read = may_read(&subject);
     result->error = check_ops(&subject, change, result);
     return result->error;

@@ -7,12 +7,17 @@
 #ifndef GS_NODE_CORE_RULES_ACCESS_H
 #define GS_NODE_CORE_RULES_ACCESS_H
 
+#include "node/base/player_id.h"
+
 #include <globalstate/schema.h>
 
 struct gs_command;
 struct gs_core;
 
 enum { GS_ACCESS_RULES_MAX = 16 /* in one list */, GS_ACCESS_PATHS_MAX = 64 /* in `write` */ };
+
+/* In a path of `write`: the player id, as a key of a map or as the member of a set or leaderboard. */
+#define GS_ACCESS_ME "{me}"
 
 /* A list of rules. It admits a player if one of them does. */
 struct gs_access_list {
@@ -23,7 +28,7 @@ struct gs_access_list {
 };
 
 struct gs_access_write {
-    struct gs_path path; /* a name of "*" stands for any name */
+    struct gs_path path; /* a name of "*" stands for any name; see also GS_ACCESS_ME */
     struct gs_access_list who;
     struct gs_slice ops; /* a canonical array of names */
 };
@@ -47,17 +52,19 @@ void gs_access_default_to_public(struct gs_access *access);
 bool gs_access_has_op(struct gs_slice ops, const char *name);
 /* True if a rule lets some players use this kind of operation. */
 bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind);
+/* True if a name in the path is GS_ACCESS_ME. */
+bool gs_access_path_has_me(const struct gs_path *path);
 
 /* The path under which `aggregate` stores the field of a rule. The result borrows from `names`. */
 struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                                  const struct gs_path *field, struct gs_slice names[GS_PATH_DEPTH_MAX]);
 /* True if the list admits the player to the aggregate `id`. `aggregate` is NULL if it does not exist. */
 bool gs_access_admits(const struct gs_access_list *list, const struct gs_schema *schema, struct gs_slice id,
-                      const struct gs_aggregate *aggregate, struct gs_slice player);
+                      const struct gs_aggregate *aggregate, const struct gs_player_names *player);
 
 /* The state that the rules are evaluated against, or NULL if the aggregate does not exist. It must be in memory. */
 const struct gs_aggregate *gs_access_state(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* True if the player may read that state. */
+/* True if the player with this `sub` may read that state. */
 bool gs_access_may_read(const struct gs_core *core, struct gs_slice player, struct gs_slice type, struct gs_slice id);
 
 /* Both return 0 at once for a command that names no player. The aggregates must be in memory. */

@@ -20,18 +20,25 @@ struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs
     return (struct gs_path){.depth = field->depth, .names = names};
 }
 
-/* Without memory the player is not admitted. */
-bool gs_access_admits(const struct gs_access_list *list, const struct gs_schema *schema, struct gs_slice id,
-                      const struct gs_aggregate *aggregate, struct gs_slice player) {
-    bool admits = list->anybody || (list->by_id && gs_slice_compare(id, player) == 0);
+/* False when out of memory. */
+static bool holds_name(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice name) {
     GS_LOCAL_MEMORY(local, 512);
     struct gs_buffer text = {.memory = &local.memory};
-    gs_write_str(&text, player.bytes, player.length);
-    for (uint32_t i = 0; aggregate != NULL && text.failed == 0 && i < list->field_count && !admits; i++) {
+    gs_write_str(&text, name.bytes, name.length);
+    const bool holds =
+        text.failed == 0 && gs_aggregate_holds_text(aggregate, path, gs_slice_make(text.bytes, text.length));
+    gs_buffer_close(&text);
+    return holds;
+}
+
+bool gs_access_admits(const struct gs_access_list *list, const struct gs_schema *schema, struct gs_slice id,
+                      const struct gs_aggregate *aggregate, const struct gs_player_names *player) {
+    bool admits = list->anybody || (list->by_id && gs_player_has_name(player, id));
+    for (uint32_t i = 0; aggregate != NULL && i < list->field_count && !admits; i++) {
         struct gs_slice names[GS_PATH_DEPTH_MAX];
         const struct gs_path path = gs_access_resolve(schema, aggregate, &list->fields[i], names);
-        admits = gs_aggregate_holds_text(aggregate, &path, gs_slice_make(text.bytes, text.length));
+        admits = holds_name(aggregate, &path, gs_player_id(player)) ||
+                 (player->sub.length > 0 && holds_name(aggregate, &path, player->sub));
     }
-    gs_buffer_close(&text);
     return admits;
 }

@@ -247,6 +247,14 @@ bool gs_access_has_op(struct gs_slice ops, const char *name) {
     return found;
 }
 
+bool gs_access_path_has_me(const struct gs_path *path) {
+    bool found = false;
+    for (uint32_t i = 0; i < path->depth && !found; i++) {
+        found = gs_slice_is(path->names[i], GS_ACCESS_ME);
+    }
+    return found;
+}
+
 bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {
     bool found = false;
     for (uint32_t i = 0; i < access->write_count && !found; i++) {

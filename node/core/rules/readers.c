@@ -73,15 +73,15 @@ static bool are_many(const struct gs_rules *rules, const struct gs_aggregate *ag
 }
 
 struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slice id,
-                                    const struct gs_aggregate *aggregate, const struct gs_slice *players,
+                                    const struct gs_aggregate *aggregate, const struct gs_player_names *players,
                                     uint32_t count) {
     struct list list = {0};
     if (rules != NULL && !are_many(rules, aggregate)) {
         return list_all(rules, id, aggregate);
     }
     for (uint32_t i = 0; rules != NULL && i < count; i++) {
-        if (gs_access_admits(&rules->access.read, &rules->schema, id, aggregate, players[i])) {
-            add(&list, players[i]);
+        if (gs_access_admits(&rules->access.read, &rules->schema, id, aggregate, &players[i])) {
+            add(&list, gs_player_id(&players[i]));
         }
     }
     return finish(&list, false);
@@ -128,13 +128,16 @@ static struct gs_slice player_of(const struct gs_path *field, const struct gs_ch
     return gs_read_str(&reader, SIZE_MAX);
 }
 
-/* A change that gives the field another type, or writes under another of its names, can hide all that it holds. */
+/* A change that gives the field another type, or writes under another of its names, can hide all that it holds. Only
+ * a full list shows whether the player behind a player id is also listed by `sub`. */
 static bool concerns_one_player(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
                                 const struct gs_path *field, const struct gs_change *change) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     const struct gs_path stored = gs_access_resolve(&rules->schema, aggregate, field, names);
     const int type = change->path.depth > field->depth ? GS_TYPE_MAP : gs_change_type(change);
-    return player_of(field, change).length > 0 && gs_slice_compare(stored.names[0], change->path.names[0]) == 0 &&
+    const struct gs_slice name = player_of(field, change);
+    return name.length > 0 && (!gs_is_player_id(name) || are_many(rules, aggregate)) &&
+           gs_slice_compare(stored.names[0], change->path.names[0]) == 0 &&
            gs_aggregate_field(aggregate, &stored, NULL) == type;
 }
 
@@ -149,10 +152,13 @@ static struct gs_readers *list_watched(const struct gs_readers_watch *watch, con
     for (uint32_t i = 0; i < watch->delta->count; i++) {
         const struct gs_change *change = &watch->delta->changes[i];
         for (uint32_t j = 0; j < read->field_count; j++) {
-            const struct gs_slice player = player_of(&read->fields[j], change);
-            if (overlap(&rules->schema, &read->fields[j], &change->path) &&
-                gs_access_admits(read, &rules->schema, watch->id, aggregate, player)) {
-                add(&list, player);
+            if (!overlap(&rules->schema, &read->fields[j], &change->path)) {
+                continue;
+            }
+            const struct gs_slice name = player_of(&read->fields[j], change);
+            const struct gs_player_names player = gs_player_from_name(name);
+            if (gs_access_admits(read, &rules->schema, watch->id, aggregate, &player)) {
+                add(&list, name);
             }
         }
     }
@@ -183,14 +189,39 @@ struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struc
     return watch;
 }
 
+/* The player ids of the readers who are listed by `sub`. NULL when out of memory. */
+static struct gs_readers *list_ids_of_subs(const struct gs_readers *readers) {
+    struct list list = {0};
+    for (uint32_t i = 0; i < readers->count && !list.failed; i++) {
+        if (!gs_is_player_id(readers->players[i])) {
+            const struct gs_player_names player = gs_player_from_sub(readers->players[i]);
+            const void *id = gs_arena_copy(&list.arena, player.id, GS_PLAYER_ID_LENGTH);
+            list.failed = id == NULL;
+            add(&list, gs_slice_make(id, GS_PLAYER_ID_LENGTH));
+        }
+    }
+    return finish(&list, false);
+}
+
+/* A player who is listed under the other name is not missing. Hashes are computed only if the lists differ. */
 static void report_missing(struct gs_core *core, const struct gs_readers_watch *watch, const struct gs_readers *of,
                            const struct gs_readers *in) {
+    struct gs_readers *by_sub = NULL;
     for (uint32_t i = 0; i < of->count; i++) {
-        if (!gs_readers_include(in, of->players[i])) {
-            const struct gs_reader_change change = {.type = watch->type, .id = watch->id, .player = of->players[i]};
+        if (gs_readers_have_name(in, of->players[i])) {
+            continue;
+        }
+        const struct gs_player_names player = gs_player_from_name(of->players[i]);
+        if (by_sub == NULL && player.sub.length == 0) {
+            by_sub = list_ids_of_subs(in);
+        }
+        if (!gs_readers_include(in, &player) && !gs_readers_include(by_sub, &player)) {
+            const struct gs_reader_change change = {
+                .type = watch->type, .id = watch->id, .player = gs_player_id(&player)};
             gs_reader_change_write(&change, &core->rules.reader_changes);
         }
     }
+    free(by_sub);
 }
 
 void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate) {

@@ -19,7 +19,7 @@ enum { GS_READERS_LISTED_MAX = 64 };
 /* A set of readers that includes those among `players`; the caller frees it. A large set or map is not scanned.
  * `aggregate` is NULL if it does not exist. NULL when out of memory. */
 struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slice id,
-                                    const struct gs_aggregate *aggregate, const struct gs_slice *players,
+                                    const struct gs_aggregate *aggregate, const struct gs_player_names *players,
                                     uint32_t count);
 
 /* Sets view->readers of a view that is not shared yet, if its type has `read` rules and the readers are few or the type
@@ -42,7 +42,8 @@ struct gs_readers_watch {
 struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struct gs_rules *rules, struct gs_slice type,
                                          struct gs_slice id, const struct gs_aggregate *aggregate,
                                          const struct gs_delta *delta);
-/* Must follow. Reports each player who has gained or lost the permission. `aggregate` may be NULL. */
+/* Must follow. Reports each player who has gained or lost the permission. `aggregate` may be NULL. Among more
+ * than GS_READERS_LISTED_MAX readers, adding or removing a player id is reported even if the `sub` stays listed. */
 void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate);
 
 /* Call when the rules of a type are replaced; either may be NULL. If the readers can differ, this invalidates all views

@@ -26,7 +26,7 @@ struct gs_read_request {
     /* Not NULL: the view has this earlier state, and no ETag. The core supplies the region, the home and the schema. */
     const struct gs_document *earlier;
     /* Not NULL: the view has only `readers`, which include those of these players who may read the aggregate. */
-    const struct gs_slice *players;
+    const struct gs_player_names *players;
     uint32_t player_count;
 };
 

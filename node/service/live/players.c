@@ -4,15 +4,15 @@
 #include "node/service/live/catch_up.h"
 #include "node/service/live/views.h"
 
-static struct gs_slice player_of(const struct gs_subscription *subscription) {
-    return subscription->client->principal->player_sub;
+static const struct gs_player_names *player_of(const struct gs_subscription *subscription) {
+    return &subscription->client->principal->player_names;
 }
 
 static void revoke(struct gs_hub *hub, const struct gs_reader_change *change) {
     const uint64_t hash = gs_recent_hash(&hub->recent, change->type, change->id);
     for (const struct gs_selector *it = hub->watchers[hash & (hub->watcher_count - 1)]; it != NULL; it = it->next) {
         struct gs_subscription *subscription = it->subscription;
-        if (subscription->is_admitted && gs_slice_compare(player_of(subscription), change->player) == 0 &&
+        if (subscription->is_admitted && gs_player_has_name(player_of(subscription), change->player) &&
             gs_selector_matches(it, change->type, change->id)) {
             subscription->is_revoked = true;
             gs_hub_fall_behind(hub, subscription);
@@ -89,7 +89,7 @@ int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription) 
 }
 
 static int check_readers(struct gs_hub *hub, const struct gs_change_ask *ask) {
-    const struct gs_slice player = player_of(ask->subscription);
+    const struct gs_player_names *player = player_of(ask->subscription);
     /* A volatile aggregate may have expired, and been created for other players, since its readers were cached. */
     if (ask->view != NULL && ask->view->is_volatile && !gs_readers_include(ask->view->readers, player)) {
         gs_hub_forget_readers(hub);

@@ -106,21 +106,22 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
 }
 
 /* Lists `player` and all players who listen to the aggregate, so that one command serves all checks of a turn. */
-static int list_listeners(const struct gs_hub *hub, uint64_t hash, struct gs_slice player, struct gs_command *read) {
+static int list_listeners(const struct gs_hub *hub, uint64_t hash, const struct gs_player_names *player,
+                          struct gs_command *read) {
     const struct gs_selector *first = hub->watchers[hash & (hub->watcher_count - 1)];
     size_t capacity = 1;
     for (const struct gs_selector *it = first; it != NULL; it = it->next) {
         capacity++;
     }
-    struct gs_slice *players = gs_arena_alloc(&read->arena, capacity * sizeof *players);
+    struct gs_player_names *players = gs_arena_alloc(&read->arena, capacity * sizeof *players);
     uint32_t count = 0;
     if (players == NULL) {
         return GS_ENOMEM;
     }
-    players[count++] = player;
+    players[count++] = *player;
     for (const struct gs_selector *it = first; it != NULL; it = it->next) {
         if (it->hash == hash && it->subscription->is_admitted) {
-            players[count++] = it->subscription->client->principal->player_sub;
+            players[count++] = it->subscription->client->principal->player_names;
         }
     }
     read->request.read.players = players;
@@ -129,7 +130,7 @@ static int list_listeners(const struct gs_hub *hub, uint64_t hash, struct gs_sli
 }
 
 static struct gs_view *read_readers(struct gs_hub *hub, uint64_t hash, const struct gs_read_key *key,
-                                    struct gs_slice player, int *ret_error) {
+                                    const struct gs_player_names *player, int *ret_error) {
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
     *ret_error = read != NULL ? list_listeners(hub, hash, player, read) : GS_ENOMEM;
     if (*ret_error == 0) {
@@ -145,7 +146,7 @@ static struct gs_view *read_readers(struct gs_hub *hub, uint64_t hash, const str
 
 /* A cached view can only admit: the player may have become a reader since it was taken. */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
-                        struct gs_slice player) {
+                        const struct gs_player_names *player) {
     struct view_slot *slot = slot_of(hub->views->readers, hash);
     if (slot->view != NULL && slot->turn == hub->turns && gs_readers_include(slot->view->readers, player)) {
         return 0;

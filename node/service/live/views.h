@@ -21,7 +21,7 @@ const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_ch
 
 /* 0 if the player may read the aggregate, as of this turn or later. GS_EACCESS, GS_EBUSY, GS_ENOMEM. */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
-                        struct gs_slice player);
+                        const struct gs_player_names *player);
 /* Makes the next checks read the readers again. */
 void gs_hub_forget_readers(struct gs_hub *hub);
 

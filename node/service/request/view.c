@@ -36,7 +36,7 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
     }
     if (request->view != NULL) {
         if (gs_request_is_player(request) &&
-            !gs_readers_include(request->view->readers, request->principal->player_sub)) {
+            !gs_readers_include(request->view->readers, &request->principal->player_names)) {
             return gs_readers_reject(type, id, &request->fault.problem);
         }
         return gs_step_then(request, next);

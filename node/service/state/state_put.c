@@ -234,7 +234,7 @@ static bool may_see(const struct gs_request *request, const struct gs_command *c
            (command->request.write.want_tags
                 ? result->may_read
                 : result->changes[0].may_read ||
-                      gs_readers_include(result->changes[0].view->readers, request->principal->player_sub));
+                      gs_readers_include(result->changes[0].view->readers, &request->principal->player_names));
 }
 
 static int answer_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
