@@ -2,13 +2,15 @@
  *
  * Each request that the front accepts is sent to a CivetWeb server in this process, followed by a marker request.
  * CivetWeb must report the same method, target, header fields and body, and then the marker, so both agree on where the
- * request ends. The same is checked for the form in which the front forwards the request. The front must also reach the
- * same result when the bytes arrive one at a time, and an accepted head must have no ambiguous line. */
+ * request ends. CivetWeb itself rejects tabs, chunk extensions and a query outside ASCII. For every request that can be
+ * forwarded, also one with a tab or such a query, the same is checked for its forwarded form. The front must also reach
+ * the same result when the bytes arrive one at a time, and an accepted head must have no ambiguous line. */
 #define _GNU_SOURCE /* strcasestr */
 #include "tests/fuzz/fuzz.h"
 
 #include "node/front/http/body.h"
 #include "node/service/request/target.h"
+#include "node/service/request/text.h"
 
 #include <arpa/inet.h>
 #include <civetweb.h>
@@ -42,7 +44,11 @@ struct parsed {
 };
 
 static void describe_target(const char *method, const char *path, const char *query, struct gs_buffer *out) {
-    gs_buffer_printf(out, "%s %s%s%s\n", method, path, query != NULL ? "?" : "", query != NULL ? query : "");
+    gs_buffer_printf(out, "%s %s%s", method, path, query != NULL ? "?" : "");
+    for (const uint8_t *at = (const uint8_t *)query; at != NULL && *at != '\0'; at++) {
+        gs_buffer_printf(out, *at < 0x80 ? "%c" : "%%%02X", *at);
+    }
+    gs_buffer_byte(out, '\n');
 }
 
 /* Each request gets one byte as its response. The Connection fields are overwritten, so that CivetWeb continues. */
@@ -53,7 +59,9 @@ static int on_request(struct mg_connection *connection) {
     pthread_mutex_lock(&oracle.lock);
     describe_target(info->request_method, info->local_uri_raw, info->query_string, &oracle.seen);
     for (int i = 0; i < info->num_headers; i++) {
-        gs_buffer_printf(&oracle.seen, "%s: %s\n", info->http_headers[i].name, info->http_headers[i].value);
+        const struct gs_slice value = gs_slice_trim(gs_text_slice(info->http_headers[i].value));
+        gs_buffer_printf(&oracle.seen, "%s: %.*s\n", info->http_headers[i].name, (int)value.length,
+                         (const char *)value.bytes);
         if (strcasecmp(info->http_headers[i].name, "Connection") == 0) {
             info->http_headers[i].value = "keep-alive";
         }
@@ -71,7 +79,7 @@ static int on_request(struct mg_connection *connection) {
 
 static void start_oracle(void) {
     const char *options[] = {"listening_ports", "127.0.0.1:0", "num_threads", "2", "tcp_nodelay", "1",
-                             "enable_keep_alive", "yes", "max_request_size", "32768",
+                             "enable_keep_alive", "yes", "max_request_size", "49152",
                              /* no time limit, and targets as they were sent */
                              "keep_alive_timeout_ms", "-1000", "decode_url", "no", "decode_query_string", "no", NULL};
     struct mg_server_port port = {0};
@@ -173,12 +181,41 @@ static bool asks_for_upgrade(const struct gs_http_head *head) {
     return false;
 }
 
+static bool needs_rewriting(const struct parsed *request, const uint8_t *bytes) {
+    for (const char *at = request->head.query; at != NULL && *at != '\0'; at++) {
+        if ((uint8_t)*at >= 0x80) {
+            return true;
+        }
+    }
+    return memchr(bytes, '\t', request->head_length) != NULL;
+}
+
+/* The request without its chunk extensions, as a parser sees it that only searches for the end of each size line. */
+static struct gs_buffer strip_extensions(const struct parsed *request, const uint8_t *bytes) {
+    struct gs_buffer out = {0};
+    size_t at = request->framing.chunked ? request->head_length : request->length;
+    gs_buffer_append(&out, bytes, at);
+    while (at < request->length) {
+        const uint8_t *line_feed = memchr(bytes + at, '\n', request->length - at);
+        FUZZ_REQUIRE(line_feed != NULL && memchr(bytes + at, '\r', request->length - at) == line_feed - 1);
+        char *digits_end = NULL;
+        const size_t size = strtoull((const char *)bytes + at, &digits_end, 16);
+        gs_buffer_append(&out, bytes + at, (size_t)((const uint8_t *)digits_end - bytes) - at);
+        at = (size_t)(line_feed + 1 - bytes) + size + 2;
+        FUZZ_REQUIRE(at <= request->length);
+        gs_buffer_append(&out, line_feed - 1, size + 4);
+    }
+    return out;
+}
+
 static void compare_with_civetweb(const struct parsed *request, const uint8_t *bytes) {
     /* CivetWeb drops a request whose absolute target names another port. */
     const bool is_absolute = request->head.path[-1] != ' ' && request->head.path[-1] != '\0';
-    if (!is_absolute && !request->body.has_trailers) {
+    if (!is_absolute && !request->body.has_trailers && !needs_rewriting(request, bytes)) {
         struct gs_buffer description = describe(request, false);
-        require_agreement(gs_slice_make(bytes, request->length), &description, asks_for_upgrade(&request->head));
+        struct gs_buffer sent = strip_extensions(request, bytes);
+        require_agreement(gs_slice_make(sent.bytes, sent.length), &description, asks_for_upgrade(&request->head));
+        gs_buffer_close(&sent);
     }
     if (!request->framing.chunked) {
         struct gs_buffer forwarded = {0};
@@ -199,13 +236,13 @@ static void require_unambiguous(const struct parsed *request, const uint8_t *byt
     for (size_t i = (size_t)(head->method - request->text) + 1; head->header_count > 0 && i < request->head_length;
          i++) {
         FUZZ_REQUIRE((bytes[i] == '\n') == (bytes[i - 1] == '\r'));
-        FUZZ_REQUIRE(bytes[i - 1] != '\n' || (bytes[i] != ' ' && bytes[i] != ':'));
+        FUZZ_REQUIRE(bytes[i - 1] != '\n' || (bytes[i] != ' ' && bytes[i] != '\t' && bytes[i] != ':'));
         lines += bytes[i] == '\n' ? 1 : 0;
     }
     FUZZ_REQUIRE(head->header_count == 0 || lines == head->header_count + 2);
     for (uint32_t i = 0; i < head->header_count; i++) {
         FUZZ_REQUIRE(bytes[head->headers[i].name - request->text + (ptrdiff_t)strlen(head->headers[i].name)] == ':');
-        FUZZ_REQUIRE(strchr(head->headers[i].name, ' ') == NULL);
+        FUZZ_REQUIRE(strpbrk(head->headers[i].name, " \t") == NULL);
     }
 }
 
@@ -225,6 +262,12 @@ static void check_target(const struct gs_http_head *head) {
     gs_arena_close(&arena);
 }
 
+static bool names_cause(const struct gs_fault *fault) {
+    struct gs_fault generic = {0};
+    (void)gs_fault_set(&generic, fault->problem.code);
+    return strcmp(fault->problem.detail, generic.problem.detail) != 0;
+}
+
 /* Parses the first request as if the input arrived `step` bytes at a time. False if it is incomplete or rejected. */
 static bool parse(struct gs_slice input, size_t step, struct parsed *request) {
     struct gs_fault fault = {0};
@@ -234,6 +277,7 @@ static bool parse(struct gs_slice input, size_t step, struct parsed *request) {
         scan = gs_http_head_scan(gs_slice_make(input.bytes, arrived), &request->head_length);
     }
     if (scan != GS_HTTP_SCAN_COMPLETE) {
+        FUZZ_REQUIRE(gs_http_head_fail(input, &fault) != 0 && names_cause(&fault));
         return false;
     }
     request->text = calloc(request->head_length + 1, 1);
@@ -251,6 +295,7 @@ static bool parse(struct gs_slice input, size_t step, struct parsed *request) {
         request->length = (size_t)(piece.bytes - input.bytes);
     }
     FUZZ_REQUIRE(error == 0 || (fault.problem.code == error && gs_fault_info(error).status >= 400));
+    FUZZ_REQUIRE(error != GS_EREQUEST || names_cause(&fault));
     return error == 0 && gs_http_body_is_complete(&request->body);
 }
 

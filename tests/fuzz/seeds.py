@@ -130,6 +130,8 @@ HEADS = ["GET /state/a/b?limit=1&cursor=%41 HTTP/1.1\r\nHost: x\r\n",
          "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nTrailer: x\r\n",
          "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 0\r\n",
          "GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n",
+         "GET /a?b=Zo\u00eb HTTP/1.1\r\nHost:\tx\t\r\nA: b\tc\r\n", "GET http://x?a HTTP/1.0\r\n",
+         "PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2 ;a=\"\\\";\"\r\n{}\r\n0;b\r\n",
          "OPTIONS http://x:1/a?b HTTP/1.1\r\nHost: x\r\n", "GET / HTTP/1.0\n\n"]
 
 CLAIMS = [{"sub": "a", "exp": 1700000100, "scope": "state:read admin", "aggregates": ["player/*", "*"]},

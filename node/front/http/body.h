@@ -1,7 +1,7 @@
 /* Collects the body of a request from the bytes that follow its head. The functions do no I/O.
  *
- * The chunked coding (RFC 9112 section 7.1) is decoded as strictly as CivetWeb decodes it: extensions, signs and bare
- * line feeds are errors, and the connection must be closed after a body with trailers. */
+ * In the chunked coding (RFC 9112 section 7.1), extensions are skipped, and signs and bare line feeds are errors.
+ * The connection must be closed after a body with trailers. */
 #ifndef GS_NODE_HTTP_BODY_H
 #define GS_NODE_HTTP_BODY_H
 
@@ -9,6 +9,10 @@
 
 enum gs_http_body_part {
     GS_HTTP_BODY_SIZE, /* of a chunk */
+    GS_HTTP_BODY_BEFORE_EXTENSION,
+    GS_HTTP_BODY_EXTENSION,
+    GS_HTTP_BODY_QUOTED,  /* a string in an extension */
+    GS_HTTP_BODY_ESCAPED, /* the byte after a backslash in that string */
     GS_HTTP_BODY_SIZE_LF,
     GS_HTTP_BODY_DATA,
     GS_HTTP_BODY_DATA_CR,
@@ -23,6 +27,7 @@ struct gs_http_body {
     enum gs_http_body_part next; /* what the next byte must be */
     uint64_t missing;            /* bytes of the current chunk, or of a body that is not chunked */
     uint32_t digits;             /* of the current chunk's size */
+    uint32_t extension_bytes;    /* of all chunks */
     bool chunked;
     bool has_trailers; /* they have not been consumed */
 };

@@ -123,7 +123,9 @@ void gs_http_exchange_begin(struct gs_http_connection *connection, size_t length
 
     struct gs_fault fault; /* large, so it is cleared and copied only after an error */
     fault.problem = (struct gs_problem){0};
-    int error = fault_code != 0 ? gs_fault_set(&fault, fault_code) : parse_head(exchange, length, &fault);
+    int error = fault_code == 0             ? parse_head(exchange, length, &fault)
+                : fault_code == GS_EREQUEST ? gs_http_head_fail(connection->unread, &fault)
+                                            : gs_fault_set(&fault, fault_code);
     if (error == 0) {
         exchange->lane = gs_http_lane_of(&exchange->head);
         error = check_surplus(exchange, &fault);

@@ -75,10 +75,11 @@ static int check_length(const struct gs_http_head *head, struct gs_http_framing 
     return 0;
 }
 
+/* An HTTP/1.0 client cannot read an interim response (RFC 9110 section 10.1.1). */
 static int check_expect(const struct gs_http_head *head, struct gs_http_framing *framing, struct gs_fault *fault) {
     struct gs_slice expect;
     int error = header_single(head, "Expect", &expect, fault);
-    if (error == 0 && expect.bytes != NULL) {
+    if (error == 0 && expect.length > 0 && !head->is_1_0) {
         framing->expects_continue = gs_slice_is_nocase(expect, "100-continue");
         if (!framing->expects_continue) {
             error = gs_problem_set(&fault->problem, GS_EEXPECT, "Expect", "not 100-continue");
@@ -136,13 +137,23 @@ static bool concerns_connection(const struct gs_header *header) {
     return is_named(header, "Connection") || is_named(header, "Upgrade") || is_named(header, "Expect");
 }
 
+static void forward_query(const char *query, struct gs_buffer *out) {
+    gs_buffer_byte(out, '?');
+    for (const uint8_t *at = (const uint8_t *)query; *at != '\0'; at++) {
+        if (*at < 0x80) {
+            gs_buffer_byte(out, *at);
+        } else {
+            gs_buffer_printf(out, "%%%02X", *at);
+        }
+    }
+}
+
 void gs_http_framing_forward(const struct gs_http_head *head, struct gs_slice body, struct gs_buffer *out) {
     gs_buffer_text(out, head->method);
     gs_buffer_byte(out, ' ');
     gs_buffer_text(out, head->path);
     if (head->query != NULL) {
-        gs_buffer_byte(out, '?');
-        gs_buffer_text(out, head->query);
+        forward_query(head->query, out);
     }
     gs_buffer_text(out, " HTTP/1.1\r\n");
     for (uint32_t i = 0; i < head->header_count; i++) {

@@ -8,7 +8,10 @@
 
 #include "node/front/http/head.h"
 
-enum { GS_HTTP_BODY_MAX = 1024 * 1024 /* bytes */ };
+enum {
+    GS_HTTP_BODY_MAX = 1024 * 1024,                   /* bytes */
+    GS_HTTP_FORWARDED_HEAD_MAX = 3 * GS_HTTP_HEAD_MAX /* bytes of a head after percent-encoding */
+};
 
 struct gs_http_framing {
     bool has_length;
@@ -21,8 +24,8 @@ struct gs_http_framing {
 /* 0, or a fault code with the fault filled in; the connection must then be closed. */
 int gs_http_framing_check(const struct gs_http_head *head, struct gs_http_framing *ret_framing, struct gs_fault *fault);
 
-/* Appends a checked request that is not chunked, in the form in which CivetWeb receives it: as HTTP/1.1, and without
- * the header fields that could make CivetWeb close the connection. */
+/* Appends a checked request that is not chunked, in the form in which CivetWeb receives it: as HTTP/1.1, with a query
+ * in ASCII, and without the header fields that could make CivetWeb close the connection. */
 void gs_http_framing_forward(const struct gs_http_head *head, struct gs_slice body, struct gs_buffer *out);
 
 #endif

@@ -1,8 +1,9 @@
 /* Finds and parses the head of a request: the request line and the header fields (RFC 9112 sections 2, 3 and 5).
  *
- * The parser accepts a subset of what CivetWeb accepts, and tests/fuzz/fuzz_head.c checks that both read such a head in
- * the same way. It rejects everything that two parsers could read differently: folded lines, whitespace around a field
- * name, a bare CR or LF, and control characters. The functions do no I/O and allocate nothing. */
+ * The parser rejects everything that two parsers could read differently: folded lines, whitespace around a field name,
+ * a bare CR or LF, and control characters. A tab in a field value becomes a space, because CivetWeb rejects tabs.
+ * tests/fuzz/fuzz_head.c checks that CivetWeb reads every accepted head in the same way. The detail of each fault names
+ * its cause. The functions do no I/O and allocate nothing. */
 #ifndef GS_NODE_FRONT_HTTP_HEAD_H
 #define GS_NODE_FRONT_HTTP_HEAD_H
 
@@ -29,6 +30,10 @@ enum gs_http_scan { GS_HTTP_SCAN_INCOMPLETE, GS_HTTP_SCAN_COMPLETE, GS_HTTP_SCAN
 /* Searches `bytes` for the end of a head. *scanned is the number of bytes that earlier calls have examined, and 0 at
  * first. After GS_HTTP_SCAN_COMPLETE, it is the length of the head. */
 enum gs_http_scan gs_http_head_scan(struct gs_slice bytes, size_t *scanned);
+
+/* Sets the fault for `bytes` after GS_HTTP_SCAN_MALFORMED. Other bytes, or none, stand for a head whose client has
+ * stopped sending. Returns the code. */
+int gs_http_head_fail(struct gs_slice bytes, struct gs_fault *fault);
 
 /* Parses a complete head in place. `text` has `length` bytes and a terminating NUL. Returns 0, or the code in `fault`.
  * `head` is valid in both cases and has the parts that precede the error. */

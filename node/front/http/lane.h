@@ -1,5 +1,5 @@
-/* Selects the thread that submits a request to the service. Both kinds of thread run the same handlers, so the choice
- * affects the cost of a request but not its result. */
+/* Selects the thread that submits a request to the service, by the `x-lane` of its operation in the OpenAPI document.
+ * Both kinds of thread run the same handlers, so the choice affects the cost of a request but not its result. */
 #ifndef GS_NODE_FRONT_HTTP_LANE_H
 #define GS_NODE_FRONT_HTTP_LANE_H
 

@@ -2,7 +2,7 @@
 #include "node/front/http/workers.h"
 
 #include "node/front/http/body_fields.h"
-#include "node/front/http/head.h"
+#include "node/front/http/framing.h"
 #include "node/service/request/text.h"
 
 #include <arpa/inet.h>
@@ -192,7 +192,7 @@ static int start_civetweb(struct gs_http_workers *workers, uint32_t count, struc
     char threads[16];
     char head_size[16];
     (void)snprintf(threads, sizeof threads, "%u", (unsigned)count);
-    (void)snprintf(head_size, sizeof head_size, "%d", GS_HTTP_HEAD_BUFFER);
+    (void)snprintf(head_size, sizeof head_size, "%d", GS_HTTP_FORWARDED_HEAD_MAX);
     const char *options[] = {"listening_ports", "127.0.0.1:0", "num_threads", threads, "tcp_nodelay", "1",
                              "max_request_size", head_size, "request_timeout_ms", "30000", "enable_keep_alive", "yes",
                              /* a negative time is no limit */

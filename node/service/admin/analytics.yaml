@@ -1,6 +1,7 @@
 /analytics/state:
   get:
     operationId: getStateAnalytics
+    x-lane: worker
     tags: [analytics]
     x-scope: events:read
     x-aggregates: filtered
@@ -37,6 +38,7 @@
 /analytics/events:
   get:
     operationId: getEventAnalytics
+    x-lane: worker
     tags: [analytics]
     x-scope: events:read
     x-aggregates: unrestricted

@@ -1,6 +1,7 @@
 /audit:
   get:
     operationId: listAudit
+    x-lane: worker
     tags: [operations]
     x-scope: audit:read
     x-aggregates: filtered

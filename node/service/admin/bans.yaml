@@ -1,6 +1,7 @@
 /bans:
   get:
     operationId: listBans
+    x-lane: worker
     tags: [operations]
     x-scope: admin
     x-aggregates: unrestricted
@@ -18,6 +19,7 @@
   parameters: [{$ref: "#/components/parameters/Subject"}]
   get:
     operationId: getBan
+    x-lane: worker
     tags: [operations]
     x-scope: admin
     x-aggregates: unrestricted
@@ -29,6 +31,7 @@
     x-problems: [not_found]
   post:
     operationId: banSubject
+    x-lane: worker
     tags: [operations]
     x-scope: admin
     x-aggregates: unrestricted
@@ -53,6 +56,7 @@
     x-problems: [too_large, region_retired, draining]
   delete:
     operationId: unbanSubject
+    x-lane: worker
     tags: [operations]
     x-scope: admin
     x-aggregates: unrestricted

@@ -1,6 +1,7 @@
 /cluster:
   get:
     operationId: getCluster
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: none
@@ -12,6 +13,7 @@
 /cluster/confirm-disk:
   post:
     operationId: confirmDisk
+    x-lane: worker
     tags: [cluster]
     x-scope: admin
     x-aggregates: unrestricted
@@ -81,6 +83,7 @@
 /peers:
   get:
     operationId: getPeers
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: none
@@ -93,6 +96,7 @@
   parameters: [{$ref: "#/components/parameters/PeerRegion"}]
   post:
     operationId: retirePeer
+    x-lane: worker
     tags: [cluster]
     x-scope: admin
     x-aggregates: unrestricted

@@ -1,6 +1,7 @@
 /:
   get:
     operationId: getDashboard
+    x-lane: worker
     tags: [operations]
     x-aggregates: public
     x-shared: true
@@ -25,6 +26,7 @@
   parameters: [{name: file, in: path, required: true, description: "The file name.", schema: {type: string}, example: style.css}]
   get:
     operationId: getDashboardFile
+    x-lane: worker
     tags: [operations]
     x-aggregates: public
     x-shared: true

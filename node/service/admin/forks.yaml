@@ -1,6 +1,7 @@
 /forks:
   get:
     operationId: listForks
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: filtered
@@ -26,6 +27,7 @@
   parameters: [{$ref: "#/components/parameters/ForkOrigin"}]
   get:
     operationId: getFork
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: none
@@ -39,6 +41,7 @@
   parameters: [{$ref: "#/components/parameters/ForkOrigin"}]
   post:
     operationId: decideFork
+    x-lane: worker
     tags: [cluster]
     x-scope: admin
     x-aggregates: unrestricted

@@ -1,6 +1,7 @@
 /health:
   get:
     operationId: getHealth
+    x-lane: monitoring
     tags: [operations]
     x-aggregates: public
     summary: Get the node's health
@@ -18,6 +19,7 @@
 /health/live:
   get:
     operationId: getHealthLive
+    x-lane: monitoring
     tags: [operations]
     x-aggregates: public
     summary: Probe liveness
@@ -31,6 +33,7 @@
 /health/ready:
   get:
     operationId: getHealthReady
+    x-lane: monitoring
     tags: [operations]
     x-aggregates: public
     summary: Probe readiness

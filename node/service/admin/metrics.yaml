@@ -1,6 +1,7 @@
 /metrics:
   get:
     operationId: getMetrics
+    x-lane: monitoring
     tags: [operations]
     x-aggregates: public
     summary: Get Prometheus metrics

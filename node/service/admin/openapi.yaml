@@ -1,6 +1,7 @@
 /openapi.json:
   get:
     operationId: getOpenApi
+    x-lane: worker
     tags: [operations]
     x-aggregates: public
     summary: Get this OpenAPI document

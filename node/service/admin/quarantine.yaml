@@ -1,6 +1,7 @@
 /quarantine:
   get:
     operationId: listQuarantine
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: none
@@ -17,6 +18,7 @@
   parameters: [{$ref: "#/components/parameters/HeldId"}]
   get:
     operationId: getQuarantined
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: filtered
@@ -31,6 +33,7 @@
   parameters: [{$ref: "#/components/parameters/HeldId"}]
   post:
     operationId: releaseQuarantined
+    x-lane: worker
     tags: [cluster]
     x-scope: admin
     x-aggregates: unrestricted

@@ -1,6 +1,7 @@
 /cluster/digest:
   get:
     operationId: getClusterDigest
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: none
@@ -16,6 +17,7 @@
 /sync:
   get:
     operationId: listSyncs
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: filtered
@@ -27,6 +29,7 @@
         content: {application/json: {schema: {$ref: "#/components/schemas/SyncList"}}}
   post:
     operationId: postSync
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:write
     x-aggregates: named
@@ -71,6 +74,7 @@
       example: 00000000000000aa
   get:
     operationId: getSync
+    x-lane: worker-without-query
     tags: [cluster]
     x-scope: sync:read
     x-aggregates: filtered
@@ -95,6 +99,7 @@
     x-problems: [not_found]
   delete:
     operationId: deleteSync
+    x-lane: worker
     tags: [cluster]
     x-scope: sync:write
     x-aggregates: unrestricted

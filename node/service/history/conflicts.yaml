@@ -1,6 +1,7 @@
 /conflicts:
   get:
     operationId: listConflicts
+    x-lane: worker
     tags: [state]
     x-scope: state:read
     x-aggregates: filtered

@@ -77,6 +77,7 @@
 /erasures:
   get:
     operationId: listErasures
+    x-lane: worker
     tags: [operations]
     x-scope: admin
     x-aggregates: filtered

@@ -1,6 +1,7 @@
 /history:
   get:
     operationId: findHistory
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: filtered

@@ -2,6 +2,7 @@
   parameters: [{$ref: "#/components/parameters/Subject"}]
   get:
     operationId: exportSubject
+    x-lane: worker
     x-current-state: true
     tags: [operations]
     x-scope: admin

@@ -1,6 +1,7 @@
 /stream/ticket:
   post:
     operationId: postStreamTicket
+    x-lane: worker
     tags: [events]
     x-scope: state:read
     x-aggregates: none

@@ -10,6 +10,7 @@ METHODS = ("get", "post", "put", "patch", "delete")  # HEAD comes with GET
 OUTSIDE = {"204", "404", "405", "500", "501"}
 INTEGER_MAX = 10 ** 18 - 1  # what a parameter's 18 digits hold
 FORMS = {"score": "GS_QUERY_SCORE", "time": "GS_QUERY_TIME", "version-or-time": "GS_QUERY_VERSION_OR_TIME"}
+LANES = ("loop", "monitoring", "worker", "worker-without-query")
 # What is said of a parameter beside its form; anything else would be a promise that nobody checks.
 WORDS = {"type", "format", "description", "example", "default"}
 # The types that a parameter may have, each with the constraints that the node checks for it.
@@ -144,6 +145,32 @@ def write_row(route: Route, parameters: str) -> str:
             f"     .handle = {route.handler}}},\n")
 
 
+def lane_of(route: Route) -> str:
+    """The operation's `x-lane`. Stops the build if a worker would have to serve a stream."""
+    lane: str = route.operation.get("x-lane", "loop")
+    if lane not in LANES:
+        raise SystemExit(f"{route.method} {route.path}: x-lane must be one of {', '.join(LANES)}")
+    responses = route.operation["responses"].values()
+    if lane == "worker" and any("text/event-stream" in response.get("content", {}) for response in responses):
+        raise SystemExit(f"{route.method} {route.path}: an operation that streams cannot have x-lane: worker")
+    return lane
+
+
+def write_lanes(document: dict[str, Any]) -> str:
+    """The table that route_lanes.h declares."""
+    groups: dict[str, list[Route]] = {}
+    for route in find_routes(document):
+        groups.setdefault(route.pattern.split("/")[1], []).append(route)
+    rows = []
+    for segment, routes in groups.items():
+        if {lane_of(route) for route in routes} != {"loop"}:
+            rows.append(f"    {{{text(segment)}, (const struct gs_lane_route[]){{\n")
+            rows += [f"        {{{text(route.method.upper())}, {text(route.pattern[1 + len(segment):])}, "
+                     f"GS_ROUTE_LANE_{lane_of(route).upper().replace('-', '_')}}},\n" for route in routes]
+            rows.append("        {0}}},\n")
+    return "const struct gs_lane_group gs_lane_groups[] = {\n" + "".join(rows) + "    {0}};\n\n"
+
+
 def find_codes(document: dict[str, Any]) -> list[str]:
     """Every status that an answer may have."""
     operations = [item[method] for item in document["paths"].values() for method in METHODS if method in item]
@@ -168,7 +195,8 @@ def write_source(document: dict[str, Any]) -> str:
                           + ",\n    ".join(lines) + "};\n")
         rows.append(write_row(route, name))
     return ("/* Made by node/service/openapi/routes.py from the API's document. */\n"
-            '#include "node/service/handlers.h"\n#include "node/service/route.h"\n\n#include <assert.h>\n\n'
+            '#include "node/service/handlers.h"\n#include "node/service/route.h"\n'
+            '#include "node/service/route_lanes.h"\n\n#include <assert.h>\n\n' + write_lanes(document)
             + "\n".join(tables) + "\nconst struct gs_route gs_routes[] = {\n" + "".join(rows) + "};\n\n"
             "const size_t gs_route_count = sizeof gs_routes / sizeof gs_routes[0];\n"
             "static_assert(sizeof gs_routes / sizeof gs_routes[0] <= GS_METRIC_ROUTES,\n"

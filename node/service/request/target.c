@@ -35,7 +35,7 @@ static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, st
             i += 2;
         } else if (c == '+') {
             c = plus;
-        } else if (c <= ' ' || c >= 0x7f) {
+        } else if (c <= ' ' || c == 0x7f || (c > 0x7f && plus != ' ')) { /* curl does not encode a query */
             return gs_problem_set(&fault->problem, GS_EREQUEST, NULL,
                                   "the URL has a byte that must be percent-encoded");
         }

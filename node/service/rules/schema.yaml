@@ -1,6 +1,7 @@
 /schema:
   get:
     operationId: listSchemas
+    x-lane: worker
     tags: [rules]
     x-scope: state:read
     x-aggregates: filtered
@@ -14,6 +15,7 @@
   parameters: [{$ref: "#/components/parameters/AggregateType"}]
   get:
     operationId: getSchema
+    x-lane: worker
     tags: [rules]
     x-scope: state:read
     x-aggregates: type
@@ -26,6 +28,7 @@
     x-problems: [not_found]
   put:
     operationId: putSchema
+    x-lane: worker
     tags: [rules]
     x-scope: admin
     x-aggregates: type
@@ -77,6 +80,7 @@
     x-problems: [too_large, type_mismatch, invalid_path, precondition_failed, volatile_type, rename_conflict, region_too_old, region_retired, draining, starting, store_outcome_unknown]
   delete:
     operationId: deleteSchema
+    x-lane: worker
     tags: [rules]
     x-scope: admin
     x-aggregates: type

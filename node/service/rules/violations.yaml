@@ -1,6 +1,7 @@
 /violations:
   get:
     operationId: listViolations
+    x-lane: worker
     tags: [rules]
     x-scope: audit:read
     x-aggregates: filtered

@@ -1,6 +1,7 @@
 /subscriptions:
   get:
     operationId: listSubscriptions
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: filtered
@@ -16,6 +17,7 @@
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   get:
     operationId: getSubscription
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: named
@@ -27,6 +29,7 @@
     x-problems: [not_found]
   put:
     operationId: putSubscription
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: named
@@ -56,6 +59,7 @@
     x-problems: [too_large, region_retired]
   delete:
     operationId: deleteSubscription
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: named
@@ -122,6 +126,7 @@
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   get:
     operationId: listParkedEvents
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: named
@@ -135,6 +140,7 @@
   parameters: [{$ref: "#/components/parameters/Subscription"}]
   post:
     operationId: retryParkedEvents
+    x-lane: worker
     tags: [events]
     x-scope: events:read
     x-aggregates: named

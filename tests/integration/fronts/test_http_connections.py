@@ -159,6 +159,21 @@ class Forwarding(Served):
             response = self.connect(self.request("GET", target)).read()
             self.assertEqual(response.headers["content-type"], "text/event-stream", target)
 
+    def test_the_document_selects_the_lane(self):
+        self.serve()
+        forwarded = metric(self.server, "gs_http_requests_forwarded_total") + 1
+        for pattern, item in self.server.call("GET", "/openapi.json").json["paths"].items():
+            path = re.sub("{.*?}", "take", pattern)
+            encoded = re.sub("[^/]", lambda found: f"%{ord(found[0]):x}", path)
+            for method in set(item) - {"parameters"}:
+                for target in (path, encoded):
+                    self.server.call(method.upper(), target, bearer="")
+                forwarded += 2 * item[method].get("x-lane", "").startswith("worker")
+                self.assertEqual(metric(self.server, "gs_http_requests_forwarded_total"), forwarded, (method, path))
+        for target in ("/peer", "/peersx", "/peers/", "/cluster%2Fdigest", "/peer%7", "/%"):
+            self.assertIn(self.server.call("GET", target).status, (400, 404))
+        self.assertEqual(metric(self.server, "gs_http_requests_forwarded_total"), forwarded)
+
     def test_the_address_is_the_clients(self):
         """A worker's own peer is 127.0.0.1, which is a trusted proxy here."""
         self.serve("trusted-proxies=127.0.0.1")

@@ -97,6 +97,8 @@ class Raw(unittest.TestCase):
         self.assertEqual((answer.status, answer.json["code"]), (status, code), (data[:200], answer))
         self.assertEqual((answer.headers["connection"], closed), ("close", True), data[:200])
         self.assertEqual(answer.headers["content-type"], "application/problem+json")
+        if status == 400:
+            self.assertNotIn(answer.json["title"], answer.json["detail"], data[:200])
 
 
 class Framing(Raw):
@@ -114,6 +116,7 @@ class Framing(Raw):
         for name, chunks in (("one", chunk(event)),
                              ("bytes", b"".join(chunk(event[i:i + 1]) for i in range(len(event)))),
                              ("leading zeros", b"000" + chunk(event)), ("as long as may be", chunk(long)),
+                             ("extensions", b'1;a\r\n \r\n%x\t; a=b;c="\\";\\\\"\r\n%s\r\n' % (len(event), event)),
                              ("many", b"".join(chunk(long[i:i + 5000]) for i in range(0, len(long), 5000)))):
             with self.subTest(name), self.server.connect() as connection:
                 connection.send(self.post + b"Transfer-Encoding: chunked\r\n\r\n" + chunks + b"0\r\n\r\n" +
@@ -130,7 +133,9 @@ class Framing(Raw):
     def test_chunks_in_doubt(self):
         for chunks in (b"3\r\n{}\n\n0\r\n\r\n", b"ffffffffffffffff\r\n{}", b"10000000000000002\r\n{}\r\n0\r\n\r\n",
                        b"\r\n\r\n", b"-2\r\n{}\r\n0\r\n\r\n", b"+2\r\n{}\r\n0\r\n\r\n", b"0x2\r\n{}\r\n0\r\n\r\n",
-                       b"2\n{}\n0\n\n", b"2 \r\n{}\r\n0\r\n\r\n", b"2;a=b\r\n{}\r\n0\r\n\r\n"):
+                       b"2\n{}\n0\n\n", b"2 \r\n{}\r\n0\r\n\r\n", b"2;a\n{}\r\n0\r\n\r\n",
+                       b'2;a="\r\n{}\r\n0\r\n\r\n', b'2;a="\\"\r\n{}\r\n0\r\n\r\n', b"2;a\rb\r\n{}\r\n0\r\n\r\n",
+                       b";a\r\n\r\n", b"2 2;a\r\n{}\r\n0\r\n\r\n", b"1;%s\r\n \r\n" % (b"a" * 9000) * 2):
             self.refused(self.post + b"Transfer-Encoding: chunked\r\n\r\n" + chunks, 400, "bad_request")
         old = self.post.replace(b"HTTP/1.1", b"HTTP/1.0")
         self.refused(old + b"Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400, "bad_request")
@@ -179,6 +184,42 @@ class Framing(Raw):
         for version in (b"2.0", b"1.2", b"0.9", b"1.1.1", b"x"):
             self.refused(b"GET /health HTTP/" + version + b"\r\nHost: x\r\n\r\n", 505, "http_version_not_supported")
 
+    def test_the_cause_is_named(self):
+        chunked = self.post + b"Transfer-Encoding: chunked\r\n\r\n"
+        for data, cause in ((b"GET /a b HTTP/1.1\r\n\r\n", "%20"), (b"OPTIONS * HTTP/1.1\r\n\r\n", "target"),
+                            (b"GET /\xeb HTTP/1.1\r\n\r\n", "percent-encoded"), (b"\x16\x03\x01", "TLS"),
+                            (b"GET / HTTP/1.1\nHost: x\n\n", "request line does not end in CR LF"),
+                            (self.good, "empty line"), (self.good + b"X: \x1b", "line 4 .* 0x1b"),
+                            (self.good + b"\tb\r\n\r\n", "line 3 .*folded"), (self.good + b"X\r\n\r\n", "no colon"),
+                            (self.good + b"X\t: a\r\n\r\n", "after its name"), (self.good + b"X: a\n\n", "CR LF"),
+                            (chunked + b"{}", "hexadecimal"), (chunked + b"1\r\n{}", "number of bytes"),
+                            (chunked + b"2\r\n{}\r\n", "last chunk")):
+            with self.server.connect() as connection:
+                connection.send(data)
+                connection.half_close()
+                answer = connection.read()
+                self.assertEqual(answer.status, 400, data)
+                self.assertRegex(answer.json["detail"], cause)
+
+    def test_ordinary_requests_in_both_lanes(self):
+        for path in (b"/state", b"/peers"):
+            def ask(target, fields=b""):
+                return self.ask(self.good.replace(b"/health", target) + fields + b"\r\n")[0]
+
+            answer = ask(path, b"User-Agent: a\tb\r\nX-Request-Id:\t mine\t\r\nContent-Length:\t0\t\r\nExpect:\r\n")
+            self.assertEqual((answer.status, answer.headers["x-request-id"]), (200, "mine"))
+            self.assertEqual(ask(b"http://x" + path).status, 200)
+            for raw in ("Zoë".encode(), b"Zo\xeb", "ë".encode() * 2000):
+                encoded = b"".join(b"%%%02x" % byte for byte in raw)
+                self.assertEqual(*(ask(path + b"?" + name, b"X-Request-Id: a\r\n").json for name in (raw, encoded)))
+            answer = ask(path + b"?a=" + "ë".encode() * 7500)
+            self.assertIn('parameter "a" is not supported', answer.json["detail"])
+        self.assertEqual(self.ask(b"GET http://x HTTP/1.0\r\n\r\n")[0].status, self.server.call("GET", "/").status)
+
+    def test_http_1_0_gets_no_interim_response(self):
+        head = self.server.head("PUT", "/state/player/old", {"Expect": "100-continue"}, b"{}")
+        self.assertEqual(self.ask(head.replace(b"HTTP/1.1", b"HTTP/1.0") + b"{}")[0].status, 201)
+
     def test_sizes_of_heads(self):
         fields = lambda count: b"".join(b"X-%d: y\r\n" % i for i in range(count))
         answer, _ = self.ask(b"GET /health HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + fields(61) + b"\r\n")
@@ -192,7 +233,7 @@ class Framing(Raw):
             self.refused(long(size), 431, "head_too_large")
         self.refused(b"GET /" + b"x" * 20000 + b" HTTP/1.1\r\nHost: x\r\n\r\n", 431, "head_too_large")
         for size in (33000, 200000):
-            self.refused(long(size), 400, "bad_request")
+            self.refused(long(size), 431, "head_too_large")
         for size in list(range(16384 - 80, 16384 + 4)) + list(range(32768 - 80,
             32768 + 4)):  # ends at, before, behind the buffer
             self.assertIn(self.ask(long(size))[0].status, (200, 400, 431))
