@@ -10,10 +10,23 @@ enum {
     ITEM_BYTES_MIN = 2 + 2 + 1 + 18 + 1 + 1 + 2 /* names of one letter, small numbers, no state */
 };
 
+static void read_clocks(struct gs_reader *reader, struct gs_volatile_item *ret_item) {
+    if (gs_peek_kind(reader) != GS_KIND_ARRAY) {
+        ret_item->clock = gs_read_uint(reader);
+        return;
+    }
+    const uint32_t count = gs_read_array(reader, 2);
+    ret_item->access_clock = gs_read_uint(reader);
+    ret_item->clock = gs_read_uint(reader);
+    if (count != 2 || ret_item->access_clock == 0 || ret_item->access_clock >= ret_item->clock) {
+        gs_reader_fail(reader, GS_EFORMAT);
+    }
+}
+
 static void read_item(struct gs_reader *reader, struct gs_volatile_item *ret_item) {
     ret_item->type = gs_read_str(reader, GS_ID_BYTES_MAX);
     ret_item->id = gs_read_str(reader, GS_ID_BYTES_MAX);
-    ret_item->clock = gs_read_uint(reader);
+    read_clocks(reader, ret_item);
     gs_read_bin_exact(reader, ret_item->origin.bytes, GS_ORIGIN_SIZE);
     ret_item->version = gs_read_uint(reader);
     ret_item->left_ms = gs_read_u32(reader, GS_VOLATILE_TTL_MAX_MS);
@@ -61,6 +74,10 @@ void gs_volatile_message_close(struct gs_volatile_message *message) {
 void gs_volatile_item_write(const struct gs_volatile_item *item, struct gs_buffer *out) {
     gs_write_str(out, item->type.bytes, item->type.length);
     gs_write_str(out, item->id.bytes, item->id.length);
+    if (item->access_clock != 0) {
+        gs_write_array(out, 2);
+        gs_write_uint(out, item->access_clock);
+    }
     gs_write_uint(out, item->clock);
     gs_write_bin(out, item->origin.bytes, GS_ORIGIN_SIZE);
     gs_write_uint(out, item->version);

@@ -18,6 +18,7 @@ struct gs_volatile_item {
     struct gs_slice type, id;
     gs_hlc clock;          /* the greatest one wins, … */
     gs_origin origin;      /* … of two that are equal that of the greater writer */
+    gs_hlc access_clock;   /* compared before both; less than `clock`, or 0, which stands for `clock` */
     uint64_t version;      /* ≥ 1 */
     uint32_t left_ms;      /* until it disappears, as the sender counts */
     struct gs_slice state; /* GS_ENCODE_FULL; empty: it was deleted */

@@ -160,6 +160,7 @@ core_lib = static_library(
     'turns/claim.c',
     'turns/turns.c',
     'volatile/cells.c',
+    'volatile/precedence.c',
     'volatile/repeatable.c',
     'volatile/spread.c',
     'volatile/write.c',

@@ -1,22 +1,29 @@
 /* Worlds with a volatile type: any node writes a few of its aggregates at any time. None may be seen anywhere when its
  * ttl and the ways have passed since its last write; when everything has healed and nobody writes, all nodes show the
- * same, and then nothing. */
+ * same, and then nothing.
+ *
+ * In one more aggregate, the lobby, a server at the first node replaces the only member again and again, while that
+ * member writes at every node. A member who was replaced at a node must never return there. */
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
 
 #include <globalstate/json.h>
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum {
     TTL_MS = 60000,
     EVERY_MS = 50,   /* between two writes */
     LOST_MS = 18000, /* by then it was noticed that the last message of a link is lost, and said again */
-    IDS = 3
+    IDS = 3,
+    MEMBER_SIZE = 24
 };
 
 static const struct gs_slice type = {(const uint8_t *)"spot", 4};
+static const struct gs_slice lobby = {(const uint8_t *)"lobby", 5};
 
 /* It is in the arena of its command. */
 struct sim_volatile_write {
@@ -28,7 +35,8 @@ struct sim_volatile_write {
 
 /* The type's schema, by the first node, until it is there. */
 static void declare(struct sim_world *world, struct sim_node *node) {
-    static const char schema[] = "[{\"fields\":{},\"lifetime\":{\"kind\":\"volatile\",\"ttlSeconds\":60}}]";
+    static const char schema[] = "[{\"fields\":{},\"lifetime\":{\"kind\":\"volatile\",\"ttlSeconds\":60},"
+                                 "\"access\":{\"write\":{\"/at\":{\"who\":[\"/member\"],\"ops\":[\"set\"]}}}}]";
     const struct gs_core *core = node->core;
     struct gs_buffer value = {0};
     struct gs_problem problem;
@@ -53,13 +61,65 @@ static void declare(struct sim_world *world, struct sim_node *node) {
     sim_node_step(world, node, &(struct gs_core_event){.type = GS_CORE_TICK});
 }
 
+/* A member's name is a number: the epoch of the first node in its upper half, and the time at which it joined in the
+ * lower. 0 if the node has no lobby. */
+static uint64_t member_at(const struct sim_node *node) {
+    const struct gs_volatile_cell *cell = node->core != NULL ? gs_volatile_find(node->core, type, lobby) : NULL;
+    struct gs_buffer value = {0};
+    char name[MEMBER_SIZE] = "0";
+    if (cell != NULL && gs_aggregate_write_value(cell->aggregate, &value) == 0) {
+        const struct gs_slice text = gs_map_text(gs_slice_make(value.bytes, value.length), "member");
+        snprintf(name, sizeof name, "%.*s", (int)text.length, (const char *)text.bytes);
+    }
+    gs_buffer_close(&value);
+    return strtoull(name, NULL, 10);
+}
+
+/* A restart or an expiry loses the state that records a removal. */
+static void check_removals(struct sim_world *world) {
+    for (uint32_t i = 0; i < world->plan.nodes && world->now_ms < TTL_MS; i++) {
+        struct sim_node *node = &world->nodes[i];
+        const uint64_t member = member_at(node);
+        if (member != 0 && member < node->lobby_member && member >> 32 == node->lobby_member >> 32 &&
+            node->lobby_epoch == node->epoch) {
+            sim_fail(world, "volatile: a member who was removed has returned at node %u", i);
+        }
+        node->lobby_member = member;
+        node->lobby_epoch = node->epoch;
+    }
+}
+
+/* Turns the change into one of the lobby. `second` is the place for another operation. */
+static void write_lobby(struct sim_world *world, const struct sim_node *node, struct gs_command *command,
+                        struct gs_write_change *change, struct gs_op *second) {
+    static const struct gs_slice field = {(const uint8_t *)"member", 6};
+    const bool replaces = node->index == 0 && sim_chance(&world->rng, 30);
+    char *name = gs_arena_alloc(&command->arena, MEMBER_SIZE);
+    snprintf(name, MEMBER_SIZE, "%llu",
+             (unsigned long long)(replaces ? node->epoch << 32 | world->now_ms : member_at(node)));
+    change->aggregate_id = lobby;
+    change->kind = GS_WRITE_OPS;
+    if (!replaces) {
+        command->player = gs_slice_make(name, strlen(name));
+        return;
+    }
+    struct gs_buffer value = {0};
+    gs_write_str(&value, name, strlen(name));
+    *second =
+        (struct gs_op){.kind = GS_OP_SET,
+                       .path = {.depth = 1, .names = &field},
+                       .value = gs_slice_make(gs_arena_copy(&command->arena, value.bytes, value.length), value.length)};
+    gs_buffer_close(&value);
+    change->op_count = 2;
+}
+
 /* Says in the aggregate when it was written; now and then deletes it. */
-static void write_one(struct sim_world *world, struct sim_node *node) {
+static void write_one(struct sim_world *world, struct sim_node *node, bool in_lobby) {
     static const char ids[] = "012";
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
-    struct gs_op *op = gs_arena_alloc(&command->arena, sizeof *op);
+    struct gs_op *op = gs_arena_alloc(&command->arena, 2 * sizeof *op);
     struct gs_slice *name = gs_arena_alloc(&command->arena, sizeof *name);
     struct gs_buffer value = {0};
     gs_write_uint(&value, world->now_ms);
@@ -74,6 +134,9 @@ static void write_one(struct sim_world *world, struct sim_node *node) {
                                        .kind = sim_chance(&world->rng, 10) ? GS_WRITE_DELETE : GS_WRITE_OPS,
                                        .ops = op,
                                        .op_count = 1};
+    if (in_lobby) {
+        write_lobby(world, node, command, change, &op[1]);
+    }
     *write = (struct gs_write){.event_type = type, .change_count = 1, .changes = change};
     command->request.write.writes = write;
     command->request.write.count = 1;
@@ -103,8 +166,12 @@ void sim_volatile_act(struct sim_world *world) {
     if (node->core != NULL && gs_volatile_ttl_ms(node->core, type) == 0) {
         declare(world, node);
     } else if (node->core != NULL) {
-        write_one(world, node);
+        write_one(world, node, false);
     }
+    if (node->core != NULL && gs_volatile_ttl_ms(node->core, type) > 0) {
+        write_one(world, node, true);
+    }
+    check_removals(world);
     if (!world->healed) {
         sim_schedule(world, 1 + sim_below(&world->rng, 2 * EVERY_MS), (struct sim_event){.type = SIM_VOLATILE});
     }
@@ -154,6 +221,7 @@ void sim_volatile_check(struct sim_world *world) {
     uint64_t healed_ms = world->plan.chaos_ms;
     if (!world->failed) {
         sim_run_for(world, LOST_MS);
+        check_removals(world);
     }
     for (uint32_t i = 1; i < world->plan.nodes && !world->failed; i++) {
         bool late = world->now_ms >= healed_ms + TTL_MS / 2;

@@ -158,6 +158,8 @@ struct sim_node {
         bool present;
         uint64_t version;
     } cached[SIM_AGGREGATES];
+
+    uint64_t lobby_member, lobby_epoch; /* what volatiles.c saw here last, and in which epoch */
 };
 
 struct sim_link {

@@ -97,7 +97,7 @@ struct said {
     bool relay;
     const char *id; /* NULL: nothing */
     int value;
-    uint64_t written_ms;
+    uint64_t written_ms, access_ms;
     uint32_t left_ms;
 };
 
@@ -118,6 +118,7 @@ static void say(struct core_fixture *fixture, struct said said) {
                                               .id = gs_slice_make(said.id, strlen(said.id)),
                                               .clock = gs_hlc_from_ms(said.written_ms),
                                               .origin = fixture->authors[said.author].origin,
+                                              .access_clock = gs_hlc_from_ms(said.access_ms),
                                               .version = 7,
                                               .left_ms = said.left_ms,
                                               .state = gs_slice_make(state.bytes, state.length)};
@@ -144,7 +145,7 @@ struct got {
     uint32_t messages, states;
     uint64_t number, seen, missed;
     uint32_t left_ms;
-    uint64_t version;
+    uint64_t version, access_ms;
     bool deleted;
 };
 
@@ -164,6 +165,7 @@ static struct got got_of(const struct core_fixture *fixture, uint32_t author) {
                 const struct gs_volatile_item *last = &message.news.items[message.news.count - 1];
                 got.left_ms = last->left_ms;
                 got.version = last->version;
+                got.access_ms = gs_hlc_ms(last->access_clock);
                 got.deleted = last->state.length == 0;
             }
         }
@@ -561,6 +563,53 @@ static void test_too_large(void **state) {
     assert_int_equal(core_stats(fixture).volatiles, 0);
 }
 
+/* Creates t/a with an owner, writes another field a second later, and returns the time of the creation. */
+static uint64_t create_owned(struct core_fixture *fixture) {
+    declare(fixture, "[{'lifetime':{'kind':'volatile','ttlSeconds':10},'access':{'read':['/owner']}}]");
+    const uint64_t created_ms = fixture->now_ms;
+    assert_int_equal(write_now(fixture, "a", "[{'op':'set','path':'/owner','value':'bob'}]"), 0);
+    core_tick(fixture, 1000);
+    assert_int_equal(write_now(fixture, "a", "[{'op':'set','path':'/x','value':1}]"), 0);
+    core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
+    return created_ms;
+}
+
+static void test_a_change_of_access_wins_over_later_writes(void **state) {
+    struct core_fixture *fixture = *state;
+    link_up(fixture, 0, GS_FORM_ACCESS_CLOCKS);
+    const uint64_t created_ms = create_owned(fixture);
+    assert_int_equal(got_of(fixture, 0).access_ms, created_ms);
+    struct said said = {.number = 1, .id = "a", .value = 2, .written_ms = created_ms + 1, .left_ms = 5000};
+    say(fixture, said);
+    assert_reads(fixture, "{\"x\":2}");
+    write_now(fixture, "a", "[{'op':'set','path':'/owner','value':'ada'}]");
+    said.number++;
+    said.access_ms = said.written_ms;
+    said.written_ms = fixture->now_ms + 5;
+    say(fixture, said);
+    assert_reads(fixture, "ada");
+    said.number++;
+    said.access_ms = fixture->now_ms;
+    say(fixture, said);
+    assert_reads(fixture, "{\"x\":2}");
+}
+
+static void test_the_latest_write_wins_beside_an_older_version(void **state) {
+    struct core_fixture *fixture = *state;
+    link_up(fixture, 0, GS_FORM_ACCESS_CLOCKS);
+    const uint64_t created_ms = create_owned(fixture);
+    link_up(fixture, 1, GS_FORM_ACCESS_CLOCKS - 1);
+    for (int i = 0; i < 100 && got_of(fixture, 1).states == 0; i++) {
+        core_tick(fixture, GS_VOLATILE_BUNDLE_MS);
+    }
+    assert_int_equal(got_of(fixture, 1).states, 1);
+    assert_int_equal(got_of(fixture, 1).access_ms, 0);
+    write_now(fixture, "a", "[{'op':'set','path':'/x','value':3}]");
+    say(fixture,
+        (struct said){.author = 1, .number = 1, .id = "a", .value = 2, .written_ms = created_ms + 1, .left_ms = 5000});
+    assert_reads(fixture, "\"x\":3");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)
 
 int main(void) {
@@ -585,6 +634,8 @@ int main(void) {
         TEST(test_rights_are_everybodys),
         TEST(test_no_region_would_take_it_for_durable),
         TEST(test_too_large),
+        TEST(test_a_change_of_access_wins_over_later_writes),
+        TEST(test_the_latest_write_wins_beside_an_older_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

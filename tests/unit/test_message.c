@@ -77,6 +77,7 @@ static void make_volatile(struct gs_buffer *out) {
                                           .id = gs_slice_make("a", 1),
                                           .clock = GS_SEQ_MAX,
                                           .origin = {{7}},
+                                          .access_clock = 9,
                                           .version = 3,
                                           .left_ms = GS_VOLATILE_TTL_MAX_MS,
                                           .state = gs_slice_make("xyz", 3)};

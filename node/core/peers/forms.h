@@ -43,7 +43,8 @@ enum gs_form {
     GS_FORM_NEW_IDS = 22,       /* events with several IDs that the node chose: node/core/write/new_id.h */
     GS_FORM_LADDERS = 23,       /* attempts in deltas, `strike`, and scores with a season or a time */
     GS_FORM_PLAYER_IDS = 24,    /* `{me}` in access rules, and bans of player ids: node/base/player_id.h */
-    GS_FORM_NEWEST = GS_FORM_PLAYER_IDS
+    GS_FORM_ACCESS_CLOCKS = 25, /* volatile states with an access clock: node/core/volatile/precedence.h */
+    GS_FORM_NEWEST = GS_FORM_ACCESS_CLOCKS
 };
 
 struct gs_core;

@@ -163,6 +163,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     cell->version = state->version;
     cell->clock = state->clock;
     cell->origin = state->origin;
+    cell->access_clock = state->access_clock;
     cell->from = state->from;
     cell->until_mono_ms = until_mono_ms;
     gs_buffer_close(&cell->sent);

@@ -6,6 +6,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
+#include "node/core/volatile/precedence.h"
 #include "node/core/volatile/volatile.h"
 
 enum {
@@ -38,7 +39,8 @@ static bool is_for(const struct gs_volatile_cell *cell, const struct gs_peer_sta
     return cell->from == 0 || (cell->from != peer->id && (link->relays || cell->change <= link->all));
 }
 
-static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, struct gs_buffer *out) {
+static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, bool with_access_clock,
+                      struct gs_buffer *out) {
     if (cell->aggregate != NULL && cell->sent.length == 0 &&
         gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &cell->sent) != 0) {
         gs_buffer_close(&cell->sent);
@@ -49,6 +51,7 @@ static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell,
         .id = cell->id,
         .clock = cell->clock,
         .origin = cell->origin,
+        .access_clock = with_access_clock ? cell->access_clock : 0,
         .version = cell->version,
         .left_ms = (uint32_t)(cell->until_mono_ms - core->mono_ms),
         .state = gs_slice_make(cell->sent.bytes, cell->sent.length),
@@ -63,6 +66,7 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     struct gs_volatile_link *link = &peer->volatiles;
     struct gs_volatile_message message = {
         .seen = link->seen, .missed = link->lacking, .relay = core->volatiles.lacks_link};
+    const bool with_access_clocks = *next != NULL && gs_forms_may_send(core, &peer->key, GS_FORM_ACCESS_CLOCKS);
     uint64_t before = link->told;
     struct gs_buffer items = {0};
     struct gs_buffer out = {0};
@@ -70,7 +74,7 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     while (*next != NULL && error == 0 && items.length < MESSAGE_BYTES && message.count < GS_VOLATILE_ITEMS_MAX) {
         if (is_for(*next, peer)) {
             message.count++;
-            error = write_item(core, *next, &items);
+            error = write_item(core, *next, with_access_clocks, &items);
         }
         link->told = (*next)->change;
         *next = (*next)->newer;
@@ -184,11 +188,6 @@ uint64_t gs_volatile_deadline(const struct gs_core *core) {
     return all->send_mono_ms != 0 && all->send_mono_ms < next ? all->send_mono_ms : next;
 }
 
-static bool is_newer(const struct gs_volatile_item *item, const struct gs_volatile_cell *cell) {
-    return cell == NULL || item->clock > cell->clock ||
-           (item->clock == cell->clock && gs_origin_compare(&item->origin, &cell->origin) > 0);
-}
-
 /* Of a time that can be, and is there room for it? */
 static bool may_take(const struct gs_core *core, const struct gs_volatile_item *item, bool is_there) {
     const struct gs_volatile *all = &core->volatiles;
@@ -210,6 +209,7 @@ static int take(struct gs_core *core, const struct gs_peer_state *peer, const st
         .version = item->version,
         .clock = item->clock,
         .origin = item->origin,
+        .access_clock = item->access_clock,
         .left_ms = item->left_ms,
         .from = peer->id,
     };
@@ -270,7 +270,7 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
     for (uint32_t i = 0; i < news->count && error == 0; i++) {
         const struct gs_volatile_item *item = &news->items[i];
         const struct gs_volatile_cell *cell = gs_volatile_find(core, item->type, item->id);
-        if (item->left_ms == 0 || !is_newer(item, cell) || gs_erasure_has(core, item->type, item->id)) {
+        if (item->left_ms == 0 || !gs_volatile_supersedes(item, cell) || gs_erasure_has(core, item->type, item->id)) {
             continue;
         }
         error = may_take(core, item, cell != NULL) ? take(core, peer, item, update) : GS_EVERSION;

@@ -3,7 +3,8 @@
  * An aggregate is one whole state under a stamp: the hybrid clock of its last write, and who wrote. A write is resolved
  * against the state that this region has, by the same code as any other, and the result is the new state. The greatest
  * stamp wins whole: of two writes at the same moment in two regions one is gone, and nothing merges. Nothing of it
- * enters the log, a vector, a digest, history or the audit, and nothing waits for a disk.
+ * enters the log, a vector, a digest, history or the audit, and nothing waits for a disk. A server's change of access
+ * outranks the stamp: precedence.h.
  *
  * Life. An aggregate disappears when its ttl has passed since its last write. What travels is how much of that is left,
  * and each node counts it by its own monotonic clock: wall clocks may differ, or be set, and it ends everywhere at the
@@ -53,6 +54,7 @@ struct gs_volatile_cell {
     uint64_t version;               /* writes that led here */
     gs_hlc clock;                   /* the stamp … */
     gs_origin origin;               /* … and who wrote */
+    gs_hlc access_clock;            /* precedence.h */
     uint64_t until_mono_ms;         /* then it is gone */
     uint64_t due_mono_ms;           /* when it is looked at: no later than that */
     uint32_t place;                 /* in gs_volatile.due */
@@ -123,6 +125,7 @@ struct gs_volatile_state {
     uint64_t version;
     gs_hlc clock;
     gs_origin origin;
+    gs_hlc access_clock;
     uint32_t left_ms;
     uint64_t from;
 };

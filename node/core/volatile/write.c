@@ -4,6 +4,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/volatile/precedence.h"
 #include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/counted.h"
@@ -262,13 +263,17 @@ static bool has_room(const struct gs_core *core, const struct gs_command *comman
 }
 
 /* 0 or a failure of the core. */
-static int put_all(struct gs_core *core, struct staging *staging, struct gs_update *update) {
+static int put_all(struct gs_core *core, const struct gs_command *command, struct staging *staging,
+                   struct gs_update *update) {
     int error = 0;
     for (uint32_t i = 0; i < staging->count && error == 0; i++) {
         struct gs_volatile_state *state = &staging->items[i].state;
         core->volatiles.clock = state->clock > core->volatiles.clock ? state->clock : core->volatiles.clock;
-        error = gs_volatile_put(core, state, update);
-        state->aggregate = NULL;
+        error = gs_volatile_set_access_clock(core, command->player.length > 0, state);
+        if (error == 0) {
+            error = gs_volatile_put(core, state, update);
+            state->aggregate = NULL;
+        }
     }
     return error;
 }
@@ -323,7 +328,7 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
         error = refuse(result, GS_EOVERLOADED);
     }
     if (error == 0) {
-        failed = put_all(core, &staging, update);
+        failed = put_all(core, command, &staging, update);
         failed = failed != 0 ? failed : fill_result(core, command, index);
     } else {
         failed = tell_current(core, command, index);
@@ -346,7 +351,7 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
         error = refuse(&command->result.write.items[0], GS_EOVERLOADED);
     }
     if (error == 0) {
-        failed = put_all(core, &staging, update);
+        failed = put_all(core, command, &staging, update);
     }
     for (uint32_t i = 0; i < command->request.write.count && error == 0 && failed == 0; i++) {
         failed = fill_result(core, command, i);
