@@ -91,6 +91,11 @@ int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem) {
     return error;
 }
 
+/* The detail of an exceeded budget has only the limit and its setting. */
+static bool names_budget(const struct gs_problem *problem) {
+    return problem->code == GS_ERATE || (problem->code == GS_ETOOBIG && strstr(problem->detail, "GS_PLAYER_") != NULL);
+}
+
 void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
     struct gs_problem *problem = &fault->problem;
     const int code = problem->code;
@@ -99,14 +104,32 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
     }
     if (!may_read) {
         const struct gs_problem full = *problem;
-        /* The field of a violation is a path of the state, and may contain a key that the player has not sent. */
-        const bool is_of_request = full.field[0] != '/' || (code != GS_ERULE && strncmp(full.field, "/ops/", 5) == 0);
+        /* A path of the state can contain a hidden key, and the index of the failed operation can reveal an amount. */
+        const char *header = full.field[0] != '/' ? full.field : NULL;
         *fault = (struct gs_fault){.retry_s = fault->retry_s, .is_unreachable = fault->is_unreachable};
-        (void)gs_problem_set(problem, code, is_of_request ? full.field : NULL, "%s", gs_fault_info(code).title);
+        (void)gs_problem_set(problem, code, header, "%s",
+                             names_budget(&full) ? full.detail : gs_fault_info(code).title);
     } else if (code == GS_EBOUND || code == GS_ERIGHTS) {
         fault->others.count = 0;
         problem->detail[0] = '\0'; /* it says which regions hold how much */
     }
+}
+
+/* The members that players may see, in any response. `quoted` is a name with its quotes. */
+static bool is_allowed(struct gs_slice quoted) {
+    static const char *const names[] = {/* states */
+                                        "aggregateType", "aggregateId", "version", "vectorClock", "state", "updatedAt",
+                                        "region", "expiresAt", "home", "sizes", "items",
+                                        /* entries */
+                                        "total", "season", "entries", "next", "cursor", "older", "since", "more",
+                                        /* tickets and GET /me */
+                                        "ticket", "subject", "playerId"};
+    const struct gs_slice name = gs_json_string(quoted);
+    bool found = false;
+    for (size_t i = 0; i < sizeof names / sizeof names[0] && !found; i++) {
+        found = gs_slice_is(name, names[i]);
+    }
+    return found;
 }
 
 static void write_items(struct gs_json_walk *at, struct gs_buffer *out) {
@@ -124,7 +147,7 @@ void gs_player_write_document(struct gs_slice json, struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(json);
     gs_buffer_text(out, walk.is_map ? "{" : "null");
     while (walk.is_map && gs_json_walk_next(&walk)) {
-        if (gs_slice_is(walk.name, "\"conflicts\"") || gs_slice_is(walk.name, "\"rights\"")) {
+        if (!is_allowed(walk.name)) {
             continue;
         }
         gs_json_name(out, NULL);

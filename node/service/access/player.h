@@ -26,7 +26,7 @@ int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem);
 /* Removes from the rejection of a write what the player may not see: always rights, and unless `may_read`, everything
  * that could reveal a value. */
 void gs_player_redact_fault(struct gs_fault *fault, bool may_read);
-/* Appends a state document, or a response with such documents in `items`, without `conflicts` and `rights`. */
+/* Appends a state document or another response with only the members on the allow list, also in each of its `items`. */
 void gs_player_write_document(struct gs_slice json, struct gs_buffer *out);
 /* The same for the body of a successful response. 0 or GS_ENOMEM. */
 int gs_player_redact_response(struct gs_response *response);

@@ -6,6 +6,7 @@ enum { WARNINGS_MAX = 32 };
 
 struct warnings {
     const struct gs_schema *schema;
+    const char *code;
     const char *region;
     struct gs_buffer *out;
     const struct gs_path *reported[WARNINGS_MAX];
@@ -36,7 +37,7 @@ static void warn(struct warnings *warnings, const struct gs_path *path, const ch
     gs_path_write(path, &detail);
     gs_buffer_printf(&detail, "\" %s", text);
     gs_json_object(out, NULL);
-    gs_json_text(out, "code", "access_rule_ineffective");
+    gs_json_text(out, "code", warnings->code);
     gs_json_text(out, "region", warnings->region);
     gs_json_slice(out, "detail", gs_slice_make(detail.bytes, detail.length));
     gs_json_end_object(out);
@@ -77,11 +78,51 @@ static void check_list(struct warnings *warnings, const struct gs_access_list *l
     }
 }
 
+/* True if a rule for the path `written` allows a write at or below `field`. */
+static bool reaches(const struct gs_schema *schema, const struct gs_path *written, const struct gs_path *field) {
+    bool matches = true;
+    for (uint32_t i = 0; matches && i < written->depth && i < field->depth; i++) {
+        const struct gs_slice name = written->names[i];
+        const struct gs_rename *rename = i == 0 ? gs_schema_rename(schema, name) : NULL;
+        matches = gs_slice_is(name, "*") || gs_slice_compare(name, field->names[i]) == 0 ||
+                  (gs_slice_is(name, GS_ACCESS_ME) && gs_is_player_id(field->names[i])) ||
+                  (rename != NULL && gs_rename_has(rename, field->names[i]));
+    }
+    return matches;
+}
+
+static void check_writable(struct warnings *warnings, const struct gs_access *access,
+                           const struct gs_access_list *list) {
+    for (uint32_t i = 0; i < list->field_count; i++) {
+        for (uint32_t j = 0; j < access->write_count; j++) {
+            if (reaches(warnings->schema, &access->writes[j].path, &list->fields[i])) {
+                warn(warnings, &list->fields[i],
+                     "names a field that players can write, so a concurrent write in another region can undo a "
+                     "removal: let players write a separate field, such as \"/status/{me}\" instead of "
+                     "\"/members/*/status\", or give a durable type \"writes\":\"home\"");
+            }
+        }
+    }
+}
+
+static void check_removals(const struct gs_rules *rules, const char *region, struct gs_buffer *out) {
+    struct warnings warnings = {
+        .schema = &rules->schema, .code = "access_removal_unsafe", .region = region, .out = out};
+    check_writable(&warnings, &rules->access, &rules->access.read);
+    for (uint32_t i = 0; i < rules->access.write_count; i++) {
+        check_writable(&warnings, &rules->access, &rules->access.writes[i].who);
+    }
+}
+
 void gs_access_warnings_write(const struct gs_rules *rules, const char *region, struct gs_buffer *out) {
-    struct warnings warnings = {.schema = &rules->schema, .region = region, .out = out};
+    struct warnings warnings = {
+        .schema = &rules->schema, .code = "access_rule_ineffective", .region = region, .out = out};
     check_list(&warnings, &rules->access.read);
     for (uint32_t i = 0; i < rules->access.write_count; i++) {
         check_parents(&warnings, &rules->access.writes[i].path);
         check_list(&warnings, &rules->access.writes[i].who);
+    }
+    if (!rules->at_home) {
+        check_removals(rules, region, out);
     }
 }

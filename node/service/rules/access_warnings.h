@@ -1,5 +1,5 @@
-/* Finds access rules that are valid but may admit nobody. They cause warnings instead of errors, because stored schemas
- * have such rules. */
+/* Finds access rules that are valid but may admit nobody, or may admit a removed player again. They cause warnings
+ * instead of errors, because stored schemas have such rules. */
 #ifndef GS_NODE_SERVICE_RULES_ACCESS_WARNINGS_H
 #define GS_NODE_SERVICE_RULES_ACCESS_WARNINGS_H
 

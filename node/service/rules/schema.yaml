@@ -265,13 +265,14 @@ SchemaSet:
       description: >-
         Present if the schema may not have the intended effect. `region_too_old` names a region whose version does not
         enforce schemas. `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
-        region that responds.
+        region that responds. `access_removal_unsafe` likewise describes a rule whose field players can write, so that a
+        concurrent write can undo the removal of a player.
       items:
         type: object
         additionalProperties: false
         required: [code, region, detail]
         properties:
-          code: {type: string, enum: [region_too_old, access_rule_ineffective]}
+          code: {type: string, enum: [region_too_old, access_rule_ineffective, access_removal_unsafe]}
           region: {$ref: "#/components/schemas/Region"}
           detail: {type: string}
     contradictions:

@@ -72,7 +72,8 @@ class Schemas(Base):
                   "write": {"/seats/1": {"who": ["/queue", "/other"], "ops": ["set"]}}}
         warnings = put_schema(self.node, self.type, {"fields": fields, "access": access}).json["warnings"]
         self.assertEqual([(one["code"], one["detail"].split('"')[1]) for one in warnings],
-                         [("access_rule_ineffective", path) for path in (*doubtful, "/seats/1", "/other")])
+                         [("access_rule_ineffective", path) for path in (*doubtful, "/seats/1", "/other")] +
+                         [("access_removal_unsafe", "/seats")])
 
     def test_a_public_type_is_readable_unless_it_has_read_rules(self):
         name, public = self.type + "/today", {"public": {"maxAgeSeconds": 5}}
@@ -291,6 +292,15 @@ class Writes(Base):
             self.assertEqual((problem["code"], problem["detail"]), (code, problem["title"]))
             self.assertNotRegex(json.dumps({**problem, "requestId": ""}), "777|current")
             self.assertNotIn("etag", response.headers)
+
+    def test_a_rejection_does_not_show_how_many_operations_a_hidden_amount_covers(self):
+        put_schema(self.node, self.type, {**GUILD, "access": {
+            "read": ["id"], "write": {"/gold": {"who": ["*"], "ops": ["increment"]}}}})
+        name, spend = f"{self.type}/{BOB}", [op("increment", "/gold", by=-1)] * 20
+        patch(self.node, name, op("increment", "/gold", by=17))
+        problems = [self.write(sub, *spend, aggregate=name).json for sub in (BOB, EVE)]
+        self.assertEqual([(problem["code"], problem.get("field")) for problem in problems],
+                         [("insufficient_rights", "/ops/17/by"), ("insufficient_rights", None)])
 
     def test_a_rejection_does_not_show_rights(self):
         problem = self.write(BOB, op("increment", "/gold", by=-5000)).json

@@ -137,6 +137,11 @@ class Schemas(unittest.TestCase):
         self.assertEqual(self.run_schema("apply"), "0 applied, 2 unchanged\n")
         self.assertEqual(self.node.call("GET", "/schema/player").headers["etag"], tag)
 
+    def test_apply_prints_warnings(self):
+        self.write("guild", {"access": {"read": ["/members"], "write": {
+            "/members/*/status": {"who": ["/members"], "ops": ["set"]}}}})
+        self.assertRegex(self.run_schema("apply"), r'warning: the access rule "/members" .* undo a removal.*/\{me\}')
+
     def test_differences_and_contradictions(self):
         self.write("player", PLAYER)
         self.run_schema("apply")
