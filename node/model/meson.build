@@ -10,6 +10,7 @@ model_lib = static_library(
     'keep.c',
     'priors.c',
     'manifest.c',
+    'access_loss.c',
     'readers.c',
     'retention.c',
     'shard_cluster.c', 'truncation.c',

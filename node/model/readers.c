@@ -51,15 +51,32 @@ void gs_reader_change_write(const struct gs_reader_change *change, struct gs_buf
     gs_write_str(out, change->type.bytes, change->type.length);
     gs_write_str(out, change->id.bytes, change->id.length);
     gs_write_str(out, change->player.bytes, change->player.length);
+    gs_write_bool(out, change->is_loss);
+    gs_write_bool(out, change->is_volatile);
+    gs_write_uint(out, change->version);
+    gs_write_bool(out, change->repeats_state);
+    if (!change->repeats_state) {
+        const bool fits = out->length + change->document.length <= (size_t)GS_READER_CHANGES_BYTES_MAX / 4 * 3;
+        gs_write_bin(out, change->etag.bytes, change->etag.length);
+        gs_write_bin(out, change->document.bytes, fits ? change->document.length : 0);
+    }
 }
 
-bool gs_reader_change_read(struct gs_reader *reader, struct gs_reader_change *ret_change) {
+bool gs_reader_change_read(struct gs_reader *reader, struct gs_reader_change *change) {
     if (reader->at == reader->end) {
         return false;
     }
     reader->nodes_left = UINT32_MAX;
-    ret_change->type = gs_read_str(reader, SIZE_MAX);
-    ret_change->id = gs_read_str(reader, SIZE_MAX);
-    ret_change->player = gs_read_str(reader, SIZE_MAX);
+    change->type = gs_read_str(reader, SIZE_MAX);
+    change->id = gs_read_str(reader, SIZE_MAX);
+    change->player = gs_read_str(reader, SIZE_MAX);
+    change->is_loss = gs_read_bool(reader);
+    change->is_volatile = gs_read_bool(reader);
+    change->version = gs_read_uint(reader);
+    change->repeats_state = gs_read_bool(reader);
+    if (!change->repeats_state) {
+        change->etag = gs_read_bin(reader, SIZE_MAX);
+        change->document = gs_read_bin(reader, SIZE_MAX);
+    }
     return reader->error == 0;
 }

@@ -31,13 +31,21 @@ int gs_readers_reject(struct gs_slice type, struct gs_slice id, struct gs_proble
 struct gs_reader_change {
     struct gs_slice type, id;
     struct gs_slice player; /* the player id */
+    bool is_loss;
+    bool is_volatile;
+    uint64_t version; /* of the aggregate before the change */
+    /* The state before the loss of a volatile aggregate, which no log can restore. Empty if it was omitted. */
+    struct gs_slice etag, document;
+    bool repeats_state; /* the state is that of the previous change, and is not encoded again */
 };
 
 enum { GS_READER_CHANGES_BYTES_MAX = 4 * 1024 * 1024 };
 
-/* Appends a change. `out->failed` is set if changes are missing: without memory, or above the limit. */
+/* Appends a change. `out->failed` is set if changes are missing: without memory, or above the limit. The
+ * state is omitted if it would fill more than three quarters of the limit. */
 void gs_reader_change_write(const struct gs_reader_change *change, struct gs_buffer *out);
-/* Reads the next change, which borrows from the reader's bytes. False at the end. */
-bool gs_reader_change_read(struct gs_reader *reader, struct gs_reader_change *ret_change);
+/* Reads the next change, which borrows from the reader's bytes. False at the end. Pass the same `change`, at first
+ * zeroed, to every call. */
+bool gs_reader_change_read(struct gs_reader *reader, struct gs_reader_change *change);
 
 #endif

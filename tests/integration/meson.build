@@ -157,6 +157,7 @@ process_tests = [
   ['incarnations', files('history/test_incarnations.py'), [], 120],
   ['ladders', files('types/test_ladders.py'), [], 180],
   ['season_cache', files('types/test_season_cache.py'), [], 120],
+  ['losing_access', files('access/test_losing_access.py'), [], 240],
   ['many_readers', files('access/test_many_readers.py'), [], 120],
   ['successor_state', files('standby/test_successor_state.py'), [], 600],
 ]

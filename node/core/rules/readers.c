@@ -7,6 +7,7 @@
 #include <globalstate/traits.h>
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Names of players, with their bytes, in one arena. */
 struct list {
@@ -203,9 +204,26 @@ static struct gs_readers *list_ids_of_subs(const struct gs_readers *readers) {
     return finish(&list, false);
 }
 
+static void write_report(struct gs_core *core, const struct gs_readers_watch *watch, struct gs_reader_change change) {
+    struct gs_view *state = change.is_loss && change.is_volatile && !change.repeats_state
+                                ? gs_volatile_view(core, watch->volatile_cell, watch->type, watch->id)
+                                : NULL;
+    if (state != NULL) {
+        change.etag = gs_slice_make(state->etag, strlen(state->etag));
+        change.document = state->json;
+    }
+    gs_reader_change_write(&change, &core->rules.reader_changes);
+    gs_view_release(state);
+}
+
 /* A player who is listed under the other name is not missing. Hashes are computed only if the lists differ. */
 static void report_missing(struct gs_core *core, const struct gs_readers_watch *watch, const struct gs_readers *of,
                            const struct gs_readers *in) {
+    struct gs_reader_change change = {.type = watch->type,
+                                      .id = watch->id,
+                                      .is_loss = of == watch->before,
+                                      .is_volatile = watch->volatile_cell != NULL,
+                                      .version = watch->version};
     struct gs_readers *by_sub = NULL;
     for (uint32_t i = 0; i < of->count; i++) {
         if (gs_readers_have_name(in, of->players[i])) {
@@ -216,9 +234,9 @@ static void report_missing(struct gs_core *core, const struct gs_readers_watch *
             by_sub = list_ids_of_subs(in);
         }
         if (!gs_readers_include(in, &player) && !gs_readers_include(by_sub, &player)) {
-            const struct gs_reader_change change = {
-                .type = watch->type, .id = watch->id, .player = gs_player_id(&player)};
-            gs_reader_change_write(&change, &core->rules.reader_changes);
+            change.player = gs_player_id(&player);
+            write_report(core, watch, change);
+            change.repeats_state = true;
         }
     }
     free(by_sub);

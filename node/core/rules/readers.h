@@ -13,6 +13,7 @@
 struct gs_aggregate;
 struct gs_core;
 struct gs_rules;
+struct gs_volatile_cell;
 
 enum { GS_READERS_LISTED_MAX = 64 };
 
@@ -34,6 +35,9 @@ struct gs_readers_watch {
     struct gs_slice type, id;
     const struct gs_delta *delta; /* only the players that it names are compared; NULL: all are */
     struct gs_readers *before;
+    /* The caller sets these before the report. */
+    uint64_t version;                             /* of the aggregate before the change */
+    const struct gs_volatile_cell *volatile_cell; /* still unchanged; NULL if the aggregate is durable */
 };
 
 /* Call before `aggregate` changes by `delta`, or in any way if `delta` is NULL. The cost is that of the delta if it

@@ -65,6 +65,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, struct gs_slice ev
     struct gs_readers_watch readers =
         gs_readers_watch(core, gs_rules_find(core, gs_cell_type(cell)), gs_cell_type(cell), gs_cell_id(cell),
                          cell->version > 0 ? cell->aggregate : NULL, delta);
+    readers.version = cell->version;
     int error = gs_aggregate_apply(cell->aggregate, delta);
     gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
     gs_cell_account(core, cell);

@@ -157,6 +157,8 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     const struct gs_aggregate *watched = gs_erasure_has(core, cell->type, cell->id) ? NULL : cell->aggregate;
     struct gs_readers_watch readers =
         gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL);
+    readers.version = cell->version;
+    readers.volatile_cell = cell;
     gs_readers_report(core, &readers, state->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = state->aggregate;

@@ -6,6 +6,10 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+enum { WATCH_LISTS = 1024 };
+
+LIST_HEAD(watch_list, gs_loss_watch);
+
 struct gs_news {
     pthread_mutex_t lock;
     struct gs_signal signal;
@@ -14,6 +18,8 @@ struct gs_news {
     struct gs_buffer names;
     bool lost;
     struct gs_buffer reader_changes;
+    _Atomic uint64_t volatile_loss_count;
+    struct watch_list watches[WATCH_LISTS];
     struct gs_commit_feed commits;
     _Atomic uint64_t strike_epoch;
 };
@@ -104,19 +110,79 @@ bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names) {
     return lost;
 }
 
+static struct watch_list *watches_of(struct gs_news *news, struct gs_slice player) {
+    size_t hash = 0;
+    for (size_t i = 0; i < player.length; i++) {
+        hash = (hash * 31) + player.bytes[i];
+    }
+    return &news->watches[hash % WATCH_LISTS];
+}
+
+void gs_news_watch_loss(struct gs_news *news, struct gs_loss_watch *watch) {
+    struct watch_list *list = watches_of(news, watch->player);
+    pthread_mutex_lock(&news->lock);
+    LIST_INSERT_HEAD(list, watch, of_player);
+    pthread_mutex_unlock(&news->lock);
+}
+
+void gs_news_unwatch_loss(struct gs_news *news, struct gs_loss_watch *watch) {
+    pthread_mutex_lock(&news->lock);
+    LIST_REMOVE(watch, of_player);
+    pthread_mutex_unlock(&news->lock);
+    gs_view_release(watch->loss.state);
+}
+
+bool gs_news_find_loss(struct gs_news *news, const struct gs_loss_watch *watch, struct gs_access_loss *ret_loss) {
+    pthread_mutex_lock(&news->lock);
+    const bool is_lost = watch->is_lost;
+    *ret_loss = watch->loss;
+    pthread_mutex_unlock(&news->lock);
+    return is_lost;
+}
+
+static void record_loss(struct gs_news *news, const struct gs_reader_change *change) {
+    for (struct gs_loss_watch *watch = LIST_FIRST(watches_of(news, change->player)); watch != NULL;
+         watch = LIST_NEXT(watch, of_player)) {
+        if (gs_slice_compare(watch->player, change->player) != 0 || gs_slice_compare(watch->id, change->id) != 0 ||
+            gs_slice_compare(watch->type, change->type) != 0) {
+            continue;
+        }
+        if (!watch->is_lost && change->is_loss) {
+            watch->loss = gs_access_loss_from(change);
+            watch->is_lost = true;
+        } else if (gs_access_loss_is_outdated(&watch->loss, change)) {
+            watch->loss.version = 0;
+        }
+    }
+}
+
 void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *changes) {
     if (changes->length == 0 && changes->failed == 0) {
         return;
     }
     struct gs_buffer *all = &news->reader_changes;
+    struct gs_reader_change change = {0};
+    struct gs_reader reader;
+    gs_reader_init(&reader, changes->bytes, changes->length);
     pthread_mutex_lock(&news->lock);
-    if (news->heard != NULL && (changes->failed != 0 || all->length + changes->length > GS_READER_CHANGES_BYTES_MAX)) {
+    while (gs_reader_change_read(&reader, &change)) {
+        record_loss(news, &change);
+        if (change.is_loss && change.is_volatile) {
+            atomic_store(&news->volatile_loss_count, gs_news_count(news) + 1);
+        }
+        if (news->heard != NULL && all->failed == 0) {
+            gs_reader_change_write(&change, all);
+        }
+    }
+    if (news->heard != NULL && (changes->failed != 0 || all->failed != 0)) {
         gs_buffer_close(all);
         all->failed = GS_ETOOBIG;
-    } else if (news->heard != NULL) {
-        gs_buffer_append(all, changes->bytes, changes->length);
     }
     pthread_mutex_unlock(&news->lock);
+}
+
+uint64_t gs_news_volatile_loss_count(struct gs_news *news) {
+    return atomic_load(&news->volatile_loss_count);
 }
 
 struct gs_buffer gs_news_take_reader_changes(struct gs_news *news) {

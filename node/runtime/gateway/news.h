@@ -8,9 +8,12 @@
 #ifndef GS_NODE_SERVE_NEWS_H
 #define GS_NODE_SERVE_NEWS_H
 
+#include "node/model/access_loss.h"
 #include "node/runtime/gateway/signal.h"
 
 #include <globalstate/memory.h>
+
+#include <sys/queue.h>
 
 struct gs_commit_feed;
 struct gs_news;
@@ -50,5 +53,21 @@ bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names);
 void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *changes);
 /* Hands over the changes since the last call; the caller closes the buffer. Its `failed` is set if some are missing. */
 struct gs_buffer gs_news_take_reader_changes(struct gs_news *news);
+/* The gs_news_count from which all changes up to the last reported loss of a volatile aggregate have been told. */
+uint64_t gs_news_volatile_loss_count(struct gs_news *news);
+
+/* Records one player's first loss of one aggregate, for a stream that does not use the listener. */
+struct gs_loss_watch {
+    struct gs_slice type, id, player; /* borrowed; `player` is the player id. The other members start at zero. */
+    bool is_lost;
+    struct gs_access_loss loss;
+    LIST_ENTRY(gs_loss_watch) of_player;
+};
+
+/* Any thread may call these three. The watch is borrowed until gs_news_unwatch_loss. */
+void gs_news_watch_loss(struct gs_news *news, struct gs_loss_watch *watch);
+void gs_news_unwatch_loss(struct gs_news *news, struct gs_loss_watch *watch);
+/* True if a loss was recorded. Its state is borrowed from the watch. */
+bool gs_news_find_loss(struct gs_news *news, const struct gs_loss_watch *watch, struct gs_access_loss *ret_loss);
 
 #endif

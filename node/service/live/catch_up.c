@@ -38,6 +38,11 @@ static bool is_read(const struct gs_hub *hub, struct gs_subscription *subscripti
            (subscription->shown_end != 0 && hub->tail.position + 1 >= subscription->shown_end);
 }
 
+/* No later change would wake a query that has to end after a volatile loss. */
+static bool may_settle(const struct gs_hub *hub, struct gs_subscription *subscription) {
+    return is_read(hub, subscription) && !subscription->has_volatile_loss;
+}
+
 /* The volatile or repaired aggregate that is to be sent next; NULL: there is none. */
 static const struct gs_recent_item *next_unlogged(const struct gs_hub *hub, struct gs_subscription *subscription) {
     const struct gs_recent *recent = &hub->unlogged;
@@ -88,16 +93,49 @@ static bool takes_states(const struct gs_subscription *subscription) {
     return gs_subscription_takes_states(subscription, subscription->client->principal);
 }
 
+/* Writes the current state of a volatile or repaired aggregate, or the last one that the player could read. */
+static int write_unlogged(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_change_ask *ask,
+                          struct gs_buffer *out) {
+    int result = 0;
+    ask->loss = gs_players_find_loss(subscription, ask->type, ask->id);
+    if (ask->loss != NULL) {
+        ask->unlogged = ask->loss->state;
+        result = ask->unlogged == NULL ? FILTERED : 0;
+    } else if (takes_states(subscription) || subscription->is_player) {
+        result = gs_hub_current_view(hub, ask, 0, &ask->unlogged);
+    }
+    ask->view = takes_states(subscription) ? ask->unlogged : NULL;
+    result = result == 0 ? write_change(hub, subscription, ask, out) : result;
+    if (result == SENT) {
+        subscription->has_volatile = subscription->has_volatile || ask->view == NULL || ask->view->is_volatile;
+        gs_players_note_sent(hub, subscription, ask->type, ask->id, ask->unlogged);
+    }
+    return result;
+}
+
 static int send_unlogged(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_recent_item *item,
                          struct gs_buffer *out) {
     struct gs_change_ask ask = {
         .hash = item->hash, .type = gs_recent_type(item), .id = gs_recent_id(item), .subscription = subscription};
-    int result = takes_states(subscription) ? gs_hub_current_view(hub, &ask, 0, &ask.view) : 0;
-    result = result == 0 ? write_change(hub, subscription, &ask, out) : result;
+    int result = write_unlogged(hub, subscription, &ask, out);
     if (result > 0) {
         subscription->unlogged_tick = item->changed;
-        subscription->has_volatile = subscription->has_volatile || ask.view == NULL || ask.view->is_volatile;
     }
+    return result;
+}
+
+/* Sends at most one more unlogged change for each selector of a player's query, and then returns GS_EACCESS. */
+static int flush_unlogged(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+    if (subscription->flushed == subscription->selector_count) {
+        return GS_EACCESS;
+    }
+    const struct gs_selector *selector = &subscription->selectors[subscription->flushed];
+    const struct gs_recent_item *item = gs_recent_find(&hub->unlogged, selector->hash, selector->type, selector->id);
+    struct gs_change_ask ask = {
+        .hash = selector->hash, .type = selector->type, .id = selector->id, .subscription = subscription};
+    const bool is_due = selector->loss != NULL || (item != NULL && item->changed > subscription->unlogged_tick);
+    const int result = is_due ? write_unlogged(hub, subscription, &ask, out) : FILTERED;
+    subscription->flushed += result > 0 ? 1 : 0;
     return result;
 }
 
@@ -122,6 +160,9 @@ static uint64_t find_run_end(const struct gs_scan *scan, uint64_t hash) {
 /* Everything that the aggregate has come to since `ask->from`, in one change. */
 static int choose_newest(struct gs_hub *hub, struct gs_change_ask *ask, uint64_t newest) {
     ask->to = newest;
+    if (ask->loss != NULL && newest == ask->loss->version && takes_states(ask->subscription)) {
+        return gs_hub_last_readable_view(hub, ask, &ask->view);
+    }
     int error = takes_states(ask->subscription) ? gs_hub_current_view(hub, ask, newest, &ask->view) : 0;
     if (error == 0 && ask->view != NULL) { /* if the type has become volatile, only its present state can be sent */
         ask->to = ask->view->is_volatile ? ask->from : ask->view->version;
@@ -207,6 +248,8 @@ static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {
                                 .subscription = scan->subscription};
     uint64_t newest = 0;
     int result = gs_scan_newest(scan, scan->change, &newest);
+    ask.loss = gs_players_find_loss(scan->subscription, ask.type, ask.id);
+    newest = ask.loss != NULL && ask.loss->version < newest ? ask.loss->version : newest;
     result = result == 0 ? choose(scan, &ask, newest) : result;
     result = result == 0 ? write_change(scan->hub, scan->subscription, &ask, out) : result;
     int error = result > 0 ? pass_change(scan, &ask, newest) : 0;
@@ -234,6 +277,9 @@ static int step(struct gs_scan *scan, struct gs_buffer *out) {
     if (found < 0) {
         return found;
     }
+    if (subscription->has_loss && gs_players_reached_loss(hub, subscription, found == 1 ? scan->change : NULL)) {
+        return flush_unlogged(hub, subscription, out);
+    }
     if (subscription->unlogged_tick < hub->unlogged.floor && subscription->has_volatile) {
         subscription->volatile_is_stale = true;
     }
@@ -253,7 +299,7 @@ static void end_message(struct gs_scan *scan, struct gs_buffer *out) {
     struct gs_hub *hub = scan->hub;
     struct gs_subscription *subscription = scan->subscription;
     if (gs_scan_next(scan) == 0 && !subscription->volatile_is_stale && next_unlogged(hub, subscription) == NULL &&
-        is_read(hub, subscription)) {
+        may_settle(hub, subscription)) {
         gs_subscription_settle(subscription);
     }
     gs_buffer_text(out, ",\"cursor\":\"");
@@ -287,7 +333,7 @@ int gs_catch_up(struct gs_hub *hub, struct gs_subscription *subscription, struct
     } else if (result == GS_EGONE) {
         gs_subscription_reset(subscription, "history_gone");
         result = GS_EBUSY;
-    } else if (result == NOTHING && is_read(hub, subscription)) {
+    } else if (result == NOTHING && may_settle(hub, subscription)) {
         gs_subscription_settle(subscription);
     } else if (result >= 0) {
         result = GS_EBUSY;

@@ -20,6 +20,9 @@ void gs_subscription_settle(struct gs_subscription *subscription);
 int gs_catch_up(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out);
 int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out);
 
+/* The hub lags behind the log. True once it has read every write that was acknowledged before `now_news`. */
+bool gs_snapshot_has_reached_now(const struct gs_hub *hub, struct gs_subscription *subscription);
+
 /* Sets `has_volatile`: is one of the subscription's types volatile now? Waits for the core, and has its errors. */
 int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscription);
 

@@ -120,8 +120,10 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
     bool is_volatile = ask->to == ask->from;
     uint8_t level = 0;
     int error = 0;
-    struct gs_view *view =
-        gs_gateway_view_from(tail->gateway, ask->type, ask->id, &gs_change_no_fields, &level, &error);
+    struct gs_view *current = ask->unlogged != NULL ? NULL
+                                                    : gs_gateway_view_from(tail->gateway, ask->type, ask->id,
+                                                                           &gs_change_no_fields, &level, &error);
+    const struct gs_view *view = ask->unlogged != NULL ? ask->unlogged : current;
     if (view == NULL) {
         return error == GS_ENOMEM ? error : GS_EBUSY;
     }
@@ -135,7 +137,7 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
         gs_json_bool(out, "deleted", true);
     }
     error = !view->is_volatile && view->version < ask->to ? GS_EBUSY : 0;
-    gs_view_release(view);
+    gs_view_release(current);
     return error;
 }
 

@@ -18,6 +18,8 @@ struct gs_change_ask {
     bool ops;          /* of the last version, which is the only one */
     const struct gs_view *view;                 /* the state at `to`; NULL: without it */
     const struct gs_subscription *subscription; /* its `fields`, `show` and progress shape the change */
+    const struct gs_view *unlogged; /* the state after a change that is in no record, even if it is not sent; or NULL */
+    const struct gs_access_loss *loss; /* the player's, as known when the change was chosen; or NULL */
 };
 
 /* Appends a state document as the subscription's client gets it: with the fields of `show`, and redacted for a player.

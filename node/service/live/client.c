@@ -182,8 +182,8 @@ static int next_of(struct gs_hub *hub, struct gs_subscription *subscription, str
                                                     : gs_catch_up(hub, subscription, out);
 }
 
-/* A message is dropped if the permission has changed while it was built. Its changes are then lost, so the live query
- * ends or is reset. */
+/* A message is dropped if the permission has changed at an unknown point while it was built. Its changes are then lost,
+ * so the live query ends or is reset. */
 static int next_of_player(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
     int result = gs_players_review(hub, subscription);
     result = result != 0 ? result : next_of(hub, subscription, out);

@@ -3,27 +3,104 @@
 #include "node/runtime/gateway/news.h"
 #include "node/service/live/catch_up.h"
 #include "node/service/live/views.h"
+#include "node/service/request/text.h"
 
 static const struct gs_player_names *player_of(const struct gs_subscription *subscription) {
     return &subscription->client->principal->player_names;
 }
 
-static void revoke(struct gs_hub *hub, const struct gs_reader_change *change) {
+/* The query must name the aggregate. */
+static struct gs_selector *first_selector(const struct gs_subscription *subscription, struct gs_slice type,
+                                          struct gs_slice id) {
+    uint32_t i = 0;
+    while (!gs_selector_matches(&subscription->selectors[i], type, id)) {
+        i++;
+        GS_ASSERT(i < subscription->selector_count);
+    }
+    return &subscription->selectors[i];
+}
+
+const struct gs_access_loss *gs_players_find_loss(const struct gs_subscription *subscription, struct gs_slice type,
+                                                  struct gs_slice id) {
+    return subscription->has_loss ? first_selector(subscription, type, id)->loss : NULL;
+}
+
+static bool is_lost(const struct gs_selector *selector) {
+    return gs_players_find_loss(selector->subscription, selector->type, selector->id) != NULL;
+}
+
+static uint64_t hash_state(const struct gs_hub *hub, const struct gs_view *view) {
+    return gs_recent_hash(&hub->recent, gs_text_slice(view->etag), (struct gs_slice){0});
+}
+
+void gs_players_note_sent(const struct gs_hub *hub, struct gs_subscription *subscription, struct gs_slice type,
+                          struct gs_slice id, const struct gs_view *view) {
+    if (!subscription->is_player || !view->is_volatile) {
+        return;
+    }
+    struct gs_selector *selector = first_selector(subscription, type, id);
+    selector->sent_state = hash_state(hub, view);
+    if (selector->loss != NULL) {
+        gs_view_release(selector->loss->state);
+        selector->loss->state = NULL;
+    }
+}
+
+/* False if the query cannot continue up to a known point of loss. */
+static bool record_loss(struct gs_hub *hub, struct gs_selector *selector, const struct gs_reader_change *change,
+                        const struct gs_access_loss *loss) {
+    struct gs_subscription *subscription = selector->subscription;
+    if (selector->loss != NULL) {
+        return !gs_access_loss_is_outdated(selector->loss, change);
+    }
+    selector->loss = change->is_loss ? gs_arena_alloc(&subscription->arena, sizeof *loss) : NULL;
+    if (selector->loss == NULL) {
+        return false;
+    }
+    const bool is_unsent = loss->state != NULL && hash_state(hub, loss->state) != selector->sent_state;
+    *selector->loss =
+        (struct gs_access_loss){.version = loss->version, .state = is_unsent ? gs_view_retain(loss->state) : NULL};
+    subscription->has_loss = true;
+    if (change->is_volatile && !subscription->has_volatile_loss) {
+        subscription->has_volatile_loss = true;
+        subscription->now_news = gs_news_volatile_loss_count(gs_gateway_news(hub->tail.gateway));
+        subscription->now_position = 0;
+    }
+    return true;
+}
+
+/* The read that admitted the query may have seen the change already. */
+static bool precedes_admission(const struct gs_selector *selector, const struct gs_reader_change *change) {
+    const struct gs_shown_item *shown = gs_shown_find(&selector->subscription->shown, selector->hash);
+    return !change->is_volatile && shown != NULL && change->version < shown->version;
+}
+
+static void note_reader_change(struct gs_hub *hub, const struct gs_reader_change *change,
+                               const struct gs_access_loss *loss) {
     const uint64_t hash = gs_recent_hash(&hub->recent, change->type, change->id);
-    for (const struct gs_selector *it = hub->watchers[hash & (hub->watcher_count - 1)]; it != NULL; it = it->next) {
+    for (struct gs_selector *it = hub->watchers[hash & (hub->watcher_count - 1)]; it != NULL; it = it->next) {
         struct gs_subscription *subscription = it->subscription;
         if (subscription->is_admitted && gs_player_has_name(player_of(subscription), change->player) &&
-            gs_selector_matches(it, change->type, change->id)) {
-            subscription->is_revoked = true;
+            gs_selector_matches(it, change->type, change->id) &&
+            it == first_selector(subscription, change->type, change->id) && !precedes_admission(it, change)) {
+            subscription->is_revoked = subscription->is_revoked || !record_loss(hub, it, change, loss);
             gs_hub_fall_behind(hub, subscription);
         }
     }
 }
 
+bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_subscription *subscription,
+                             const struct gs_journal_change *next) {
+    const struct gs_access_loss *loss = next != NULL ? gs_players_find_loss(subscription, next->type, next->id) : NULL;
+    return (loss != NULL && next->version > loss->version) ||
+           (subscription->has_volatile_loss && gs_snapshot_has_reached_now(hub, subscription) &&
+            subscription->progress.position > subscription->now_position);
+}
+
 static bool names_type(const struct gs_subscription *subscription, struct gs_slice type) {
     bool found = false;
     for (uint32_t i = 0; i < subscription->selector_count && !found; i++) {
-        found = gs_slice_compare(subscription->selectors[i].type, type) == 0;
+        found = gs_slice_compare(subscription->selectors[i].type, type) == 0 && !is_lost(&subscription->selectors[i]);
     }
     return found;
 }
@@ -43,12 +120,17 @@ static void note_rule_change(struct gs_hub *hub, struct gs_slice type) {
 
 void gs_players_take_reports(struct gs_hub *hub) {
     struct gs_buffer reports = gs_news_take_reader_changes(gs_gateway_news(hub->tail.gateway));
-    struct gs_reader_change change;
+    struct gs_reader_change change = {0};
+    struct gs_access_loss loss = {0}; /* all players whom one write removes share its state */
     struct gs_reader reader;
     gs_reader_init(&reader, reports.bytes, reports.length);
     while (gs_reader_change_read(&reader, &change)) {
+        if (!change.repeats_state) {
+            gs_view_release(loss.state);
+            loss = gs_access_loss_from(&change);
+        }
         if (change.id.length > 0) {
-            revoke(hub, &change);
+            note_reader_change(hub, &change, &loss);
         } else {
             note_rule_change(hub, change.type);
         }
@@ -56,6 +138,7 @@ void gs_players_take_reports(struct gs_hub *hub) {
     if (reports.failed != 0) {
         note_rule_change(hub, (struct gs_slice){0});
     }
+    gs_view_release(loss.state);
     gs_buffer_close(&reports);
 }
 
@@ -64,6 +147,10 @@ int gs_players_check_all(struct gs_hub *hub, const struct gs_subscription *subsc
     for (uint32_t i = 0; i < subscription->selector_count && error == 0; i++) {
         const struct gs_selector *selector = &subscription->selectors[i];
         error = gs_hub_check_reader(hub, selector->hash, selector->type, selector->id, player_of(subscription));
+        if (error == GS_EACCESS) {
+            gs_players_take_reports(hub);
+            error = is_lost(selector) ? 0 : error;
+        }
     }
     return error;
 }
@@ -79,7 +166,8 @@ int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription) 
     }
     const bool is_uncertain = subscription->rule_changes > 1;
     subscription->rule_changes = 0;
-    if (subscription->is_revoked) {
+    if (subscription->is_revoked ||
+        (subscription->has_loss && (is_uncertain || subscription->step != GS_STEP_FOLLOW))) {
         return GS_EACCESS;
     }
     if (is_uncertain) {
@@ -90,8 +178,9 @@ int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription) 
 
 static int check_readers(struct gs_hub *hub, const struct gs_change_ask *ask) {
     const struct gs_player_names *player = player_of(ask->subscription);
+    const struct gs_view *view = ask->unlogged != NULL ? ask->unlogged : ask->view;
     /* A volatile aggregate may have expired, and been created for other players, since its readers were cached. */
-    if (ask->view != NULL && ask->view->is_volatile && !gs_readers_include(ask->view->readers, player)) {
+    if (view != NULL && view->is_volatile && !gs_readers_include(view->readers, player)) {
         gs_hub_forget_readers(hub);
         int error = gs_hub_check_reader(hub, ask->hash, ask->type, ask->id, player);
         return error != 0 ? error : GS_EBUSY; /* that state is older than the admission */
@@ -99,10 +188,23 @@ static int check_readers(struct gs_hub *hub, const struct gs_change_ask *ask) {
     return gs_hub_check_reader(hub, ask->hash, ask->type, ask->id, player);
 }
 
+static bool is_erased(const struct gs_hub *hub, const struct gs_change_ask *ask) {
+    return gs_erased_has(gs_gateway_erased(hub->tail.gateway), ask->type, ask->id);
+}
+
 int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask) {
-    int error = subscription->is_player ? check_readers(hub, ask) : 0;
-    if (error == GS_EACCESS && (ask->view == NULL || !ask->view->exists) &&
-        gs_erased_has(gs_gateway_erased(hub->tail.gateway), ask->type, ask->id)) {
+    if (!subscription->is_player) {
+        return 0;
+    }
+    if (ask->loss != NULL) {
+        return is_erased(hub, ask) ? GS_EACCESS : 0;
+    }
+    const int error = check_readers(hub, ask);
+    gs_players_take_reports(hub);
+    if (gs_players_find_loss(subscription, ask->type, ask->id) != NULL) {
+        return GS_EBUSY;
+    }
+    if (error == GS_EACCESS && (ask->view == NULL || !ask->view->exists) && is_erased(hub, ask)) {
         subscription->has_erased = true;
         return 0;
     }

@@ -2,11 +2,16 @@
  *
  * A query is *admitted* when the core reads its initial states in the player's name. It sends only later versions, and
  * never resumes in the log. From then on, three checks keep out every change that follows a loss of the permission:
- * 1. The core reports each write that adds or removes a reader, before that write can be read. A report about the
- *    player *revokes* the query. That includes an addition, because the player was no reader before it.
+ * 1. The core reports each write that adds or removes a reader, before that write can be read. A removal becomes the
+ *    selector's `loss`: the query delivers what precedes it, and then ends. An addition without a known loss *revokes*
+ *    the query at once, because the player was no reader before it.
  * 2. The core reports each change of a type's rules. After one, the aggregates are checked again. After several, the
  *    rules in between are unknown, so the query is reset, and the player gets current states instead of changes.
  * 3. Each change is checked against the aggregate's current readers, which covers expiry, erasure and repair.
+ *
+ * Checks 2 and 3 skip an aggregate with a `loss`. A query that `has_loss` ends when its scan reaches the write that
+ * caused it. A volatile write has no place in the log, so a query that `has_volatile_loss` ends when it has passed the
+ * end that the log had after the report. Before either end, each selector's unsent volatile change is `flushed`.
  *
  * An erased aggregate has no values left to hide, so its deletion passes check 3. A query that `has_erased` is checked
  * again when it has caught up, and ends unless a rule still admits the player.
@@ -23,7 +28,16 @@ void gs_players_take_reports(struct gs_hub *hub);
 /* Checks 1 and 2, which run before a message is built and again before it is sent. 0; GS_EACCESS; GS_EBUSY, also if the
  * query was reset; GS_ENOMEM. */
 int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription);
-/* Check 3. Returns 0 at once for a server. */
+/* The reported loss of an aggregate of the query, or NULL. Borrowed from the query. */
+const struct gs_access_loss *gs_players_find_loss(const struct gs_subscription *subscription, struct gs_slice type,
+                                                  struct gs_slice id);
+/* True if all logged changes before a loss were sent. `next` is the next unsent one, or NULL. */
+bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_subscription *subscription,
+                             const struct gs_journal_change *next);
+/* Notes that the query was sent this state, so that it is not repeated before the end. Ignores servers. */
+void gs_players_note_sent(const struct gs_hub *hub, struct gs_subscription *subscription, struct gs_slice type,
+                          struct gs_slice id, const struct gs_view *view);
+/* Check 3. Returns 0 at once for a server. GS_EBUSY if a loss was reported after the change was chosen. */
 int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask);
 /* Schedules the check that follows an erasure, if it is due. */
 void gs_players_follow_erasure(struct gs_hub *hub, struct gs_subscription *subscription);

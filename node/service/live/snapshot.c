@@ -5,6 +5,7 @@
 #include "node/model/command.h"
 #include "node/service/access/player.h"
 #include "node/service/live/change.h"
+#include "node/service/live/players.h"
 #include "node/service/live/resume.h"
 #include "node/service/request/json_walk.h"
 
@@ -119,6 +120,7 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
         }
         const struct gs_shown_item shown = {.hash = hash, .version = view->is_volatile ? 0 : view->version};
         error = gs_shown_put(&subscription->shown, &shown);
+        gs_players_note_sent(hub, subscription, key->aggregate_type, key->aggregate_id, view);
         subscription->has_volatile = subscription->has_volatile || view->is_volatile;
     }
     return error;
@@ -183,8 +185,7 @@ int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscr
     return error;
 }
 
-/* The hub lags behind the log. True once it has read every write that was acknowledged before the live query. */
-static bool has_reached_now(const struct gs_hub *hub, struct gs_subscription *subscription) {
+bool gs_snapshot_has_reached_now(const struct gs_hub *hub, struct gs_subscription *subscription) {
     if (hub->turn_news < subscription->now_news) {
         return false;
     }
@@ -195,7 +196,7 @@ static bool has_reached_now(const struct gs_hub *hub, struct gs_subscription *su
 }
 
 static int begin_snapshot(struct gs_hub *hub, struct gs_subscription *subscription) {
-    if (subscription->from_now && !has_reached_now(hub, subscription)) {
+    if (subscription->from_now && !gs_snapshot_has_reached_now(hub, subscription)) {
         return GS_EBUSY;
     }
     int error = gs_snapshot_find_volatile(hub, subscription);

@@ -1,5 +1,7 @@
 #include "node/service/live/state_follow.h"
 
+#include "node/runtime/gateway/news.h"
+#include "node/service/access/caller.h"
 #include "node/service/access/player.h"
 #include "node/service/live/feed_follow.h"
 #include "node/service/request/event_stream.h"
@@ -19,6 +21,14 @@ struct following {
     uint64_t aliases;
     struct gs_buffer shown;  /* the selected fields, if the client has selected any */
     struct gs_buffer cursor; /* for the next state */
+    uint64_t version;
+    /* For a player. */
+    struct gs_player_names player;
+    struct gs_news *news; /* NULL: `watch` is not registered */
+    struct gs_loss_watch watch;
+    struct gs_past_state last; /* the last readable state of a durable aggregate */
+    struct gs_document last_document;
+    bool has_last_event; /* the response holds that state */
 };
 
 /* The document, unless only some fields are wanted, and these are as they were. GS_ENOMEM. */
@@ -60,6 +70,74 @@ static bool was_sent(const struct following *following, const struct gs_view *vi
     return strcmp(view->etag, following->etag) == 0 && view->aliases == following->aliases;
 }
 
+static int end_with(struct gs_request *request, const struct gs_view *last, struct gs_fault *fault) {
+    struct following *following = request->state;
+    if (last != NULL && gs_request_check_token(request) == GS_TOKEN_VALID &&
+        !gs_erased_has(gs_gateway_erased(request->service->gateway), following->type, following->id)) {
+        following->has_last_event = write_view(following, last, (struct gs_slice){0}, &request->response.body) == 0;
+    }
+    return gs_fault_set(fault, GS_EACCESS);
+}
+
+static int end_with_rendered(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return end_with(request, gs_step_result(request)->result.read.views[0], fault);
+}
+
+static int render_last(struct gs_request *request, struct gs_fault *fault) {
+    struct following *following = request->state;
+    struct gs_command *read = gs_step_command(request, GS_COMMAND_READ);
+    if (read == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    following->last_document = (struct gs_document){.type = following->type,
+                                                    .id = following->id,
+                                                    .version = following->last.version,
+                                                    .updated = following->last.updated,
+                                                    .aggregate = following->last.aggregate};
+    request->view_key = (struct gs_read_key){.aggregate_type = following->type, .aggregate_id = following->id};
+    read->request.read.keys = &request->view_key;
+    read->request.read.count = 1;
+    read->request.read.earlier = &following->last_document;
+    return gs_await_success(request, read, end_with_rendered);
+}
+
+/* A disk step. A loss is reported before its commit, whose notification causes the next attempt. */
+static int rebuild_last(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct following *following = request->state;
+    struct gs_access_loss loss = {0};
+    struct gs_problem problem = {0};
+    (void)response;
+    int error = gs_look_open(request, &following->feed.look, fault);
+    if (error == 0) {
+        (void)gs_news_find_loss(following->news, &following->watch, &loss);
+        const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = loss.version};
+        error = loss.version == 0 ? GS_EGONE
+                                  : gs_past_rebuild(&following->feed.look.past, following->type, following->id, &point,
+                                                    &following->last, &problem);
+    }
+    gs_feed_follow_end_read(&following->feed);
+    if (error == GS_ENOTFOUND) {
+        return 0;
+    }
+    return error == 0 ? render_last(request, fault) : end_with(request, NULL, fault);
+}
+
+/* Follows each read. If a write has removed the player, the last readable state replaces the result of the read. */
+static int check_loss(struct gs_request *request, gs_step_fn next, struct gs_fault *fault) {
+    const struct following *following = request->state;
+    struct gs_access_loss loss = {0};
+    if (following->news == NULL || !request->response.streamed ||
+        !gs_news_find_loss(following->news, &following->watch, &loss)) {
+        return fault->problem.code != 0 ? fault->problem.code : gs_step_then(request, next);
+    }
+    if (loss.version > following->version) {
+        return gs_feed_follow_await_read(request, rebuild_last);
+    }
+    return end_with(request, loss.state != NULL && strcmp(loss.state->etag, following->etag) != 0 ? loss.state : NULL,
+                    fault);
+}
+
 static int write_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct following *following = request->state;
     if (was_sent(following, request->view)) {
@@ -67,15 +145,22 @@ static int write_state(struct gs_request *request, struct gs_response *response,
     }
     memcpy(following->etag, request->view->etag, GS_ETAG_SIZE);
     following->aliases = request->view->aliases;
+    following->version = request->view->version;
     int error = write_view(following, request->view, gs_slice_make(following->cursor.bytes, following->cursor.length),
                            &response->body);
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
+static int after_fetch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return check_loss(request, write_state, fault);
+}
+
 static int fetch_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct following *following = request->state;
     (void)response, (void)fault;
-    return gs_await_view(request, following->type, following->id, &request->fields, write_state);
+    gs_step_catch(request, after_fetch);
+    return gs_await_view(request, following->type, following->id, &request->fields, NULL);
 }
 
 /* A disk step. The cursor is taken before the state that it accompanies, so a client that resumes misses nothing. */
@@ -100,11 +185,17 @@ static int compare_state(struct gs_request *request, struct gs_response *respons
     return was_sent(following, request->view) ? 0 : gs_feed_follow_await_read(request, take_cursor);
 }
 
+static int after_poll(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response;
+    return check_loss(request, compare_state, fault);
+}
+
 /* Appends the state to the response, unless it is the one that was sent last. */
 static int poll_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct following *following = request->state;
     (void)response, (void)fault;
-    return gs_await_view(request, following->type, following->id, &request->fields, compare_state);
+    gs_step_catch(request, after_poll);
+    return gs_await_view(request, following->type, following->id, &request->fields, NULL);
 }
 
 static int begin_stream(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -117,13 +208,18 @@ static int end_if_forbidden(struct gs_request *request, struct gs_response *resp
     if (fault->problem.code != GS_EACCESS || !response->streamed) {
         return fault->problem.code;
     }
-    response->body.length = 0;
+    const struct following *following = request->state;
+    response->body.length = following->has_last_event ? response->body.length : 0;
     gs_event_stream_add(&response->body, (struct gs_slice){0}, "end", gs_text_slice("{\"code\":\"forbidden\"}"));
     return gs_await_output(request, NULL);
 }
 
 static void close_following(void *state) {
     struct following *following = state;
+    if (following->news != NULL) {
+        gs_news_unwatch_loss(following->news, &following->watch);
+    }
+    gs_past_state_close(&following->last);
     gs_feed_follow_close(&following->feed);
     gs_buffer_close(&following->shown);
     gs_buffer_close(&following->cursor);
@@ -136,6 +232,12 @@ int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_
     }
     following->type = type;
     following->id = id;
+    if (gs_request_is_player(request)) {
+        following->player = request->principal->player_names;
+        following->watch = (struct gs_loss_watch){.type = type, .id = id, .player = gs_player_id(&following->player)};
+        following->news = gs_gateway_news(request->service->gateway);
+        gs_news_watch_loss(following->news, &following->watch);
+    }
     if (gs_event_stream_last(request).length > 0) {
         following->etag[0] = '?'; /* matches no view: the client may hold a state that has ended without a trace */
     }

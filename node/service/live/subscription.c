@@ -70,6 +70,10 @@ bool gs_subscription_takes_states(const struct gs_subscription *subscription, co
 
 void gs_subscription_free(struct gs_subscription *subscription) {
     if (subscription != NULL) {
+        for (uint32_t i = 0; i < subscription->selector_count; i++) {
+            const struct gs_access_loss *loss = subscription->selectors[i].loss;
+            gs_view_release(loss != NULL ? loss->state : NULL);
+        }
         gs_place_release(subscription->place);
         gs_progress_close(&subscription->progress);
         gs_shown_close(&subscription->shown);

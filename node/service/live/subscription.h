@@ -9,6 +9,7 @@
 #define GS_NODE_STREAM_SUBSCRIPTION_H
 
 #include "node/auth/auth.h"
+#include "node/model/access_loss.h"
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/live/progress.h"
 #include "node/service/request/fields.h"
@@ -30,6 +31,9 @@ struct gs_selector {
     struct gs_slice type;
     struct gs_slice id; /* or what it begins with */
     bool is_prefix;
+    /* For players, in the first selector that names the aggregate (players.h). */
+    struct gs_access_loss *loss; /* in the subscription's arena; NULL: none was reported */
+    uint64_t sent_state;         /* a hash of the ETag of the volatile state that was sent last */
 };
 
 /* A place in the feed, which many subscriptions may stand at. */
@@ -84,16 +88,19 @@ struct gs_subscription {
     uint64_t show_hash;   /* equal for those who get the same texts; 0 for a server without `show` */
     uint64_t fingerprint; /* of all that decides which changes are sent; the same in every region */
     enum gs_subscription_step step;
-    bool is_player; /* players.h has the meaning of the next four */
+    bool is_player; /* players.h has the meaning of the next seven */
     bool is_admitted;
     bool is_revoked;
     bool has_erased;
+    bool has_loss;
+    bool has_volatile_loss;
+    uint32_t flushed; /* selectors whose last volatile change was sent before the end */
     uint32_t rule_changes;
     struct gs_cursor *since;              /* WAIT: owned */
     uint64_t doubted_turn;                /* WAIT: the hub's turn in which `since` was beyond the log; 0: none */
     bool from_now;                        /* its first snapshot has a cursor, and no items */
-    uint64_t now_news;                    /* from_now: gs_news_count when it was requested */
-    uint64_t now_position;                /* from_now: the end of the log in the first turn since then; 0: unknown */
+    uint64_t now_news;                    /* gs_news_count at the request (from_now), or at a volatile loss */
+    uint64_t now_position;                /* the end of the log in the first turn since then; 0: unknown */
     const char *reason;                   /* RESET: why */
     bool behind;                          /* there may be something that it has not heard */
     bool resumed;                         /* it began at a cursor, and has not caught up since */

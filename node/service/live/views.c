@@ -33,7 +33,8 @@ struct gs_hub_views {
     struct text_slot texts[SLOTS];
     int64_t budget;
     uint64_t budget_ms;
-    uint64_t erased; /* the gs_erased_generation at which the slots were last emptied */
+    uint64_t pause_end_ms; /* a last readable state is followed by a pause as long as its rebuild took */
+    uint64_t erased;       /* the gs_erased_generation at which the slots were last emptied */
 };
 
 struct gs_hub_views *gs_hub_views_new(void) {
@@ -203,23 +204,56 @@ static struct gs_view *render(struct gs_hub *hub, const struct gs_change_ask *as
     return view;
 }
 
-static struct gs_view *rebuild(struct gs_hub *hub, const struct gs_change_ask *ask) {
+/* GS_EBUSY, or an error of gs_past_rebuild. `ret_cost` is in the units of the budget. */
+static int rebuild(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_view **ret_view, int64_t *ret_cost) {
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = ask->to};
     struct gs_past_state state = {0};
     struct gs_problem problem = {0};
+    const int error = gs_past_rebuild(&hub->tail.past, ask->type, ask->id, &point, &state, &problem);
+    if (error != 0) {
+        return error;
+    }
+    *ret_cost = (int64_t)(state.replayed + (gs_aggregate_bytes(state.aggregate) / 1024));
+    *ret_view = render(hub, ask, &state);
+    gs_past_state_close(&state);
+    return *ret_view != NULL ? 0 : GS_EBUSY;
+}
+
+static struct gs_view *rebuild_if_small(struct gs_hub *hub, const struct gs_change_ask *ask) {
+    struct gs_view *view = NULL;
+    int64_t cost = 0;
     int error = 0;
     struct gs_view *current = read_view(hub, ask, &error);
     bool is_small =
         current != NULL && !current->is_volatile && !current->is_part && current->json.length < GS_VIEW_LARGE;
     gs_view_release(current);
-    hub->views->budget -= REBUILD_COST;
-    if (!is_small || gs_past_rebuild(&hub->tail.past, ask->type, ask->id, &point, &state, &problem) != 0) {
-        return NULL;
+    if (is_small) {
+        (void)rebuild(hub, ask, &view, &cost);
     }
-    hub->views->budget -= (int64_t)(state.replayed + (gs_aggregate_bytes(state.aggregate) / 1024));
-    struct gs_view *view = render(hub, ask, &state);
-    gs_past_state_close(&state);
+    hub->views->budget -= REBUILD_COST + cost;
     return view;
+}
+
+int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view) {
+    expire_erased(hub);
+    struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
+    if (slot->view == NULL || hub->turns - slot->turn >= FRESH_TURNS) {
+        const uint64_t begin_ms = gs_mono_ms();
+        int64_t cost = 0;
+        if (begin_ms < hub->views->pause_end_ms) {
+            return GS_EBUSY;
+        }
+        gs_view_release(slot->view);
+        slot->view = NULL;
+        slot->turn = hub->turns;
+        const int error = rebuild(hub, ask, &slot->view, &cost);
+        hub->views->pause_end_ms = begin_ms + (2 * (gs_mono_ms() - begin_ms));
+        if (error != 0) {
+            return error == GS_EGONE || error == GS_ECORRUPT || error == GS_EERASED ? GS_EACCESS : GS_EBUSY;
+        }
+    }
+    *ret_view = slot->view;
+    return 0;
 }
 
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask) {
@@ -227,7 +261,7 @@ const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_ch
     struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
     if (slot->view == NULL || slot->turn != hub->turns) { /* an erasure changes the past */
         gs_view_release(slot->view);
-        slot->view = has_budget(hub->views) ? rebuild(hub, ask) : NULL;
+        slot->view = has_budget(hub->views) ? rebuild_if_small(hub, ask) : NULL;
         slot->turn = hub->turns;
     }
     return slot->view;

@@ -19,6 +19,10 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
  * past cannot be read, or the hub has used up its budget for this work. */
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask);
 
+/* The same for the last version that a player could read, which no later state can replace. It is rebuilt whatever its
+ * size, in a bounded share of the hub's time. GS_EBUSY: try again in a moment. GS_EACCESS: the log no longer has it. */
+int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view);
+
 /* 0 if the player may read the aggregate, as of this turn or later. GS_EACCESS, GS_EBUSY, GS_ENOMEM. */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
                         const struct gs_player_names *player);

@@ -82,6 +82,13 @@ class Run:
     def is_reader(self, sub, first, last):
         return all(sub in readers for readers in self.readers[first:last + 1])
 
+    def check_complete(self, listener, seen):
+        """Unless the rules changed as well, the last write before the loss must have arrived."""
+        steps = range(listener.step + 1, len(self.readers))
+        loss = next(step for step in steps if listener.sub not in self.readers[step])
+        if all(step in self.writes for step in steps if step <= loss):
+            self.test.assertEqual(seen, max(step for step in self.writes if step < loss))
+
     def check(self, listener):
         """Reads up to the last write or the end of the query, and returns which of the two it was."""
         test, sub, last = self.test, listener.sub, self.writes[-1]
@@ -91,6 +98,7 @@ class Run:
             if kind == "error":
                 test.assertEqual(body["code"], "forbidden")
                 test.assertFalse(self.is_reader(sub, listener.step, last), "ended without a loss")
+                self.check_complete(listener, seen)
                 return "ended"
             if kind == "reset":
                 test.assertGreaterEqual(sum(step not in self.writes for step in range(listener.step + 1, last)), 2)
