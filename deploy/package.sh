@@ -57,8 +57,7 @@ dependencies() {
         ldd "$binary" | awk -v name="$name" '$1 == name { print $3 }' | sed 's|.*/\([^/]*/[^/]*\)$|*/\1|'
     done)
     mapfile -t packages < <(dpkg-query -S "${libraries[@]}" 2>/dev/null | cut -d: -f1 | sort -u)
-    packages+=(libwebsockets-evlib-uv) # loaded by name
-    ((${#libraries[@]} > 0 && ${#packages[@]} > 1)) || die "cannot find the packages of the linked libraries"
+    ((${#libraries[@]} > 0 && ${#packages[@]} > 0)) || die "cannot find the packages of the linked libraries"
     # The upstream version is what counts: a later build of it will do.
     dpkg-query -W -f '${Package} (>= ${Version})\n' "${packages[@]}" | sed 's/-[^-]*)$/)/; s/+[^)]*)$/)/' | sort -u |
         paste -sd, | sed 's/,/, /g'

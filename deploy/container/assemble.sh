@@ -39,7 +39,6 @@ copy_programs() {
         [[ -e $root/usr/bin/$applet ]] || ln -s busybox "$root/usr/bin/$applet"
     done
     # These libraries are loaded by name at run time. `globalstate import` converts encodings with gconv.
-    copy "$libraries/libwebsockets-evlib_uv.so" "$libraries/libwebsockets-evlib_uv.so"
     copy "$libraries/libgcc_s.so.1" "$libraries/libgcc_s.so.1"
     cp -R "$libraries/gconv" "$root$libraries/"
 }

@@ -190,6 +190,7 @@ static void stop_http(uv_work_t *work) {
     gs_service_stop(service->api);
     gs_stream_server_stop(service->streams);
     gs_http_server_stop(service->http);
+    gs_stream_server_free(service->streams);
     gs_service_free(service->api);
     gs_finding_end(service->finding);
 }
@@ -464,6 +465,33 @@ static void start_finding(struct service *service) {
     }
 }
 
+/* The default stream address is port 8088 on the host that serves HTTP. Several development nodes may run at once. */
+static int start_with_streams(struct service *service, struct gs_http_config http, struct gs_problem *problem) {
+    const struct gs_serve_config *config = &service->config;
+    const char *colon = strrchr(config->server_addr, ':');
+    const bool is_default = config->stream_addr[0] == '\0';
+    struct gs_problem unusable = {0};
+    char address[256];
+    snprintf(address, sizeof address, "%.*s:%d", colon == NULL ? 0 : (int)(colon - config->server_addr),
+             config->server_addr, STREAM_PORT);
+    int error = gs_stream_server_start(service->api, config->stream_clients, &service->streams, problem);
+    if (error == 0) {
+        http.websockets = gs_stream_server_handler(service->streams);
+        http.stream_listen = is_default ? address : config->stream_addr;
+        http.stream_port_may_vary = is_default && config->is_development;
+        http.stream_problem = &unusable;
+        error = gs_http_server_start(&http, &service->http, problem);
+    }
+    if (error == 0 && gs_http_server_stream_port(service->http) != 0) {
+        gs_log(GS_LOG_INFO, "streams", "live streams over WebSocket on %s (port %u), and at the HTTP address",
+               http.stream_listen, gs_http_server_stream_port(service->http));
+    } else if (error == 0 && strcmp(http.stream_listen, config->server_addr) != 0) {
+        gs_log(GS_LOG_WARNING, "no_streams",
+               "WebSockets are served only at the HTTP address, because STREAM_ADDR is unusable: %s", unusable.detail);
+    }
+    return error;
+}
+
 static int start_http(struct service *service, struct gs_problem *problem) {
     const struct gs_serve_config *config = &service->config;
     struct gs_token_keys keys;
@@ -510,44 +538,11 @@ static int start_http(struct service *service, struct gs_problem *problem) {
     }
     if (error == 0) {
         http.service = service->api;
-        error = gs_http_server_start(&http, &service->http, problem);
+        error = strcmp(config->stream_addr, "off") == 0 ? gs_http_server_start(&http, &service->http, problem)
+                                                        : start_with_streams(service, http, problem);
     }
     gs_token_keys_close(&keys);
     return error;
-}
-
-/* Where streams are served if nobody has said so: at port 8088 of the address that serves HTTP. */
-static void write_stream_address(const struct gs_serve_config *config, int port, char *ret_address, size_t size) {
-    const char *colon = strrchr(config->server_addr, ':');
-    int length = colon == NULL ? 0 : (int)(colon - config->server_addr);
-    snprintf(ret_address, size, "%.*s:%d", length, config->server_addr, port);
-}
-
-/* A region without live changes is better than none: the log and /health say what is wrong with the address. */
-static void start_streams(struct service *service) {
-    const struct gs_serve_config *config = &service->config;
-    struct gs_problem problem = {0};
-    char address[256];
-    if (strcmp(config->stream_addr, "off") == 0) {
-        return;
-    }
-    write_stream_address(config, STREAM_PORT, address, sizeof address);
-    const struct gs_stream_config stream = {.listen = config->stream_addr[0] != '\0' ? config->stream_addr : address,
-                                            .service = service->api,
-                                            .clients = config->stream_clients};
-    int error = gs_stream_server_start(&stream, &service->streams, &problem);
-    if (error != 0 && config->is_development && config->stream_addr[0] == '\0') { /* several may run at once */
-        write_stream_address(config, 0, address, sizeof address);
-        error = gs_stream_server_start(&stream, &service->streams, &problem);
-    }
-    if (error != 0) {
-        gs_log(GS_LOG_WARNING, "no_streams",
-               "live streams over WebSocket are unavailable: %s; set STREAM_ADDR to another address", problem.detail);
-        return;
-    }
-    gs_service_set_stream_port(service->api, gs_stream_server_port(service->streams));
-    gs_log(GS_LOG_INFO, "streams", "live streams over WebSocket on %s (port %u)", stream.listen,
-           gs_stream_server_port(service->streams));
 }
 
 static void warn_of_unused(const struct gs_serve_config *config) {
@@ -606,12 +601,10 @@ static int run(struct service *service, struct gs_problem *problem) {
     watch_signals(service);
     begin_beats(service);
     error = start_http(service, problem);
-    if (error == 0) {
-        start_streams(service);
-    }
     if (error != 0) {
         service->stopping = true;
         gs_node_shut(service->node); /* a thread of the service may be waiting for the loop, which is not running */
+        gs_stream_server_free(service->streams);
         gs_service_free(service->api);
         gs_finding_end(service->finding);
         gs_node_stop(service->node, on_node_closed, service);

@@ -23,7 +23,7 @@ build_library() {
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet"
         "$http"/{head,framing,body}.c "$root/node/service/request/target.c" "$root/node/service/request/fault.c"
         "$root"/node/service/request/{members,message_pack_read,message_pack_write,query}.c
-        "$root/node/service/pipeline/envelope_read.c")
+        "$root/node/service/pipeline/envelope_read.c" "$root/node/front/websocket/frames.c")
     local -a inputs=("${sources[@]}" "$root/include" "$root/tests/fuzz/run.sh")
     if [[ -f $out/library.a && -z $(find "${inputs[@]}" -newer "$out/library.a" -name '*.[chs]*') ]]; then
         return 0
@@ -41,7 +41,7 @@ build_library() {
 build_library
 exec 9>&- # other targets may go on
 # Unused functions are dropped, because some of them call parts of the node that the library lacks.
-libraries=("-Wl,--gc-sections,-z,start-stop-gc" -lsodium -lcrypto -lzstd -lm -lmsgpackc)
+libraries=("-Wl,--gc-sections,-z,start-stop-gc" -lsodium -lcrypto -lzstd -lm -lmsgpackc -lwslay)
 if [[ $target == head ]]; then
     libraries+=(-lcivetweb)
 fi

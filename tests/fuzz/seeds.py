@@ -239,11 +239,25 @@ def used_names(_data):
         yield json.dumps([{"path": path, "names": runs} for path in paths]).encode()
 
 
+def websocket_frames(data):
+    def frame(first, payload):
+        size = bytes([128 | len(payload)]) if len(payload) < 126 else b"\xfe" + len(payload).to_bytes(2, "big")
+        return bytes([first]) + size + b"\1\2\3\4" + bytes(byte ^ (i % 4 + 1) for i, byte in enumerate(payload))
+
+    for mode in (0, 5, 20, 255):
+        opcode = 1 + mode % 2
+        for size in (0, 125, 126, 5000, 6000):
+            stream = frame(128 | opcode, bytes(size)) + frame(opcode, b"\xc3") + frame(0x89, b"ping")
+            stream += frame(128, b"\xa9" + bytes(size)) + frame(0x8a, b"")
+            yield from (bytes([mode]) + stream + end for end in (b"", frame(0x88, b"\x03\xe8bye")))
+
+
 SEEDS = {
     "used_names": used_names,
     "message_pack": message_packs,
     "sheet": sheets,
     "compress": frames,
+    "frames": websocket_frames,
     "head": lambda data: ((text + "\r\n").encode() for text in HEADS),
     "jwks": provider_inputs,
     "jwt": tokens,

@@ -72,6 +72,8 @@ process_tests = [
   ['index', files('api/test_index.py'), [], 300],
   ['homes', files('ownership/test_homes.py'), [], 180],
   ['live', files('live/test_live.py'), [], 240],
+  ['dead_connections', files('fronts/test_dead_connections.py'), [], 300],
+  ['websocket_protocol', files('fronts/test_websocket_protocol.py'), [], 240],
   ['websocket_requests', files('fronts/test_websocket_requests.py'), [], 240],
   ['message_pack', files('api/test_message_pack.py'), [], 240],
   ['live_resume', files('live/test_live_resume.py'), [], 240],

@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 FORBIDDEN = re.compile(
-    r"^(?:uv_\w+|PQ\w+|redis\w+|mg_\w+|sqlite3_\w+|lws_\w+|pthread_\w+|thrd_\w+|mtx_\w+|randombytes\w*"
+    r"^(?:uv_\w+|PQ\w+|redis\w+|mg_\w+|sqlite3_\w+|wslay_\w+|pthread_\w+|thrd_\w+|mtx_\w+|randombytes\w*"
     r"|(?:socket|connect|bind|listen|accept4?|send|sendto|recv|recvfrom|poll|select|getaddrinfo"
     r"|fopen|fdopen|fread|fwrite|fputs|open|openat|read|write|close|fsync|unlink|rename|mmap"
     r"|printf|fprintf|puts|perror|stdin|stdout|stderr"

@@ -179,7 +179,7 @@ class Folders(Sample):
         self.include("node/backup/good.c", "node/store/engine.h")
 
     def test_the_service_includes_no_server_library(self):
-        for header in ("civetweb.h", "libwebsockets.h"):
+        for header in ("civetweb.h", "wslay/wslay.h"):
             self.expect_source("node/service/bad.c", f"#include <{header}>\n", "node/service/bad.c:1: include")
 
     def test_fronts_and_the_service_never_sleep(self):

@@ -19,13 +19,9 @@ async function connect(signal) {
   const port = (await get("/health", signal)).checks?.stream?.port;
   if (!port) return null;
   if (shard.isRouter) return dial(location.origin.replace(/^http/, "ws"), signal);
-  // Behind TLS the shipped proxy serves /stream at the page's own port.
-  const origins = location.protocol === "https:" ? [`wss://${location.host}`, `wss://${location.hostname}:${port}`] : [`ws://${location.hostname}:${port}`];
-  for (const origin of origins) {
-    const socket = await dial(origin, signal);
-    if (socket) return socket;
-  }
-  return null;
+  // A proxy that does not forward WebSockets may still expose the stream address.
+  const scheme = location.protocol === "https:" ? "wss" : "ws";
+  return await dial(`${scheme}://${location.host}`, signal) ?? dial(`${scheme}://${location.hostname}:${port}`, signal);
 }
 
 /** @param {string} origin @param {AbortSignal} signal @returns {Promise<WebSocket | null>} */

@@ -2,6 +2,7 @@
 #include "node/front/http/acceptor.h"
 
 #include "node/front/http/session.h"
+#include "node/front/liveness.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -27,7 +28,7 @@ static struct gs_http_loop *longest_idle_loop(const struct gs_http_server *serve
 }
 
 /* False if connections may be waiting that cannot be accepted now. */
-static bool accept_some(struct gs_http_server *server, int listener, int most) {
+static bool accept_some(struct gs_http_server *server, const struct gs_http_listener *listener, int most) {
     for (int i = 0; i < most; i++) {
         const uint32_t count = atomic_load(&server->connection_count);
         if (count >= server->connections_max + GS_HTTP_SURPLUS_MAX) {
@@ -35,7 +36,7 @@ static bool accept_some(struct gs_http_server *server, int listener, int most) {
         }
         struct sockaddr_storage peer = {0};
         socklen_t size = sizeof peer;
-        const int socket = accept4(listener, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        const int socket = accept4(listener->socket, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (socket < 0 && (errno == EMFILE || errno == ENFILE)) {
             (void)gs_http_sessions_evict(server->loops);
             return false;
@@ -44,8 +45,8 @@ static bool accept_some(struct gs_http_server *server, int listener, int most) {
             return errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
         }
         const bool displaces = count >= server->connections_max || socket >= server->descriptors_max;
-        gs_http_session_start(displaces ? longest_idle_loop(server) : least_loaded_loop(server), socket, &peer,
-                              displaces);
+        gs_http_session_start(displaces ? longest_idle_loop(server) : least_loaded_loop(server), listener, socket,
+                              &peer, displaces);
     }
     return true;
 }
@@ -55,7 +56,7 @@ static void poll_listeners(uv_timer_t *pause);
 static void on_connection(uv_poll_t *poll, int status, int events) {
     struct gs_http_acceptor *acceptor = poll->data;
     if (status != 0 || events == 0 ||
-        !accept_some(acceptor->server, acceptor->sockets[poll - acceptor->polls], ACCEPTS_PER_TURN)) {
+        !accept_some(acceptor->server, (struct gs_http_listener *)poll, ACCEPTS_PER_TURN)) {
         (void)uv_poll_stop(poll);
         (void)uv_timer_start(&acceptor->pause, poll_listeners, PAUSE_MS, 0);
     }
@@ -64,35 +65,47 @@ static void on_connection(uv_poll_t *poll, int status, int events) {
 static void poll_listeners(uv_timer_t *pause) {
     struct gs_http_acceptor *acceptor = pause->data;
     for (uint32_t i = 0; i < acceptor->count; i++) {
-        (void)uv_poll_start(&acceptor->polls[i], UV_READABLE, on_connection);
+        (void)uv_poll_start(&acceptor->listeners[i].poll, UV_READABLE, on_connection);
     }
 }
 
-/* Accepted sockets inherit the options. */
-static bool begin_listening(struct gs_http_acceptor *acceptor, int socket) {
+/* Returns 0 or errno. Accepted sockets inherit the options. */
+static int begin_listening(int socket) {
     const int on = 1;
-    acceptor->sockets[acceptor->count++] = socket;
-    return setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
-           setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on) == 0 && listen(socket, BACKLOG) == 0;
+    return setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 && gs_liveness_enable(socket) &&
+                   listen(socket, BACKLOG) == 0
+               ? 0
+               : errno;
 }
 
-int gs_http_acceptor_listen(struct gs_http_server *server, struct gs_listen *where, const char *text,
-                            struct gs_problem *problem) {
+int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text,
+                            bool is_stream_only, struct gs_problem *problem) {
     struct gs_listen_sockets sockets = {-1, -1};
     int error = gs_listen_open(where, text, &sockets, problem);
     if (error != 0) {
         return error;
     }
-    server->port = gs_listen_port(where);
-    int reason = sockets.ipv6 < 0 || begin_listening(&server->acceptor, sockets.ipv6) ? 0 : errno;
     if (where->ipv4_hidden) {
         (void)close(sockets.ipv4);
-    } else if (!begin_listening(&server->acceptor, sockets.ipv4)) {
-        reason = errno;
+        sockets.ipv4 = -1;
+    }
+    const int both[] = {sockets.ipv6, sockets.ipv4};
+    const uint32_t count_before = acceptor->count;
+    int reason = 0;
+    for (size_t i = 0; i < 2 && reason == 0; i++) {
+        if (both[i] >= 0) {
+            reason = begin_listening(both[i]);
+            acceptor->listeners[acceptor->count++] = (struct gs_http_listener){
+                .socket = both[i], .port = gs_listen_port(where), .is_stream_only = is_stream_only};
+        }
+    }
+    if (reason != 0) {
+        acceptor->count = count_before;
+        gs_listen_close(&sockets);
     }
     if (reason == EADDRINUSE) {
         return gs_problem_set(problem, GS_EBUSY, NULL, "port %u is in use: another program is listening on %s",
-                              (unsigned)server->port, text);
+                              (unsigned)gs_listen_port(where), text);
     }
     return reason != 0 ? gs_problem_set(problem, GS_EIO, NULL, "cannot listen on %s: %s", text, strerror(reason)) : 0;
 }
@@ -100,13 +113,13 @@ int gs_http_acceptor_listen(struct gs_http_server *server, struct gs_listen *whe
 int gs_http_acceptor_start(struct gs_http_server *server) {
     struct gs_http_acceptor *acceptor = &server->acceptor;
     for (uint32_t i = 0; i < acceptor->count; i++) {
-        if (uv_poll_init(&server->loops->uv, &acceptor->polls[i], acceptor->sockets[i]) != 0) {
+        if (uv_poll_init(&server->loops->uv, &acceptor->listeners[i].poll, acceptor->listeners[i].socket) != 0) {
             while (i > 0) {
-                uv_close((uv_handle_t *)&acceptor->polls[--i], NULL);
+                uv_close((uv_handle_t *)&acceptor->listeners[--i].poll, NULL);
             }
             return GS_EIO;
         }
-        acceptor->polls[i].data = acceptor;
+        acceptor->listeners[i].poll.data = acceptor;
     }
     acceptor->server = server;
     (void)uv_timer_init(&server->loops->uv, &acceptor->pause);
@@ -118,9 +131,9 @@ int gs_http_acceptor_start(struct gs_http_server *server) {
 void gs_http_acceptor_close(struct gs_http_acceptor *acceptor) {
     for (uint32_t i = 0; i < acceptor->count; i++) {
         if (acceptor->server != NULL) {
-            uv_close((uv_handle_t *)&acceptor->polls[i], NULL);
+            uv_close((uv_handle_t *)&acceptor->listeners[i].poll, NULL);
         }
-        (void)close(acceptor->sockets[i]);
+        (void)close(acceptor->listeners[i].socket);
     }
     if (acceptor->server != NULL) {
         uv_close((uv_handle_t *)&acceptor->pause, NULL);
@@ -131,7 +144,7 @@ void gs_http_acceptor_close(struct gs_http_acceptor *acceptor) {
 
 void gs_http_acceptor_stop(struct gs_http_acceptor *acceptor) {
     for (uint32_t i = 0; i < acceptor->count; i++) {
-        (void)accept_some(acceptor->server, acceptor->sockets[i], BACKLOG);
+        (void)accept_some(acceptor->server, &acceptor->listeners[i], BACKLOG);
     }
     gs_http_acceptor_close(acceptor);
 }

@@ -13,17 +13,23 @@ struct gs_http_server;
 
 enum { GS_HTTP_SURPLUS_MAX = 64 };
 
+struct gs_http_listener {
+    uv_poll_t poll; /* first, so that its callback can find the listener */
+    int socket;     /* owned */
+    uint16_t port;
+    bool is_stream_only;
+};
+
 struct gs_http_acceptor {
-    struct gs_http_server *server; /* NULL: it has not been started, or has been stopped */
-    int sockets[2];                /* IPv4 and IPv6; owned */
-    uv_poll_t polls[2];
+    struct gs_http_server *server;        /* NULL: it has not been started, or has been stopped */
+    struct gs_http_listener listeners[4]; /* two addresses, each with IPv4 and IPv6 */
     uint32_t count;
     uv_timer_t pause;
 };
 
-/* Listens on `where`, which was parsed from `text`, and sets server->port. GS_EBUSY or GS_EIO. */
-int gs_http_acceptor_listen(struct gs_http_server *server, struct gs_listen *where, const char *text,
-                            struct gs_problem *problem);
+/* Listens on `where`, which was parsed from `text`, and replaces a port of 0 in it. GS_EBUSY or GS_EIO. */
+int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text,
+                            bool is_stream_only, struct gs_problem *problem);
 /* Begins to accept. The first loop's thread must not be running yet. 0 or GS_EIO. */
 int gs_http_acceptor_start(struct gs_http_server *server);
 /* Closes the sockets; may be repeated. On the first loop's thread, if that is running. */

@@ -42,13 +42,15 @@ struct gs_http_connection {
     size_t output_sent;
     bool streaming; /* progress does not restart the time limit for output */
 
-    bool has_served; /* at least one request */
-    bool surplus;    /* it was accepted above the connection limit */
-    bool ended;      /* the client sends nothing more */
-    bool broken;     /* nothing can be sent or received */
-    bool closes;     /* after the current response */
-    bool lingers;    /* the client may still be sending when the connection closes */
+    bool is_stream_only; /* it was accepted at the stream address */
+    bool has_served;     /* at least one request */
+    bool surplus;        /* it was accepted above the connection limit */
+    bool ended;          /* the client sends nothing more */
+    bool broken;         /* nothing can be sent or received */
+    bool closes;         /* after the current response */
+    bool lingers;        /* the client may still be sending when the connection closes */
 
+    uint64_t liveness_ms; /* for gs_liveness_is_dead, while `streaming` */
     struct gs_departure departure;
     struct gs_caller caller;
     char peer[INET6_ADDRSTRLEN];
@@ -56,6 +58,8 @@ struct gs_http_connection {
 
 /* Closes the socket. The memory is freed later, by the loop. */
 void gs_http_connection_close(struct gs_http_connection *connection);
+/* The same, but leaves the socket to its new owner. */
+void gs_http_connection_release(struct gs_http_connection *connection);
 /* Discards all bytes that wait, and marks the connection as broken. The socket stays open. */
 void gs_http_connection_break(struct gs_http_connection *connection);
 

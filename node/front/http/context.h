@@ -8,6 +8,7 @@
 #include "node/front/http/ring.h"
 #include "node/front/http/slots.h"
 #include "node/front/http/workers.h"
+#include "node/front/upgrade.h"
 #include "node/service/service.h"
 
 #include <stdatomic.h>
@@ -55,7 +56,9 @@ struct gs_http_loop {
 
 struct gs_http_server {
     struct gs_service *service; /* borrowed */
+    struct gs_upgrade_handler websockets;
     uint16_t port;
+    uint16_t stream_port; /* of the second listener; 0: there is none */
     uint32_t limits_ms[GS_HTTP_WAIT_KINDS];
     uint32_t connections_max;
     int descriptors_max;

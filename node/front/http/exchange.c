@@ -4,6 +4,8 @@
 #include "node/front/http/body_fields.h"
 #include "node/front/http/link.h"
 #include "node/front/http/session.h"
+#include "node/front/http/switch.h"
+#include "node/front/liveness.h"
 #include "node/service/request/text.h"
 
 #include <stdlib.h>
@@ -126,7 +128,12 @@ void gs_http_exchange_begin(struct gs_http_connection *connection, size_t length
     int error = fault_code == 0             ? parse_head(exchange, length, &fault)
                 : fault_code == GS_EREQUEST ? gs_http_head_fail(connection->unread, &fault)
                                             : gs_fault_set(&fault, fault_code);
-    if (error == 0) {
+    if (error == 0 && gs_http_expects_switch(exchange)) {
+        error = gs_http_switch_protocols(exchange, &fault.problem);
+        if (error == 0) {
+            return;
+        }
+    } else if (error == 0) {
         exchange->lane = gs_http_lane_of(&exchange->head);
         error = check_surplus(exchange, &fault);
     }
@@ -338,12 +345,16 @@ void gs_http_exchange_supervise(struct gs_http_exchange *exchange) {
         exchange->next_probe_ms = now_ms + GS_DEPARTURE_PROBE_EVERY_MS;
         probe(connection);
     }
+    if (connection->streaming && gs_liveness_is_dead(connection->socket, now_ms, &connection->liveness_ms)) {
+        gs_http_connection_break(connection);
+    }
     if (connection->broken) {
         gs_service_cancel(request);
     } else if (now_ms >= next_ms) {
         gs_service_expire(request);
     } else {
         next_ms = connection->ended && exchange->next_probe_ms < next_ms ? exchange->next_probe_ms : next_ms;
+        next_ms = connection->streaming && connection->liveness_ms < next_ms ? connection->liveness_ms : next_ms;
         if (next_ms != UINT64_MAX) {
             (void)uv_timer_start(&exchange->timer, on_timer, next_ms - now_ms, 0);
         }

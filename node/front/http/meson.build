@@ -20,6 +20,7 @@ http_lib = static_library(
     'server.c',
     'session.c',
     'slots.c',
+    'switch.c',
     'workers.c',
   ),
   include_directories: [public_include, root_include],

@@ -18,18 +18,36 @@ static uint32_t at_most(uint32_t value, uint32_t most) {
     return value < most ? value : most;
 }
 
+static int parse_address(const struct gs_service *service, const char *text, struct gs_listen *ret_where,
+                         struct gs_problem *problem) {
+    int error = gs_listen_parse(text, ret_where, problem);
+    if (error == 0 && !gs_service_authenticates(service) && !gs_listen_is_loopback(ret_where)) {
+        error = gs_problem_set(problem, GS_EINVAL, NULL,
+                               "GS_AUTH=off requires a loopback address: listen on 127.0.0.1:%u instead of %s",
+                               (unsigned)gs_listen_port(ret_where), text);
+    }
+    return error;
+}
+
 static int check_config(const struct gs_http_config *config, struct gs_listen *ret_where, struct gs_problem *problem) {
     if (config->threads > GS_HTTP_THREADS_MAX) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "%u HTTP threads are configured; the maximum is %d",
                               (unsigned)config->threads, GS_HTTP_THREADS_MAX);
     }
-    int error = gs_listen_parse(config->listen, ret_where, problem);
-    if (error == 0 && !gs_service_authenticates(config->service) && !gs_listen_is_loopback(ret_where)) {
-        error = gs_problem_set(problem, GS_EINVAL, NULL,
-                               "GS_AUTH=off requires a loopback address: listen on 127.0.0.1:%u instead of %s",
-                               (unsigned)gs_listen_port(ret_where), config->listen);
+    return parse_address(config->service, config->listen, ret_where, problem);
+}
+
+/* Returns the port, or 0 after an error. */
+static uint16_t listen_for_streams(struct gs_http_acceptor *acceptor, const struct gs_http_config *config) {
+    struct gs_listen where;
+    const char *text = config->stream_listen;
+    int error = parse_address(config->service, text, &where, config->stream_problem);
+    error = error != 0 ? error : gs_http_acceptor_listen(acceptor, &where, text, true, config->stream_problem);
+    if (error == GS_EBUSY && config->stream_port_may_vary) {
+        where.ipv4.sin_port = where.ipv6.sin6_port = 0;
+        error = gs_http_acceptor_listen(acceptor, &where, text, true, config->stream_problem);
     }
-    return error;
+    return error == 0 ? gs_listen_port(&where) : 0;
 }
 
 static void write_metrics(void *context, struct gs_buffer *out) {
@@ -50,6 +68,7 @@ static void write_metrics(void *context, struct gs_buffer *out) {
 static void configure(struct gs_http_server *server, const struct gs_http_config *config, uint32_t loop_count) {
     const uint32_t request_ms = or_default(config->request_timeout_ms, GS_HTTP_REQUEST_TIMEOUT_MS);
     server->service = config->service;
+    server->websockets = config->websockets;
     server->limits_ms[GS_HTTP_WAIT_FIRST_HEAD] = request_ms;
     server->limits_ms[GS_HTTP_WAIT_NEXT_HEAD] = or_default(config->idle_timeout_ms, GS_HTTP_IDLE_TIMEOUT_MS);
     server->limits_ms[GS_HTTP_WAIT_BODY] = request_ms;
@@ -104,7 +123,12 @@ static int open_server(struct gs_http_server *server, const struct gs_http_confi
     if (server->loops == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
     }
-    int error = gs_http_acceptor_listen(server, where, config->listen, problem);
+    int error = gs_http_acceptor_listen(&server->acceptor, where, config->listen, false, problem);
+    server->port = gs_listen_port(where);
+    if (error == 0 && config->stream_listen != NULL) {
+        server->stream_port = listen_for_streams(&server->acceptor, config);
+        gs_service_set_stream_port(server->service, server->stream_port != 0 ? server->stream_port : server->port);
+    }
     if (error == 0) {
         error =
             gs_http_workers_start(&server->workers, server->service, at_most(threads, GS_HTTP_WORKERS_MAX), problem);
@@ -140,6 +164,10 @@ int gs_http_server_start(const struct gs_http_config *config, struct gs_http_ser
 
 uint16_t gs_http_server_port(const struct gs_http_server *server) {
     return server->port;
+}
+
+uint16_t gs_http_server_stream_port(const struct gs_http_server *server) {
+    return server->stream_port;
 }
 
 /* After a failed start, a loop may have no thread. It then runs here, to close its handles. */

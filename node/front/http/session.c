@@ -230,7 +230,8 @@ static void on_arrival(void *context) {
     gs_http_session_advance(connection);
 }
 
-void gs_http_session_start(struct gs_http_loop *loop, int socket, const struct sockaddr_storage *peer, bool displaces) {
+void gs_http_session_start(struct gs_http_loop *loop, const struct gs_http_listener *listener, int socket,
+                           const struct sockaddr_storage *peer, bool displaces) {
     struct gs_http_connection *connection = calloc(1, sizeof *connection);
     atomic_fetch_add(&loop->connection_count, 1);
     atomic_fetch_add(&loop->server->connection_count, 1);
@@ -244,7 +245,8 @@ void gs_http_session_start(struct gs_http_loop *loop, int socket, const struct s
     connection->loop = loop;
     connection->socket = socket;
     connection->surplus = displaces;
-    connection->caller = (struct gs_caller){.peer = connection->peer, .port = loop->server->port};
+    connection->caller = (struct gs_caller){.peer = connection->peer, .port = listener->port};
+    connection->is_stream_only = listener->is_stream_only;
     connection->wake_up = (struct gs_message){.mailbox = &loop->mailbox, .deliver = on_arrival, .context = connection};
     gs_ring_init(&connection->wait, connection);
     gs_message_post(&connection->wake_up);

@@ -9,7 +9,8 @@
 
 /* Passes an accepted socket to a loop, which takes it. `displaces`: the connection limit has been reached, so the loop
  * closes its longest idle connection. Any thread. */
-void gs_http_session_start(struct gs_http_loop *loop, int socket, const struct sockaddr_storage *peer, bool displaces);
+void gs_http_session_start(struct gs_http_loop *loop, const struct gs_http_listener *listener, int socket,
+                           const struct sockaddr_storage *peer, bool displaces);
 
 /* The functions below run on the loop's thread, and never within another call for a connection. */
 

@@ -1,48 +1,46 @@
-/* One WebSocket connection: carries the messages of a live session in frames, and handles pings and closing.
+/* One WebSocket connection: carries the messages of a live session over its socket, and handles pings and closing.
  *
- * The server owns each connection, and the connection owns its session. Only the server's thread uses them. */
+ * A connection owns its socket and its session, and frees itself when it has closed. Only the server's thread calls
+ * these functions. A parameter `owner` is the connection, as its session knows it. */
 #ifndef GS_NODE_FRONT_WEBSOCKET_CONNECTION_H
 #define GS_NODE_FRONT_WEBSOCKET_CONNECTION_H
 
+#include "node/front/upgrade.h"
+#include "node/front/websocket/frames.h"
 #include "node/service/live/session.h"
 
-#include <libwebsockets.h>
+#include <sys/queue.h>
+#include <uv.h>
 
-enum { GS_WEBSOCKET_WRITE_BYTES = 32768 /* a write ends with the message that exceeds this */ };
+enum { GS_WEBSOCKET_READ_BYTES = 16384 };
 
-struct gs_websocket {
-    struct lws *wsi;
-    struct gs_session *session;
-    struct gs_websocket *next, **link; /* in the server's queue of connections to write to; link is NULL outside it */
-    uint64_t quiet_since_ms;           /* monotonic */
-    uint64_t closing_since_ms;         /* monotonic; valid if there is a close code */
-    bool packed;                       /* messages are binary MessagePack */
-    bool ping;                         /* a ping is due */
-    bool paused;                       /* nothing is read from the client while its session is full */
-    int close_code;                    /* 0 while the connection is open */
-    const char *close_reason;
-    bool close_sent;
-    struct gs_buffer message; /* the fragments received so far */
+/* The state that all connections share. The server owns it. */
+struct gs_websockets {
+    uv_loop_t loop;
+    struct gs_sessions *sessions;
+    const char *shard;
+    TAILQ_HEAD(, gs_websocket) ready; /* the connections that gs_websockets_serve must visit */
+    struct gs_frame_codec codec;
+    struct gs_buffer scratch; /* the bytes that are being sent */
+    uint8_t received[GS_WEBSOCKET_READ_BYTES];
 };
 
-void gs_websocket_free(struct gs_websocket *connection);
+/* Takes ownership of the socket, and answers the handshake. */
+void gs_websocket_open(struct gs_websockets *all, const struct gs_upgrade *upgrade);
 
-/* Once a second: checks the token, and pings an idle client. */
-void gs_websocket_tick(struct gs_websocket *connection);
-/* Begins to close, unless that has begun. Requests in progress get their responses before the close frame, for up to
- * five seconds. `reason` is a static string. */
-void gs_websocket_end(struct gs_websocket *connection, int code, const char *reason);
+/* Serves a bounded number of ready connections: sends their messages, and resumes or closes them. Returns true if the
+ * loop must make another round without waiting. */
+bool gs_websockets_serve(struct gs_websockets *all);
 
-/* Takes a part of a message. Non-zero: close the connection. */
-int gs_websocket_receive(struct gs_websocket *connection, const void *bytes, size_t length);
-
-enum gs_websocket_written {
-    GS_WEBSOCKET_FAILED = -1, /* close the connection */
-    GS_WEBSOCKET_IDLE,        /* the session or libwebsockets signals when there is more to do */
-    GS_WEBSOCKET_MORE         /* call again after the other connections */
-};
-
-/* Sends the next messages with one system call, and resumes reading if possible. `scratch` is overwritten. */
-enum gs_websocket_written gs_websocket_write(struct gs_websocket *connection, struct gs_buffer *scratch);
+/* Schedules the connection for gs_websockets_serve. */
+void gs_websocket_wake(void *owner);
+/* Runs once a second. Checks the token and the time limits, and pings an idle client. */
+void gs_websocket_tick(void *owner);
+/* Begins to close with code 1001. Requests get their responses first, for up to five seconds. */
+void gs_websocket_shut_down(void *owner);
+/* Schedules the connection to close without a closing handshake. */
+void gs_websocket_abort(void *owner);
+/* Closes the connection and its session before it returns, with code 4002 if the socket takes the frame. */
+void gs_websocket_replace(void *owner);
 
 #endif

@@ -1,9 +1,9 @@
 # The WebSocket front.
-websockets = dependency('libwebsockets')
+websocket_dependencies = [front, service, cc.find_library('wslay', has_headers: 'wslay/wslay.h'), libcrypto, uv, threads]
 websocket_lib = static_library(
   'gs_websocket',
-  files('connection.c', 'handshake.c', 'server.c'),
+  files('arrivals.c', 'connection.c', 'frames.c', 'handshake.c', 'server.c'),
   include_directories: [public_include, root_include],
-  dependencies: [front, service, websockets, uv, threads],
+  dependencies: websocket_dependencies,
 )
-websocket = declare_dependency(link_with: websocket_lib, dependencies: [front, service, websockets, uv, threads])
+websocket = declare_dependency(link_with: websocket_lib, dependencies: websocket_dependencies)

@@ -99,7 +99,8 @@ static const struct {
          "HTTP address: HOST:PORT, [IPV6]:PORT, or :PORT for all interfaces; localhost means 127.0.0.1 and ::1",
          .section = "Addresses and identity"},
     [STREAM_ADDR] = {"STREAM_ADDR", "stream-addr", "",
-                     "WebSocket address, or off (default: port 8088 on the host of SERVER_ADDR, if free)"},
+                     "second WebSocket address (default: port 8088 on the host of SERVER_ADDR, if free); off disables "
+                     "WebSockets at both"},
     [GOSSIP_ADDR] = {"GOSSIP_ADDR", "gossip-addr", ":8089", "address for peer connections"},
     [ADVERTISE_ADDR] = {"GS_ADVERTISE_ADDR", "advertise-addr", "",
                         "HOST:PORT list at which peers can reach GOSSIP_ADDR, or off (default: its host, or this "

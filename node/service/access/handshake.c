@@ -27,7 +27,7 @@ static struct gs_slice host_of(struct gs_slice origin) {
     return has_host ? without_port(gs_slice_make(origin.bytes + 2, origin.length - 2)) : (struct gs_slice){0};
 }
 
-/* Pages of this machine are allowed, and so is the dashboard, which comes from another port of the same host. */
+/* Pages of this machine are allowed, and so is the dashboard, which comes from the same host. */
 static bool is_allowed(const struct gs_cors *cors, struct gs_slice origin, struct gs_slice host) {
     struct gs_slice from = host_of(origin);
     bool allowed =

@@ -125,6 +125,11 @@ int gs_client_renew(struct gs_client *client, const struct gs_principal *princip
     return client->replies.failed != 0 ? GS_ENOMEM : 0;
 }
 
+int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, struct gs_problem *problem) {
+    return packed ? gs_msgpack_parse(message, DEPTH_MAX, out, problem)
+                  : gs_text_parse_json(message, DEPTH_MAX, out, problem);
+}
+
 int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
                 const struct gs_problem *limited) {
     static const char *const names[] = {"subscribe", "unsubscribe"};
@@ -132,8 +137,7 @@ int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice me
     struct gs_buffer value = {0};
     struct gs_fault fault = {0};
     char id[GS_SUBSCRIPTION_ID_MAX + 1] = "";
-    int error = packed ? gs_msgpack_parse(message, DEPTH_MAX, &value, &fault.problem)
-                       : gs_text_parse_json(message, DEPTH_MAX, &value, &fault.problem);
+    int error = gs_hub_parse(message, packed, &value, &fault.problem);
     if (error == 0) {
         error = gs_members_read(gs_slice_make(value.bytes, value.length), "", names, 2, members, &fault.problem);
     }

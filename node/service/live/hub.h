@@ -80,6 +80,8 @@ void gs_hub_close(struct gs_hub *hub); /* there are no clients any more */
 struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner);
 void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 
+/* Converts a client's message to a canonical value. Any thread may call it. */
+int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, struct gs_problem *problem);
 /* Handles a message, which is MessagePack if `packed`; an invalid one gets an error message. Unless NULL, `limited` is
  * the error with which a `subscribe` is rejected. GS_ENOMEM: end the connection. */
 int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,

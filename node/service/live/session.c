@@ -5,6 +5,8 @@
 #include "node/service/access/player.h"
 #include "node/service/context.h"
 #include "node/service/live/listener.h"
+#include "node/service/live/player_sockets.h"
+#include "node/service/live/query_order.h"
 #include "node/service/pipeline/envelope.h"
 #include "node/service/pipeline/pipeline.h"
 #include "node/service/request/message_pack.h"
@@ -12,6 +14,7 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 
@@ -27,7 +30,9 @@ struct gs_session {
     struct gs_pipeline *pipeline;
     struct gs_listener *listener;  /* NULL until a message needs the hub, which is idle without listeners */
     struct gs_player_claim *claim; /* NULL for a server */
+    struct gs_player_socket socket;
     bool packed;
+    bool ended;         /* it has no live queries, and starts none */
     bool notified;      /* that its token is about to expire */
     bool listener_next; /* responses and live messages take turns */
 };
@@ -38,12 +43,13 @@ struct gs_sessions {
     struct gs_pipelines *pipelines;
     struct gs_listeners *listeners;
     TAILQ_HEAD(, gs_session) open; /* in the order of their next visits */
+    struct gs_table players;       /* for player_sockets.h */
     uint32_t count;
     bool stopped;
 };
 
 struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_sessions_config *config) {
-    GS_ASSERT(config->notify != NULL && config->wake != NULL);
+    GS_ASSERT(config->notify != NULL && config->wake != NULL && config->replace != NULL);
     const struct gs_pipelines_config pipelines = {
         .notify = config->notify, .context = config->context, .wake = config->wake};
     struct gs_sessions *sessions = calloc(1, sizeof *sessions);
@@ -51,6 +57,7 @@ struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_
         return NULL;
     }
     TAILQ_INIT(&sessions->open);
+    randombytes_buf(sessions->players.secret, sizeof sessions->players.secret);
     sessions->service = service;
     sessions->config = *config;
     sessions->pipelines = gs_pipelines_new(service, &pipelines);
@@ -74,6 +81,7 @@ void gs_sessions_free(struct gs_sessions *sessions) {
         GS_ASSERT(sessions->count == 0);
         gs_listeners_free(sessions->listeners);
         gs_pipelines_free(sessions->pipelines);
+        gs_table_close(&sessions->players);
         free(sessions);
     }
 }
@@ -100,11 +108,24 @@ int64_t gs_sessions_work(struct gs_sessions *sessions) {
     return gs_pipelines_work(sessions->pipelines);
 }
 
+/* A phone that changes networks leaves dead sockets behind, which must not lock its player out. */
+static int join_as_player(struct gs_session *session, struct gs_slice subject, struct gs_fault *fault) {
+    struct gs_sessions *sessions = session->sessions;
+    void *surplus = gs_player_sockets_find_surplus(&sessions->players, subject, GS_PLAYER_SOCKETS_MAX);
+    if (surplus != NULL && !sessions->stopped) {
+        sessions->config.replace(surplus);
+    }
+    if (gs_player_sockets_add(&sessions->players, subject, &session->socket, session->owner) != 0) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    return gs_player_claim(sessions->service->player_quotas, subject, GS_PLAYER_SOCKET, sessions->config.limit,
+                           &session->claim, &fault->problem);
+}
+
 static int join(struct gs_session *session, struct gs_fault *fault) {
     struct gs_sessions *sessions = session->sessions;
     const struct gs_principal *principal = gs_caller_principal(&session->caller);
-    if (principal->player && gs_player_claim(sessions->service->player_quotas, principal->subject, GS_PLAYER_SOCKET,
-                                             sessions->config.limit, &session->claim, &fault->problem) != 0) {
+    if (principal->player && join_as_player(session, principal->subject, fault) != 0) {
         return fault->problem.code;
     }
     if (sessions->count >= sessions->config.limit || sessions->stopped) {
@@ -143,6 +164,16 @@ struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs
 void gs_session_end(struct gs_session *session) {
     gs_listener_close(session->listener);
     session->listener = NULL;
+    session->ended = true;
+}
+
+void gs_session_leave(struct gs_session *session) {
+    gs_session_end(session);
+    gs_pipeline_end_takes(session->pipeline);
+}
+
+void gs_session_reject_waiting(struct gs_session *session) {
+    gs_pipeline_reject_waiting(session->pipeline);
 }
 
 void gs_session_cancel(struct gs_session *session) {
@@ -160,6 +191,7 @@ void gs_session_close(struct gs_session *session) {
     }
     gs_listener_close(session->listener);
     gs_pipeline_close(session->pipeline);
+    gs_player_sockets_remove(&session->sessions->players, &session->socket);
     gs_player_release(&session->claim);
     gs_caller_close(&session->caller);
     free(session);
@@ -231,8 +263,12 @@ static int renew_token(struct gs_session *session, struct gs_slice value) {
     return 0;
 }
 
-static int pass_to_hub(struct gs_session *session, struct gs_slice message) {
+static int pass_to_hub(void *context, struct gs_slice message) {
+    struct gs_session *session = context;
     struct gs_fault fault = {0};
+    if (session->ended) {
+        return 0;
+    }
     if (session->listener == NULL) {
         session->listener = gs_listener_open(session->sessions->listeners, session->caller.credentials, session->packed,
                                              session->owner);
@@ -246,6 +282,17 @@ static int pass_to_hub(struct gs_session *session, struct gs_slice message) {
                : gs_listener_receive(session->listener, message, limited != 0 ? &fault.problem : NULL);
 }
 
+static int pass_in_order(struct gs_session *session, struct gs_slice message) {
+    const struct gs_message_handler hub = {.handle = pass_to_hub, .context = session};
+    return gs_pipeline_is_idle(session->pipeline)
+               ? pass_to_hub(session, message)
+               : gs_query_order_defer(session->pipeline, &session->caller, message, session->packed, hub);
+}
+
+void gs_session_note_input(struct gs_session *session) {
+    gs_player_socket_note_input(&session->socket);
+}
+
 int gs_session_receive(struct gs_session *session, struct gs_slice message) {
     struct gs_slice value = {0};
     struct gs_problem problem;
@@ -257,7 +304,7 @@ int gs_session_receive(struct gs_session *session, struct gs_slice message) {
         return GS_ETOOBIG;
     }
     if (kind != GS_ENVELOPE_MIXED) {
-        return kind == GS_ENVELOPE_TOKEN ? renew_token(session, value) : pass_to_hub(session, message);
+        return kind == GS_ENVELOPE_TOKEN ? renew_token(session, value) : pass_in_order(session, message);
     }
     (void)gs_problem_set(&problem, GS_EINVAL, NULL, "a message with \"request\" or \"token\" has no other member");
     gs_pipeline_send_error(session->pipeline, &problem);

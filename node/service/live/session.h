@@ -24,6 +24,8 @@ struct gs_sessions_config {
     /* The session of `owner` may have a message, or may no longer be full. It must only schedule gs_session_next, and
      * may be repeated. */
     void (*wake)(void *owner);
+    /* A player's new session replaces that of `owner`. The function must call gs_session_close. */
+    void (*replace)(void *owner);
 };
 
 /* A service has at most one set of sessions, which borrows it. NULL without memory or a thread. */
@@ -53,7 +55,12 @@ struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs
 /* The connection begins to close: live queries end, and only responses remain to be sent. The front passes no further
  * messages. May be repeated. */
 void gs_session_end(struct gs_session *session);
-/* The same, but requests are cancelled, and their responses are discarded. */
+/* The client may read no further message: live queries and `take` requests end. Other requests still run, and the front
+ * may pass more. May be repeated. */
+void gs_session_leave(struct gs_session *session);
+/* As gs_pipeline_reject_waiting. */
+void gs_session_reject_waiting(struct gs_session *session);
+/* Ends live queries, cancels requests, and discards their responses. */
 void gs_session_cancel(struct gs_session *session);
 /* Cancels and frees. NULL is allowed. */
 void gs_session_close(struct gs_session *session);
@@ -64,6 +71,8 @@ const char *gs_session_check(struct gs_session *session, uint64_t wall_ms);
 /* The front calls it once a second. It queues the notice that the token is about to expire. */
 void gs_session_tick(struct gs_session *session, uint64_t wall_ms);
 
+/* The front calls it whenever bytes arrive, including those of pings and pongs. */
+void gs_session_note_input(struct gs_session *session);
 /* Handles one message of the client; an invalid message gets an error message. The connection must be closed after
  * GS_ENOMEM, and after GS_ETOOBIG: the message is not a request, and exceeds GS_SESSION_MESSAGE_MAX. */
 int gs_session_receive(struct gs_session *session, struct gs_slice message);

@@ -9,7 +9,7 @@
     summary: Create a WebSocket ticket
     description: |
       Browsers cannot send an `Authorization` header with a WebSocket handshake. A browser therefore requests a ticket
-      and connects to `/stream?ticket=TICKET` at the node's `STREAM_ADDR`. A ticket is valid for one connection within
+      and connects to `/stream?ticket=TICKET` at the same address. A ticket is valid for one connection within
       30 seconds and has the permissions of the token that requested it.
 
       On the connection, the message `{"subscribe":{…}}` starts a live query. It requires `id` and `aggregates`. Its
@@ -42,8 +42,8 @@
       Responses arrive in any order. Requests that name the same aggregate, in their path or body, take effect in the
       order sent. The node stops reading while 1,024 requests or 8 MiB, including unsent responses, are in progress. If
       the node is overloaded, requests wait; they return 503 `overloaded` only after five seconds without progress. When
-      the connection closes, requests that have not started are discarded, so retry all unanswered writes with their
-      idempotency keys.
+      the connection breaks, requests that have not started are discarded, so retry all unanswered writes with their
+      idempotency keys. Requests that precede a close frame are finished or answered.
 
       **Token renewal.** `{"token":"JWT"}` replaces the token for all later messages. The subject must be the same. The
       reply is `{"notice":{"code":"token_accepted","at":TIME}}`, where `at` is the new expiry, or an `error` message,

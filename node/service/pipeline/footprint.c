@@ -56,7 +56,8 @@ static int visit_route(struct gs_request *request, const struct gs_target *targe
         return visit_body(request, body, GS_BODY_EVENTS, footprint);
     }
     bool is_queue = gs_slice_is(segments[0], "subscriptions") && count == 3;
-    return is_queue && (gs_slice_is(segments[2], "take") || gs_slice_is(segments[2], "done")) ? 0 : GS_EROUTE;
+    footprint->is_take = is_queue && gs_slice_is(segments[2], "take");
+    return is_queue && (footprint->is_take || gs_slice_is(segments[2], "done")) ? 0 : GS_EROUTE;
 }
 
 int gs_footprint_find(struct gs_request *request, struct gs_slice body, struct gs_footprint *ret_footprint) {

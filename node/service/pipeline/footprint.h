@@ -9,6 +9,7 @@ struct gs_footprint {
     uint32_t count, capacity;
     bool is_write;    /* as in gs_lane_member */
     bool reads_first; /* as in gs_lane_member */
+    bool is_take;     /* it leases events to its client */
 };
 
 /* Inspects a request that gs_request_init has prepared, and that will get `body`. Names are decoded as the handlers

@@ -66,6 +66,14 @@ static struct gs_lane_queue *find_lane(struct gs_lanes *lanes, const void *conne
     return lane;
 }
 
+struct gs_read_key gs_lane_name(const struct gs_lane_queue *lane) {
+    const uint8_t *type = lane->key + sizeof(uintptr_t);
+    const size_t length = lane->entry.key.length - sizeof(uintptr_t);
+    const size_t slash = (size_t)((const uint8_t *)memchr(type, '/', length) - type);
+    return (struct gs_read_key){.aggregate_type = gs_slice_make(type, slash),
+                                .aggregate_id = gs_slice_make(type + slash + 1, length - slash - 1)};
+}
+
 int gs_lanes_join(struct gs_lanes *lanes, const void *connection, struct gs_lane_member *member,
                   const struct gs_read_key *names, uint32_t count) {
     member->number = ++lanes->joined;

@@ -52,6 +52,9 @@ int gs_lanes_join(struct gs_lanes *lanes, const void *connection, struct gs_lane
 /* The request has finished, or will never start. */
 void gs_lanes_leave(struct gs_lanes *lanes, struct gs_lane_member *member);
 
+/* The name of a lane, which is borrowed while the lane has a member. */
+struct gs_read_key gs_lane_name(const struct gs_lane_queue *lane);
+
 /* The request submits its write command, which must carry the returned order. */
 struct gs_write_order gs_lanes_submit(struct gs_lanes *lanes, struct gs_lane_member *member);
 /* The core has returned the command as out of order. `ready` is called again when it is to be resubmitted. */

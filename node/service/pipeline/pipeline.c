@@ -22,7 +22,7 @@ enum {
     DEADLINE_STEP_MS = 2 /* the least time between two scans of the deadlines */
 };
 
-/* One request. */
+/* One request, or one deferred message. */
 struct call {
     struct gs_lane_member member; /* first, so that on_ready can find the call */
     struct gs_pipeline *pipeline;
@@ -34,7 +34,10 @@ struct call {
         CALL_SUSPENDED, /* waits for its completion, or is queued after it */
         CALL_RETURNED   /* the core has returned its write, which waits in its lane */
     } state;
+    struct gs_message_handler deferred; /* `handle` is NULL for a request */
     bool is_timed;
+    bool is_take;
+    bool has_written; /* it has submitted a write command */
     atomic_bool client_left;
     size_t size;      /* charged to the pipeline */
     uint8_t *message; /* a copy, in `local` */
@@ -53,6 +56,8 @@ struct gs_pipeline {
     struct gs_pipelines *all;
     void *owner;
     bool packed, cancelled, closed;
+    bool ends_takes, rejects;
+    size_t deferred_size; /* the part of `size` that deferred messages have */
     uint32_t count;
     size_t size;         /* of the calls */
     uint64_t request_us; /* of the connection's gs_caller, of which each call has only a copy */
@@ -110,6 +115,7 @@ static void on_command(void *context) {
     struct gs_command *command = call->request.steps.command;
     STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
     if (command->kind == GS_COMMAND_WRITE) {
+        call->has_written = true;
         command->request.write.order = gs_lanes_submit(&all->lanes, &call->member);
     }
 }
@@ -229,18 +235,40 @@ static bool is_out_of_order(const struct call *call) {
            command->request.write.order.is_early;
 }
 
-/* A write that is returned after a cancellation fails with the error that the core has set. */
+static void handle_deferred(struct call *call) {
+    struct gs_pipeline *pipeline = call->pipeline;
+    if (!pipeline->cancelled) {
+        const int error =
+            call->deferred.handle(call->deferred.context, gs_slice_make(call->message, call->message_length));
+        pipeline->outbox.bytes.failed = error != 0 ? error : pipeline->outbox.bytes.failed;
+        pipeline->all->config.wake(pipeline->owner);
+    }
+    pipeline->deferred_size -= call->size;
+    free_call(call);
+}
+
+static bool is_unwanted(const struct call *call) {
+    return (call->pipeline->rejects && !call->has_written) || (call->pipeline->ends_takes && call->is_take);
+}
+
+/* A write that is returned after a cancellation or rejection fails with the error that the core has set. */
 static void run(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
     const struct gs_completion completion = {
         .wake = on_completion, .has_left = has_left, .submit = on_command, .context = call};
-    if (call->state == CALL_NEW && pipeline->cancelled) {
+    if (call->deferred.handle != NULL) {
+        handle_deferred(call);
+    } else if (call->state == CALL_NEW && pipeline->cancelled) {
         discard(call);
     } else if (call->state == CALL_NEW) {
+        if (is_unwanted(call) && call->request.fault.problem.code == 0) {
+            (void)gs_problem_set(&call->request.fault.problem, GS_ETIMEOUT, NULL,
+                                 "the connection closed before the request could start");
+        }
         call->caller.request_us = pipeline->request_us;
         pipeline->request_us = call->request.begun_us;
         proceed(call, gs_service_submit(pipeline->all->service, &call->caller, &call->request, completion));
-    } else if (pipeline->cancelled || !is_out_of_order(call)) {
+    } else if (pipeline->cancelled || pipeline->rejects || !is_out_of_order(call)) {
         proceed(call, gs_service_resume(&call->request));
     } else if (call->state == CALL_RETURNED) {
         call->state = CALL_SUSPENDED;
@@ -344,17 +372,31 @@ static void unstall(struct gs_pipeline *pipeline) {
     }
 }
 
+static void end_waits(struct gs_pipeline *pipeline) {
+    for (struct call *call = LIST_FIRST(&pipeline->calls); call != NULL; call = LIST_NEXT(call, of_pipeline)) {
+        if (call->state != CALL_NEW && (pipeline->cancelled || is_unwanted(call))) {
+            atomic_store(&call->client_left, true);
+            gs_service_cancel(&call->request);
+        }
+    }
+}
+
+void gs_pipeline_end_takes(struct gs_pipeline *pipeline) {
+    pipeline->ends_takes = true;
+    end_waits(pipeline);
+}
+
+void gs_pipeline_reject_waiting(struct gs_pipeline *pipeline) {
+    pipeline->rejects = true;
+    end_waits(pipeline);
+}
+
 /* Calls that wait in a lane are discarded when their turn comes. */
 void gs_pipeline_cancel(struct gs_pipeline *pipeline) {
     pipeline->cancelled = true;
     gs_outbox_close(&pipeline->outbox);
     unstall(pipeline);
-    for (struct call *call = LIST_FIRST(&pipeline->calls); call != NULL; call = LIST_NEXT(call, of_pipeline)) {
-        atomic_store(&call->client_left, true);
-        if (call->state != CALL_NEW) {
-            gs_service_cancel(&call->request);
-        }
-    }
+    end_waits(pipeline);
 }
 
 void gs_pipeline_close(struct gs_pipeline *pipeline) {
@@ -414,6 +456,7 @@ static int enter_lanes(struct call *call) {
     if (request->fault.problem.code != 0 || gs_footprint_find(request, call->envelope.body, &footprint) != 0) {
         (void)gs_caller_limit(pipeline->all->service, &call->caller, &request->fault);
     }
+    call->is_take = footprint.is_take;
     call->member.is_write = footprint.is_write;
     call->member.reads_first = footprint.reads_first;
     if (footprint.count > 1) {
@@ -448,8 +491,43 @@ int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *ca
     return error;
 }
 
+int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                      const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler) {
+    if (count == 0) {
+        return handler.handle(handler.context, message);
+    }
+    struct call *call = new_call(pipeline, caller, message);
+    if (call == NULL) {
+        return GS_ENOMEM;
+    }
+    const size_t overhead = sizeof *call + (size_t)count * NAME_BYTES;
+    call->deferred = handler;
+    call->size += overhead;
+    pipeline->size += overhead;
+    const int error = gs_lanes_join(&pipeline->all->lanes, pipeline, &call->member, names, count);
+    if (error != 0) {
+        free_call(call);
+        return error;
+    }
+    pipeline->deferred_size += call->size;
+    run_all(pipeline->all);
+    return 0;
+}
+
+void gs_pipeline_visit_lanes(const struct gs_pipeline *pipeline,
+                             void (*visit)(void *context, struct gs_slice type, struct gs_slice id), void *context) {
+    for (const struct call *call = LIST_FIRST(&pipeline->calls); call != NULL; call = LIST_NEXT(call, of_pipeline)) {
+        for (uint32_t i = 0; i < call->member.place_count; i++) {
+            if (call->member.places[i].next == NULL) {
+                const struct gs_read_key name = gs_lane_name(call->member.places[i].lane);
+                visit(context, name.aggregate_type, name.aggregate_id);
+            }
+        }
+    }
+}
+
 bool gs_pipeline_is_full(const struct gs_pipeline *pipeline) {
-    return pipeline->count >= GS_PIPELINE_REQUESTS_MAX ||
+    return pipeline->count >= GS_PIPELINE_REQUESTS_MAX || pipeline->deferred_size >= GS_PIPELINE_DEFERRED_MAX ||
            pipeline->size + gs_outbox_size(&pipeline->outbox) >= GS_PIPELINE_BYTES_MAX;
 }
 

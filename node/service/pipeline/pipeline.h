@@ -7,6 +7,7 @@
 #ifndef GS_NODE_SERVICE_PIPELINE_PIPELINE_H
 #define GS_NODE_SERVICE_PIPELINE_PIPELINE_H
 
+#include "node/model/command.h"
 #include "node/service/service.h"
 
 struct gs_pipeline;
@@ -15,6 +16,7 @@ struct gs_pipelines;
 enum {
     GS_PIPELINE_REQUESTS_MAX = 1024,         /* in progress */
     GS_PIPELINE_BYTES_MAX = 8 * 1024 * 1024, /* of those requests, and of responses that have not been taken */
+    GS_PIPELINE_DEFERRED_MAX = 512 * 1024,   /* bytes of memory for deferred messages */
     GS_PIPELINE_OVERLOAD_MS = 5000           /* in which the core accepts no command, after which requests fail */
 };
 
@@ -38,6 +40,11 @@ int64_t gs_pipelines_work(struct gs_pipelines *pipelines);
 
 /* `packed`: all messages are MessagePack. NULL when out of memory. */
 struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, bool packed, void *owner);
+/* The client may read no further response, so `take` requests end without leasing events. */
+void gs_pipeline_end_takes(struct gs_pipeline *pipeline);
+/* Answers the requests that have not started, or are in a cancellable wait, with GS_ETIMEOUT. A write that has reached
+ * the core gets its own result. May be repeated. */
+void gs_pipeline_reject_waiting(struct gs_pipeline *pipeline);
 /* Discards all messages. Requests that have not started never will, and the others are cancelled (gs_service_cancel).
  * May be repeated. */
 void gs_pipeline_cancel(struct gs_pipeline *pipeline);
@@ -47,6 +54,20 @@ void gs_pipeline_close(struct gs_pipeline *pipeline);
 /* Copies and starts a request; `value` is that of the member "request". `caller` is admitted, and is copied. An
  * invalid request gets an error response. GS_ENOMEM: close the connection. */
 int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value);
+
+struct gs_message_handler {
+    int (*handle)(void *context, struct gs_slice message); /* an error ends the connection */
+    void *context;
+};
+
+/* Copies a message that is not a request, and handles it when it is first in the lanes with these names. That may
+ * happen during this call, and does not happen after gs_pipeline_cancel. GS_ENOMEM: close the connection. */
+int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                      const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler);
+/* Calls `visit` with the name of each lane that has a member. The names stay valid until the pipeline advances. */
+void gs_pipeline_visit_lanes(const struct gs_pipeline *pipeline,
+                             void (*visit)(void *context, struct gs_slice type, struct gs_slice id), void *context);
+
 /* True if the front must not read from the connection until a later `wake`, or until it has taken messages. */
 bool gs_pipeline_is_full(const struct gs_pipeline *pipeline);
 /* True if no request is in progress and no message is queued. */

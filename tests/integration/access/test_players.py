@@ -9,7 +9,7 @@ from support.cluster import Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import Connection, token
 from support.players import commit_together, listen, patch, player, put_schema, receive_until, succeed
-from support.websocket import Refused, WebSocket
+from support.websocket import PING, PONG, Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 ADA, BOB, EVE = "auth0|ada", "bob", "eve"
@@ -488,13 +488,21 @@ class Limits(Base):
         self.node.start()
 
     def test_websockets(self):
-        own = [self.connect(ADA) for _ in range(9)]
+        own = [self.connect(ADA) for _ in range(8)]
         others = [self.connect(f"player-{number}") for number in range(5)]
-        self.assertEqual([each for each in own + others if isinstance(each, int)], [429, 503])
+        self.assertEqual([each for each in own + others if isinstance(each, int)], [503])
         for _ in range(4):
             self.enterContext(WebSocket(self.node.stream_port))
+        own[0].send_frame(PING, b"")
+        self.assertEqual(own[0].read_frame(), (PONG, b""))
+        own.append(self.connect(ADA))  # It replaces the socket that has been silent longest, although the node is full.
+        with self.assertRaises(Closed) as closed:
+            own.pop(1).receive()
+        self.assertEqual(closed.exception.args, (4002, "replaced"))
+        for socket in own + others[:4]:
+            self.assertEqual(socket.call("POST", "/state/read", {"aggregates": []})["status"], 200)
         own[0].close()
-        wait_for("a free WebSocket", lambda: isinstance(self.connect(ADA), WebSocket))
+        wait_for("a free WebSocket", lambda: isinstance(self.connect(BOB), WebSocket))
 
     def test_tickets(self):
         def ask(sub, number):

@@ -2,13 +2,13 @@
 
 usage: test_websocket_requests.py GLOBALSTATE
 """
-import concurrent.futures, json, random, signal, sys, time, unittest
+import concurrent.futures, fcntl, json, random, signal, sys, termios, time, unittest
 
 from support.builders import change, increment, transaction
 from support.cluster import REGIONS, Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import token
-from support.websocket import TEXT, Closed, WebSocket
+from support.websocket import CLOSE, TEXT, Closed, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -28,9 +28,21 @@ def counts(responses):
     return [response["body"]["state"]["n"] for response in responses]
 
 
+def close_in_order(socket):
+    """Sends a close frame, and returns the responses that precede the node's, sorted by id."""
+    socket.send_frame(CLOSE, b"\x03\xe8")
+    responses = []
+    try:
+        while True:
+            responses.append(socket.response())
+    except Closed as closed:
+        assert closed.code == 1000, closed
+    return sorted(responses, key=lambda response: response["id"])
+
+
 class Case(unittest.TestCase):
     def connect(self, bearer=None, node=None, **options):
-        return self.enterContext(WebSocket((node or self.node).stream_port, bearer, timeout=60, **options))
+        return self.enterContext(WebSocket((node or self.node).http_port, bearer, timeout=60, **options))
 
     def assert_problem(self, response, status, code, field=None):
         self.assertEqual((response["status"], response["body"]["code"], response["body"].get("field")),
@@ -252,6 +264,17 @@ class OneNode(Case):
         wait_for("all requests have ended", lambda: self.metric("gs_http_requests_under_way") == 1)
         self.assertGreater(self.node.state("left/29")["n"], 0)
 
+    def test_requests_before_a_close_frame_are_finished(self):
+        event = transaction(change("last/a", increment("/n")), change("last/b", increment("/n")))
+        socket = self.connect()
+        socket.send_requests(*[("POST", "/events", event)] * 20, ("POST", self.queue("unused"), {"waitMs": 30000}))
+        self.assertEqual(statuses(close_in_order(socket)), [201] * 20 + [408])
+        with self.connect() as hasty:  # Its responses cause a reset.
+            hasty.send_requests(*[("POST", "/events", {**event, "data": {"text": "x" * 1000}})] * 20)
+            hasty.send_frame(CLOSE, b"")
+            wait_for("all is sent", lambda: fcntl.ioctl(hasty.socket, termios.TIOCOUTQ, bytes(4)) == bytes(4))
+        wait_for("all events are applied", lambda: self.node.state("last/b") == {"n": 40})
+
     def test_take_and_done_beside_a_live_query(self):
         take, socket = self.queue("job"), self.connect()
         socket.subscribe("s", "job/a")
@@ -367,6 +390,35 @@ class ThreeRegions(Case):
         later = sorted((socket.response() for _ in range(54)), key=lambda response: response["id"])
         self.assertEqual(statuses(later), [200, 200, 201, 200] + [404] * 50)
         self.assertEqual(counts(later[:2] + later[3:4]), [101, 102, 1])
+
+    def test_a_subscribe_follows_earlier_requests_for_its_aggregates(self):
+        causal, socket = self.unseen_write("joined/a1"), self.connect()
+        socket.send_requests(("PATCH", "/state/joined/a1", add(), causal))
+        socket.subscribe("id", "joined/a1")
+        socket.subscribe("prefix", "joined/a*")
+        socket.subscribe("ended", "joined/*")
+        socket.send(unsubscribe="ended")
+        socket.subscribe("free", "joined/b*", "other/a1")
+        self.assertEqual({message["snapshot"]["id"] for message in socket.receive_snapshots("free")}, {"free"})
+        self.network.heal()
+        messages = socket.receive_snapshots("id", "prefix")
+        self.assertEqual([item["state"] for message in messages for page in message.values()
+                          if page["id"] in ("id", "prefix") for item in page["items"]], [{"n": 101}] * 2)
+        socket.send(unsubscribe="ended")
+        while "error" not in (message := socket.receive()):
+            pass
+        self.assertEqual(message["error"]["code"], "not_found")
+
+    def test_requests_that_cannot_finish_after_a_close_frame_are_answered(self):
+        causal, socket = self.unseen_write("stuck/a"), self.connect()
+        socket.send_requests(*[("PATCH", "/state/stuck/a", add(), causal)] * 4, ("PATCH", "/state/stuck/a", add()))
+        socket.subscribe("q", "stuck/a")
+        codes = [response["body"].get("code") for response in close_in_order(socket)]
+        self.assertLessEqual(set(codes[:2]), {"not_caught_up", "request_timeout"})  # Each waits for 10 s at most.
+        self.assertEqual(codes[2:], ["request_timeout"] * 3)
+        self.network.heal()
+        self.cluster.wait_converged()
+        self.assertEqual(self.node.state("stuck/a"), {"n": 100})
 
     def test_closing_cancels_requests_that_wait(self):
         causal = self.unseen_write("closed/a")

@@ -1,0 +1,63 @@
+#include "node/front/http/switch.h"
+
+#include "node/service/request/text.h"
+
+static bool lists_token(const struct gs_http_head *head, const char *name, const char *token) {
+    bool found = false;
+    for (uint32_t i = 0; i < head->header_count && !found; i++) {
+        struct gs_slice rest = gs_text_slice(head->headers[i].value);
+        struct gs_slice item;
+        while (!found && gs_text_is_name(head->headers[i].name, name) && gs_slice_next(&rest, ',', &item)) {
+            found = gs_slice_is_nocase(item, token);
+        }
+    }
+    return found;
+}
+
+static int check_request(const struct gs_http_exchange *exchange, struct gs_problem *problem) {
+    const struct gs_http_head *head = &exchange->head;
+    const struct gs_http_server *server = exchange->connection->loop->server;
+    if (strcmp(head->path, GS_HTTP_STREAM_PATH) != 0) {
+        return gs_problem_set(
+            problem, GS_EROUTE, NULL,
+            "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");
+    }
+    if (server->websockets.accept == NULL) {
+        return gs_problem_set(problem, GS_EROUTE, NULL, "this node serves no WebSockets, because STREAM_ADDR is off");
+    }
+    if (strcmp(head->method, "GET") != 0 || !lists_token(head, "Upgrade", "websocket") ||
+        !lists_token(head, "Connection", "upgrade")) {
+        return gs_problem_set(problem, GS_EROUTE, NULL,
+                              "/stream serves only WebSocket connections: send GET with the headers Upgrade and "
+                              "Connection, which a proxy must forward");
+    }
+    if (exchange->framing.length > 0 || exchange->framing.chunked) {
+        return gs_problem_set(problem, GS_EREQUEST, NULL, "a WebSocket handshake must not have a body");
+    }
+    if (exchange->connection->socket >= server->descriptors_max) { /* the store and the peers need the rest */
+        return gs_problem_set(problem, GS_EOVERLOADED, NULL, "the node is near its limit of open files");
+    }
+    return 0;
+}
+
+int gs_http_switch_protocols(struct gs_http_exchange *exchange, struct gs_problem *problem) {
+    struct gs_http_connection *connection = exchange->connection;
+    const struct gs_upgrade_handler *handler = &connection->loop->server->websockets;
+    const struct gs_upgrade upgrade = {.socket = connection->socket,
+                                       .peer = connection->peer,
+                                       .port = connection->caller.port,
+                                       .head = gs_http_head_for_service(&exchange->head),
+                                       .unread = connection->unread};
+    int error = check_request(exchange, problem);
+    if (error != 0) {
+        return error;
+    }
+    (void)uv_poll_stop(&connection->poll); /* the new owner may close the socket before `accept` returns */
+    connection->polled_events = 0;
+    error = handler->accept(handler->context, &upgrade, problem);
+    if (error == 0) {
+        gs_http_exchange_end(exchange);
+        gs_http_connection_release(connection);
+    }
+    return error;
+}

@@ -1,0 +1,28 @@
+/* The queue in which upgraded connections wait for the WebSocket thread. Any thread may call these functions. */
+#ifndef GS_NODE_FRONT_WEBSOCKET_ARRIVALS_H
+#define GS_NODE_FRONT_WEBSOCKET_ARRIVALS_H
+
+#include "node/front/upgrade.h"
+
+#include <pthread.h>
+#include <sys/queue.h>
+
+struct gs_arrivals {
+    pthread_mutex_t lock;
+    STAILQ_HEAD(, gs_arrival) queue;
+    size_t bytes;
+    bool is_stopped;
+};
+
+void gs_arrivals_open(struct gs_arrivals *arrivals);
+/* The queue must be empty. */
+void gs_arrivals_close(struct gs_arrivals *arrivals);
+
+/* Queues a copy of the upgrade. Returns GS_EOVERLOADED, GS_ESHUTDOWN or GS_ENOMEM in `problem`. */
+int gs_arrivals_add(struct gs_arrivals *arrivals, const struct gs_upgrade *upgrade, struct gs_problem *problem);
+/* Returns the oldest upgrade, which the caller passes to free(), or NULL. */
+struct gs_upgrade *gs_arrivals_take(struct gs_arrivals *arrivals);
+/* Makes all later additions fail. */
+void gs_arrivals_stop(struct gs_arrivals *arrivals);
+
+#endif

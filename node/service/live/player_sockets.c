@@ -1,0 +1,65 @@
+#include "node/service/live/player_sockets.h"
+
+#include <globalstate/error.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+struct gs_socket_group {
+    struct gs_table_entry entry; /* key: the subject */
+    TAILQ_HEAD(, gs_player_socket) sockets;
+    uint32_t count;
+    uint8_t subject[];
+};
+
+void *gs_player_sockets_find_surplus(const struct gs_table *players, struct gs_slice subject, uint32_t limit) {
+    const struct gs_socket_group *group = (const struct gs_socket_group *)gs_table_find(players, subject);
+    return group != NULL && group->count >= limit ? TAILQ_FIRST(&group->sockets)->owner : NULL;
+}
+
+static struct gs_socket_group *add_group(struct gs_table *players, struct gs_slice subject) {
+    struct gs_socket_group *group = calloc(1, sizeof *group + subject.length);
+    if (group == NULL) {
+        return NULL;
+    }
+    group->entry.key = gs_slice_make(memcpy(group->subject, subject.bytes, subject.length), subject.length);
+    TAILQ_INIT(&group->sockets);
+    if (gs_table_insert(players, &group->entry) != 0) {
+        free(group);
+        return NULL;
+    }
+    return group;
+}
+
+int gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
+                          void *owner) {
+    struct gs_socket_group *group = (struct gs_socket_group *)gs_table_find(players, subject);
+    group = group != NULL ? group : add_group(players, subject);
+    if (group == NULL) {
+        return GS_ENOMEM;
+    }
+    *socket = (struct gs_player_socket){.group = group, .owner = owner};
+    TAILQ_INSERT_TAIL(&group->sockets, socket, link);
+    group->count++;
+    return 0;
+}
+
+void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket *socket) {
+    struct gs_socket_group *group = socket->group;
+    if (group == NULL) {
+        return;
+    }
+    TAILQ_REMOVE(&group->sockets, socket, link);
+    socket->group = NULL;
+    if (--group->count == 0) {
+        gs_table_remove(players, &group->entry);
+        free(group);
+    }
+}
+
+void gs_player_socket_note_input(struct gs_player_socket *socket) {
+    if (socket->group != NULL) {
+        TAILQ_REMOVE(&socket->group->sockets, socket, link);
+        TAILQ_INSERT_TAIL(&socket->group->sockets, socket, link);
+    }
+}

@@ -1,0 +1,14 @@
+/* Keeps `subscribe` and `unsubscribe` messages in order with the requests of their connection.
+ *
+ * A `subscribe` follows the earlier requests that name an aggregate that it selects. Both messages follow the earlier
+ * messages for the same live query. Only the front's thread uses this module. */
+#ifndef GS_NODE_SERVICE_LIVE_QUERY_ORDER_H
+#define GS_NODE_SERVICE_LIVE_QUERY_ORDER_H
+
+#include "node/service/pipeline/pipeline.h"
+
+/* Passes an untrusted message to gs_pipeline_defer with the lanes in which it must wait. Returns 0 or GS_ENOMEM. */
+int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                         bool packed, struct gs_message_handler handler);
+
+#endif
