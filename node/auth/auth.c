@@ -1,5 +1,7 @@
 #include "node/auth/auth.h"
 
+#include "node/auth/claims.h"
+
 #include <globalstate/json.h>
 
 #include <string.h>
@@ -123,6 +125,7 @@ static int blame(int error, enum gs_token_flaw flaw, struct gs_jwt_outcome *outc
     return error;
 }
 
+/* A null value is an error, because treating it as absent would lift the restriction. */
 static int read_patterns(struct gs_principal *principal, struct gs_slice value, struct gs_jwt_outcome *outcome) {
     if (value.bytes == NULL) {
         return 0;
@@ -188,8 +191,8 @@ struct scopes {
 };
 
 static void add_scope(struct scopes *scopes, const uint8_t *name, size_t length) {
-    const size_t prefix = scopes->prefix != NULL ? strlen(scopes->prefix) : 0;
-    if (scopes->prefix != NULL && length > 0 && length >= prefix && memcmp(name, scopes->prefix, prefix) == 0) {
+    const size_t prefix = strlen(scopes->prefix);
+    if (length > 0 && length >= prefix && memcmp(name, scopes->prefix, prefix) == 0) {
         scopes->any = true;
         scopes->bits |= gs_scope_parse((const char *)name + prefix, length - prefix);
     }
@@ -197,7 +200,7 @@ static void add_scope(struct scopes *scopes, const uint8_t *name, size_t length)
 
 /* The claim is absent, an array of names, or a string of names with spaces between them. */
 static int add_scopes(struct scopes *scopes, struct gs_slice claim) {
-    if (claim.bytes == NULL) {
+    if (claim.bytes == NULL || scopes->prefix == NULL) {
         return 0;
     }
     struct gs_reader reader;
@@ -219,12 +222,21 @@ static int add_scopes(struct scopes *scopes, struct gs_slice claim) {
     return reader.error == 0 ? 0 : GS_ESIGNATURE;
 }
 
+/* Applications define `roles` in many shapes. One that is not a list of names is ignored. */
+static void add_roles(struct scopes *scopes, struct gs_slice claim) {
+    struct scopes with_roles = *scopes;
+    if (add_scopes(&with_roles, claim) == 0) {
+        *scopes = with_roles;
+    }
+}
+
 static int read_scopes(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal,
                        struct gs_jwt_outcome *outcome) {
     struct scopes scopes = {.prefix = outcome->is_of_provider ? auth->scope_prefix : ""};
-    int error = blame(add_scopes(&scopes, gs_map_get(claims, "scope")), GS_FLAW_SCOPE, outcome);
+    int error = blame(add_scopes(&scopes, gs_claims_get(claims, "scope")), GS_FLAW_SCOPE, outcome);
     if (error == 0 && outcome->is_of_provider) {
-        error = blame(add_scopes(&scopes, gs_map_get(claims, "scp")), GS_FLAW_SCP, outcome);
+        error = blame(add_scopes(&scopes, gs_claims_get(claims, "scp")), GS_FLAW_SCP, outcome);
+        add_roles(&scopes, gs_claims_get(claims, "roles"));
     }
     principal->scopes = scopes.bits & GS_SCOPE_ALL;
     bool is_player = scopes.bits == GS_SCOPE_PLAYER || (outcome->is_of_provider && !scopes.any);
@@ -245,7 +257,7 @@ static int read_principal(const struct gs_auth *auth, struct gs_slice claims, st
 /* A token without an id cannot be on the list. */
 static int check_denied(const struct gs_auth *auth, struct gs_slice claims, struct gs_principal *principal,
                         struct gs_jwt_outcome *outcome) {
-    struct gs_slice value = gs_map_get(claims, "jti");
+    struct gs_slice value = gs_claims_get(claims, "jti");
     struct gs_slice id = {0};
     int error = value.bytes == NULL ? 0 : blame(read_text(principal, value, GS_JWT_ID_MAX, &id), GS_FLAW_JTI, outcome);
     return error == 0 && gs_deny_list_has(&auth->denied, id) ? blame(GS_ESIGNATURE, GS_FLAW_REVOKED, outcome) : error;

@@ -17,7 +17,7 @@ static const struct {
                                         "key; HS256, EdDSA, RS256 and ES256 are supported"},
     [GS_FLAW_KEY] = {"unknown_key", "no key matches the \"kid\" and \"alg\" in the token's header"},
     [GS_FLAW_SIGNATURE] = {"signature", "the token's signature is invalid"},
-    [GS_FLAW_CLAIMS] = {"claims", "the token's claims must be a JSON object with unique keys and at most 8 levels"},
+    [GS_FLAW_CLAIMS] = {"claims", "the token's claims must be a JSON object with unique keys"},
     [GS_FLAW_EXP] = {"exp", "the token's claim \"exp\" is required, and must be a number of seconds since 1970"},
     [GS_FLAW_EXPIRED] = {"expired", "the token has expired: its claim \"exp\" is in the past"},
     [GS_FLAW_NBF] = {"nbf", "the token is not valid yet: its claim \"nbf\" is in the future, or is not a number"},

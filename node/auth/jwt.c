@@ -1,5 +1,6 @@
 #include "node/auth/jwt.h"
 
+#include "node/auth/claims.h"
 #include "node/auth/signature_cache.h"
 #include "node/auth/verifier.h"
 #include "node/auth/words.h"
@@ -13,7 +14,7 @@
 
 static_assert(GS_JWT_PUBLIC_KEY_SIZE == crypto_sign_PUBLICKEYBYTES, "libsodium's Ed25519");
 
-enum { HEADER_DEPTH_MAX = 4, CLAIMS_DEPTH_MAX = 8 };
+enum { HEADER_DEPTH_MAX = 4 };
 
 /* Bounds the cost of a forged token without a `kid`. OpenID Connect requires a `kid` if a set has several keys. */
 enum { PROVIDER_ATTEMPTS_MAX = 8 };
@@ -50,8 +51,12 @@ static bool decode_base64(struct gs_slice text, uint8_t *ret_bytes, size_t size,
                              sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0;
 }
 
+static int parse_header(struct gs_slice json, struct gs_buffer *out) {
+    return gs_json_parse_rounded((const char *)json.bytes, json.length, HEADER_DEPTH_MAX, out, NULL);
+}
+
 /* Decodes a part and parses it as one JSON object. */
-static int parse_part(struct gs_slice text, int depth_max, struct gs_buffer *out) {
+static int parse_part(struct gs_slice text, int (*parse)(struct gs_slice, struct gs_buffer *), struct gs_buffer *out) {
     size_t size = text.length; /* more than enough: base64 grows */
     uint8_t *json = size == 0 ? NULL : gs_memory_alloc(NULL, size);
     if (json == NULL) {
@@ -60,7 +65,7 @@ static int parse_part(struct gs_slice text, int depth_max, struct gs_buffer *out
     size_t length = 0;
     int error = GS_ESIGNATURE;
     if (decode_base64(text, json, size, &length)) {
-        error = gs_json_parse_rounded((const char *)json, length, depth_max, out, NULL);
+        error = parse(gs_slice_make(json, length), out);
     }
     gs_memory_free(NULL, json, size);
     if (error == 0 && out->failed != 0) {
@@ -72,28 +77,50 @@ static int parse_part(struct gs_slice text, int depth_max, struct gs_buffer *out
     return error == 0 || error == GS_ENOMEM ? error : GS_ESIGNATURE;
 }
 
-static bool value_is_text(struct gs_slice value, const char *text) {
+/* Whether `name` is the whole of `list`, or one of its comma-separated items without the spaces around it. */
+static bool is_listed(struct gs_slice name, const char *list) {
+    for (const char *item = list; *item != '\0'; item += strcspn(item, ",")) {
+        item += strspn(item, ", ");
+        size_t length = strcspn(item, ",");
+        while (length > 0 && item[length - 1] == ' ') {
+            length--;
+        }
+        if (length > 0 && gs_slice_compare(name, gs_slice_make(item, length)) == 0) {
+            return true;
+        }
+    }
+    return gs_word_is(name, list);
+}
+
+static bool value_is_text(struct gs_slice value, const char *text, bool is_list) {
     if (gs_value_kind(value) != GS_KIND_STR) {
         return false;
     }
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     struct gs_slice str = gs_read_str(&reader, GS_JWT_TOKEN_MAX);
+    if (is_list) {
+        return is_listed(str, text);
+    }
     return str.length == strlen(text) && (str.length == 0 || memcmp(str.bytes, text, str.length) == 0);
 }
 
-bool gs_jwt_value_lists(struct gs_slice value, const char *text) {
+static bool value_has_text(struct gs_slice value, const char *text, bool is_list) {
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
-        return value_is_text(value, text);
+        return value_is_text(value, text, is_list);
     }
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     bool found = false;
     for (uint32_t left = gs_read_array(&reader, GS_JWT_TOKEN_MAX); left > 0 && reader.error == 0; left--) {
         struct gs_slice item = gs_skip_value(&reader);
-        found = found || value_is_text(item, text);
+        found = found || value_is_text(item, text, is_list);
     }
     return found && reader.error == 0;
+}
+
+bool gs_jwt_value_lists(struct gs_slice value, const char *text) {
+    return value_has_text(value, text, false);
 }
 
 enum gs_jwt_algorithm gs_jwt_algorithm_parse(struct gs_slice name) {
@@ -249,7 +276,7 @@ static int check_by_header(const struct gs_jwt_policy *policy, const struct part
 
 static int check_signed(const struct gs_jwt_policy *policy, const struct parts *parts, struct gs_jwt_outcome *outcome) {
     struct gs_buffer header = {0};
-    int error = parse_part(parts->header, HEADER_DEPTH_MAX, &header);
+    int error = parse_part(parts->header, parse_header, &header);
     if (error == 0) {
         error = check_by_header(policy, parts, gs_slice_make(header.bytes, header.length), outcome);
     }
@@ -279,7 +306,7 @@ static bool read_date(struct gs_slice value, int64_t *ret_s) {
 static enum gs_token_flaw check_times(struct gs_slice claims, int64_t now_s) {
     int64_t expires_s = 0;
     int64_t not_before_s = 0;
-    struct gs_slice not_before = gs_map_get(claims, "nbf");
+    struct gs_slice not_before = gs_claims_get(claims, "nbf");
     if (!read_date(gs_map_get(claims, "exp"), &expires_s)) {
         return GS_FLAW_EXP;
     }
@@ -291,23 +318,32 @@ static enum gs_token_flaw check_times(struct gs_slice claims, int64_t now_s) {
     return has_begun ? GS_FLAW_NONE : GS_FLAW_NBF;
 }
 
-/* `aud` is one string or an array of them (RFC 7519 section 4.1.3). */
+/* `aud` is one string or an array of them (RFC 7519 section 4.1.3). A token with an `aud` is meant for that service,
+ * whichever application requested it, so `client_id` and `azp` count only without one. */
+static bool has_audience(struct gs_slice claims, const char *audience, bool is_of_provider) {
+    const struct gs_slice named = gs_claims_get(claims, "aud");
+    if (named.bytes != NULL || !is_of_provider) {
+        return value_has_text(named, audience, is_of_provider);
+    }
+    return value_is_text(gs_claims_get(claims, "client_id"), audience, true) ||
+           value_is_text(gs_claims_get(claims, "azp"), audience, true);
+}
+
 static int check_claims(const struct gs_jwt_policy *policy, struct gs_slice claims, int64_t now_s,
                         struct gs_jwt_outcome *outcome) {
     const char *issuer = outcome->is_of_provider ? policy->provider.issuer : policy->issuer;
     const char *audience = outcome->is_of_provider ? policy->provider.audience : policy->audience;
-    const struct gs_slice named = gs_map_get(claims, "aud");
     outcome->flaw = check_times(claims, now_s);
     if (outcome->flaw != GS_FLAW_NONE) {
         return GS_ESIGNATURE;
     }
-    if (issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), issuer)) {
+    if (issuer != NULL && !value_is_text(gs_map_get(claims, "iss"), issuer, outcome->is_of_provider)) {
         return reject(outcome, GS_FLAW_ISS);
     }
-    if (audience != NULL && !gs_jwt_value_lists(named, audience)) {
+    if (audience != NULL && !has_audience(claims, audience, outcome->is_of_provider)) {
         return reject(outcome, GS_FLAW_AUD);
     }
-    outcome->audience_ignored = audience == NULL && named.bytes != NULL;
+    outcome->audience_ignored = audience == NULL && gs_claims_get(claims, "aud").bytes != NULL;
     return 0;
 }
 
@@ -318,7 +354,7 @@ int gs_jwt_verify(const struct gs_jwt_policy *policy, struct gs_slice token, int
     int error = split(token, &parts) ? check_signed(policy, &parts, outcome) : GS_ESIGNATURE;
     if (error == 0) {
         outcome->flaw = GS_FLAW_CLAIMS;
-        error = parse_part(parts.claims, CLAIMS_DEPTH_MAX, ret_claims);
+        error = parse_part(parts.claims, gs_claims_parse, ret_claims);
     }
     return error != 0 ? error
                       : check_claims(policy, gs_slice_make(ret_claims->bytes, ret_claims->length), now_s, outcome);

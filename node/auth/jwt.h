@@ -43,7 +43,7 @@ struct gs_jwt_key {
 
 /* An identity provider. All members are borrowed. */
 struct gs_jwt_provider {
-    const char *issuer, *audience;    /* required of its tokens; NULL: there is no provider */
+    const char *issuer, *audience;    /* comma-separated lists; NULL: there is no provider */
     const struct gs_jwks *keys;       /* NULL: none are known yet */
     struct gs_signature_cache *cache; /* required with `keys` */
 };
@@ -66,7 +66,7 @@ struct gs_jwt_outcome {
 };
 
 /* Verifies a token at time `now_s` (seconds since 1970) and appends its claims, a canonical map, to `ret_claims`. It
- * validates the format (exactly three parts, strict base64url without padding, no duplicate key), `alg`, the absence of
+ * validates the format (exactly three parts, strict base64url without padding, claims.h), `alg`, the absence of
  * `crit`, the signature, `exp` (required), `nbf`, `iss` and `aud`. The claims are parsed only if the signature is
  * valid. Returns 0, GS_ESIGNATURE for every kind of bad token, or GS_ENOMEM, and always fills in `outcome`. After an
  * error, `ret_claims` may hold part of a value. */

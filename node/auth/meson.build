@@ -4,6 +4,7 @@ auth_lib = static_library(
   'gs_auth',
   files(
     'auth.c',
+    'claims.c',
     'deny_list.c',
     'flaw.c',
     'jwks.c',

@@ -134,7 +134,8 @@ HEADS = ["GET /state/a/b?limit=1&cursor=%41 HTTP/1.1\r\nHost: x\r\n",
          "PUT /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n2 ;a=\"\\\";\"\r\n{}\r\n0;b\r\n",
          "OPTIONS http://x:1/a?b HTTP/1.1\r\nHost: x\r\n", "GET / HTTP/1.0\n\n"]
 
-CLAIMS = [{"sub": "a", "exp": 1700000100, "scope": "state:read admin", "aggregates": ["player/*", "*"]},
+CLAIMS = [{"name": "\ud83d", "x": [[[[[[[[[{"sub": "}"}]]]]]]]]], "sub": "a", "exp": 1700000100, "jti": None},
+          {"sub": "a", "exp": 1700000100, "scope": "state:read admin", "aggregates": ["player/*", "*"]},
           {"sub": "a", "exp": 1.7e9, "nbf": 1600000000, "aud": ["x"], "iss": "y"}, {"sub": "", "exp": None}]
 
 

@@ -13,10 +13,11 @@ from support.key_server import AUDIENCE, ISSUER
 
 
 class Issuer:
-    """`program` is BUILD/node/cli/globalstate; the package is installed in BUILD."""
+    """`program` is BUILD/node/cli/globalstate; the package is installed in BUILD.
+    Tests that can run at the same time give its folder different names."""
 
-    def __init__(self, program: str) -> None:
-        folder = os.path.normpath(os.path.join(os.path.abspath(program), "../../../tests/provider/jose"))
+    def __init__(self, program: str, name: str = "jose") -> None:
+        folder = os.path.normpath(os.path.join(os.path.abspath(program), "../../../tests/provider", name))
         npm.install(HERE, folder, "issuer.js")
         self.pem: dict[str, str] = {}
         self.process = subprocess.Popen(["node", "issuer.js"], cwd=folder, stdin=subprocess.PIPE,

@@ -124,13 +124,39 @@ class Provider(unittest.TestCase):
         self.start(JWT_DENY_FILE=self.file("denied", "stolen\n"))
         now = int(time.time())
         for claim, values in {"iss": (None, ISSUER[:-1], [ISSUER]), "aud": (None, "other", ["a", "b"], []),
-                              "exp": (None, now - 61, "soon"), "nbf": (now + 3600,), "sub": (None, "", 7, "x" * 250),
+                              "exp": (None, now - 61, "soon"), "nbf": (now + 3600,),
+                              "sub": (None, "", 7, "x" * 250, "\ud83d"),
                               "scope": (1, [1]), "scp": ({},), "jti": ("stolen",), "aggregates": ("a/b",)}.items():
             for value in values:
                 bad = self.token("es", **{claim: value})
                 for _ in range(2):  # the second time, the signature is cached
                     self.assertEqual(re.findall(r'"(\w+)"', self.detail(bad)), [claim], value)
         self.assertEqual(self.status(self.token("es", aud=["other", AUDIENCE], sub="x" * 249)), PLAYER)
+
+    def test_lists_of_audiences(self):
+        self.start(GS_JWKS_AUDIENCE="ios , web,,", GS_JWT_AUDIENCE="a,b")
+        for status, cases in ((PLAYER, ({"aud": "ios"}, {"aud": ["x", "web"]}, {"aud": "ios , web,,"},
+                                        {"client_id": "web"}, {"client_id": "x", "azp": "ios"})),
+                              (REJECTED, ({"aud": ""}, {"aud": "we"}, {"aud": "webs"}, {"azp": "x"}, {"azp": ["web"]},
+                                          {"aud": "x", "azp": "web"}, {"aud": [], "client_id": "web"}))):
+            for claims in cases:
+                self.assertEqual(self.status(self.token("es", **{"aud": None, **claims})), status, claims)
+        self.assertEqual([self.status(own_token(scope="admin", **claims))
+                          for claims in ({"aud": "a,b"}, {"aud": "a"}, {"azp": "a,b"})], [ADMIN, REJECTED, REJECTED])
+
+    def test_unused_claims_change_nothing(self):
+        self.start(JWT_DENY_FILE=self.file("denied", "stolen\n"))
+        deep, later = json.loads("[" * 200 + "]" * 200), int(time.time()) + 7200
+        for unused in ({"name": '\ud83d\\","scope":"gs.admin"},['}, {"\udc00": 1, "a\0": 2}, {"roles": deep},
+                       {"profile": {"a": deep, "scope": "gs.admin"}}, {"azp": "\ud83d"},
+                       dict.fromkeys(("scope", "scp", "roles", "nbf", "jti"))):
+            for used, status in (({}, PLAYER), ({"scope": "gs.admin"}, ADMIN), ({"scp": "gs.admin"}, ADMIN),
+                                 ({"roles": ["gs.admin"]}, ADMIN), ({"aud": None, "azp": AUDIENCE}, PLAYER),
+                                 ({"aud": None, "client_id": AUDIENCE}, PLAYER), ({"jti": "stolen"}, REJECTED),
+                                 ({"nbf": later}, REJECTED), ({"aggregates": None}, REJECTED),
+                                 ({"aggregates": deep}, REJECTED), ({"aud": deep, "azp": AUDIENCE}, REJECTED)):
+                claims = {**unused, "iss": ISSUER, "aud": AUDIENCE, "sub": "ada", "exp": later, **used}
+                self.assertEqual(self.status(*self.issuer.call(sign="ed", header={}, claims=[claims])), status, claims)
 
     def subject(self, bearer):
         request = os.urandom(8).hex()
@@ -144,6 +170,8 @@ class Provider(unittest.TestCase):
                 ({}, 403, "player:auth0|123"), ({"scope": "openid admin sync:read"}, 403, "player:auth0|123"),
                 ({"scope": "gs.player"}, 403, "player:auth0|123"), ({"scope": "xgs.admin"}, 403, "player:auth0|123"),
                 ({"scope": ["openid gs.admin"]}, 403, "player:auth0|123"),
+                ({"roles": ["admin"]}, 403, "player:auth0|123"), ({"roles": ["a", "gs.admin"]}, 200, "auth0|123"),
+                ({"roles": {"gs.admin": False}}, 403, "player:auth0|123"),
                 ({"permissions": ["gs.admin"]}, 403, "player:auth0|123"),
                 ({"scope": "admin gs.state:write"}, 403, "auth0|123"), ({"scope": "gs.other"}, 403, "auth0|123"),
                 ({"scope": "openid gs.admin"}, 200, "auth0|123"), ({"scope": ["a", "gs.sync:read"]}, 200, "auth0|123"),
@@ -153,7 +181,8 @@ class Provider(unittest.TestCase):
         for claims, status, subject in (
                 ({"scope": "player"}, 403, "player:tester"), ({"scope": ["openid", "player"]}, 403, "player:tester"),
                 ({"scope": "player sync:read"}, 200, "tester"), ({"scope": ["sync:read"]}, 200, "tester"),
-                ({"scope": "", "scp": "admin"}, 403, "tester"), ({"scope": "gs.admin"}, 403, "tester")):
+                ({"scope": "", "scp": "admin", "roles": ["admin"]}, 403, "tester"),
+                ({"scope": "gs.admin"}, 403, "tester")):
             bearer = own_token(**claims)
             self.assertEqual((self.status(bearer), self.subject(bearer)), (status, subject), claims)
         ban = self.node.call("POST", "/subjects/player%3Aauth0%7C123/ban", {"reason": "cheating"})
@@ -164,7 +193,7 @@ class Provider(unittest.TestCase):
 
     def test_without_a_prefix_every_token_is_a_players(self):
         self.start(GS_JWKS_SCOPE_PREFIX=None, JWT_SECRET=None, GS_HTTP_LOG="all")
-        bearer = self.token("rs", scope="admin gs.admin", scp=["admin"])
+        bearer = self.token("rs", scope="admin gs.admin", scp={"admin": 1}, roles=["admin", "gs.admin"])
         self.assertEqual((self.status(bearer), self.subject(bearer)), (PLAYER, "player:auth0|123"))
         self.assertEqual(self.status(own_token()), REJECTED)
 

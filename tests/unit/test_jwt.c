@@ -203,11 +203,17 @@ static void bad_claims(void **state) {
         "{\"sub\":\"a\",\"exp\":1700000100,\"sub\":\"b\"}",
         "{\"sub\":\"a\",\"exp\":1700000100,\"nbf\":\"soon\"}",
         "{\"sub\":\"a\",\"exp\":9223372036854775808}",
-        "{\"sub\":\"\xff\",\"exp\":1700000100}",
+        "{\"nbf\":\"\xff\",\"exp\":1700000100}",
         "{\"sub\":\"a\",\"exp\":1700000100}x",
         "[{\"sub\":\"a\",\"exp\":1700000100}]",
         "",
-        "{\"exp\":1700000100,\"x\":[[[[[[[[[[1]]]]]]]]]]}",
+        "{\"exp\":1700000100,\"nbf\":[[[[[[[[[[1]]]]]]]]]]}",
+        "{\"x\":\"\xff\",\"exp\":1700000100,\"\\u0065xp\":1700000100}",
+        "{\"x\":\"\xff\",\"exp\":1700000100}x",
+        "{\"x\":\"\xff\",\"exp\":1700000100]",
+        "{\"x\":\"\xff\",\"exp\":1700000100,\"y\":\"\\",
+        "{\"x\":\"\xff\",\"y\":{\"a\":1,\"exp\":1700000100}}",
+        "[{\"x\":\"\xff\",\"exp\":1700000100}]",
     };
     struct gs_jwt_policy policy = secret_policy();
     for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
@@ -215,6 +221,7 @@ static void bad_claims(void **state) {
     }
     assert_int_equal(judge(&policy, HS256_HEADER, "{\"exp\":9223372036854775807}", NOW), 0);
     assert_int_equal(judge(&policy, HS256_HEADER, "{\"exp\":1700000100.75}", NOW), 0);
+    assert_int_equal(judge(&policy, HS256_HEADER, " {\"x\":1, \"x\":\"\xff\", \"\\u0065xp\" : 1700000100 }\n", NOW), 0);
     /* What others put there for others may be any number. */
     assert_int_equal(judge(&policy, HS256_HEADER, "{\"exp\":1700000100,\"x\":[18446744073709551616,-1e999]}", NOW), 0);
 }

@@ -150,8 +150,10 @@ static const struct {
                   "URL of the provider's key set: https, or http to a loopback address",
                   .section = "Identity provider"},
     [JWKS_FILE] = {"JWT_JWKS_FILE", "jwt-jwks-file", NULL, "file containing the key set, instead of a URL"},
-    [JWKS_ISSUER] = {"GS_JWKS_ISSUER", "jwks-issuer", NULL, "required `iss` claim of the provider's tokens"},
-    [JWKS_AUDIENCE] = {"GS_JWKS_AUDIENCE", "jwks-audience", NULL, "required `aud` claim of the provider's tokens"},
+    [JWKS_ISSUER] = {"GS_JWKS_ISSUER", "jwks-issuer", NULL,
+                     "accepted `iss` claims of the provider's tokens, separated by commas"},
+    [JWKS_AUDIENCE] = {"GS_JWKS_AUDIENCE", "jwks-audience", NULL,
+                       "accepted `aud` claims of the provider's tokens, separated by commas"},
     [JWKS_SCOPE_PREFIX] =
         {"GS_JWKS_SCOPE_PREFIX", "jwks-scope-prefix", NULL,
          "prefix of the provider's scopes for this API; without it, all of its tokens are player tokens"},
@@ -626,6 +628,12 @@ static int check_stray_characters(const char *values[SETTING_COUNT], struct gs_s
 }
 
 void gs_serve_config_warn(const struct gs_serve_config *config) {
+    if (config->jwks.audience != NULL && strstr(config->jwks.audience, "envName:") != NULL) {
+        gs_log(
+            GS_LOG_WARNING, "audience_shared",
+            "GS_JWKS_AUDIENCE lists an envName, which admits the players of every Unity game that has an environment "
+            "of that name; list envId:ENVIRONMENT_ID instead");
+    }
     for (int i = 0; i < SETTING_COUNT; i++) {
         if (has_distorted_variable(settings[i].name)) {
             gs_log(GS_LOG_WARNING, "stray_characters",

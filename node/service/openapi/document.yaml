@@ -67,8 +67,9 @@ components:
       bearerFormat: JWT
       description: |
         A JSON Web Token signed with HS256 or EdDSA. Use `globalstate token` to create one. A token of the configured
-        identity provider is signed with RS256, ES256 or EdDSA, and needs the configured `iss` and `aud` claims. Such a
-        token is a player token unless its `scope` or `scp` claim has a scope that begins with `GS_JWKS_SCOPE_PREFIX`.
+        identity provider is signed with RS256, ES256 or EdDSA, and must name a configured issuer and audience. Such a
+        token is a player token unless its `scope`, `scp` or `roles` claim has a scope that begins with
+        `GS_JWKS_SCOPE_PREFIX`.
 
         A token must have the claims `sub` and `exp`. The claim `scope` is an array or a space-separated list of scopes:
         `state:read`, `state:write`, `events:read`, `events:write`, `sync:read`, `sync:write`, `audit:read` and `admin`.
