@@ -2,6 +2,14 @@
 
 #include "node/service/request/text.h"
 
+#include <string.h>
+
+static const char stream_path[] = "/stream";
+
+bool gs_http_expects_switch(const struct gs_http_exchange *exchange) {
+    return exchange->connection->is_stream_only || strcmp(exchange->head.path, stream_path) == 0;
+}
+
 static bool lists_token(const struct gs_http_head *head, const char *name, const char *token) {
     bool found = false;
     for (uint32_t i = 0; i < head->header_count && !found; i++) {
@@ -17,7 +25,7 @@ static bool lists_token(const struct gs_http_head *head, const char *name, const
 static int check_request(const struct gs_http_exchange *exchange, struct gs_problem *problem) {
     const struct gs_http_head *head = &exchange->head;
     const struct gs_http_server *server = exchange->connection->loop->server;
-    if (strcmp(head->path, GS_HTTP_STREAM_PATH) != 0) {
+    if (strcmp(head->path, stream_path) != 0) {
         return gs_problem_set(
             problem, GS_EROUTE, NULL,
             "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");

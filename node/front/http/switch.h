@@ -4,14 +4,8 @@
 
 #include "node/front/http/exchange.h"
 
-#include <string.h>
-
-#define GS_HTTP_STREAM_PATH "/stream"
-
 /* True if the parsed request must be a handshake, because of its path or its listener. */
-static inline bool gs_http_expects_switch(const struct gs_http_exchange *exchange) {
-    return exchange->connection->is_stream_only || strcmp(exchange->head.path, GS_HTTP_STREAM_PATH) == 0;
-}
+bool gs_http_expects_switch(const struct gs_http_exchange *exchange);
 
 /* Returns 0 after it has ended the exchange and the HTTP connection. Otherwise the caller responds with `problem`. */
 int gs_http_switch_protocols(struct gs_http_exchange *exchange, struct gs_problem *problem);
