@@ -53,11 +53,9 @@ proxy_run() {
     fi
     if has_standbys && ! has_shards; then
         node=$region/a
-        settings+=("GS_PROXY_NODE_B=127.0.0.1:$(node_port "$region/b")"
-            "GS_PROXY_STREAM_B=127.0.0.1:$(stream_port "$region/b")")
+        settings+=("GS_PROXY_NODE_B=127.0.0.1:$(node_port "$region/b")")
     fi
-    has_shards ||
-        settings+=("GS_PROXY_NODE=127.0.0.1:$(node_port "$node")" "GS_PROXY_STREAM=127.0.0.1:$(stream_port "$node")")
+    has_shards || settings+=("GS_PROXY_NODE=127.0.0.1:$(node_port "$node")")
     env -i PATH="$PATH:/usr/sbin" "${settings[@]}" \
         ${GS_CORS_ORIGINS:+"GS_CORS_ORIGINS=$GS_CORS_ORIGINS"} \
         ${GS_PROXY_METRICS_FROM:+"GS_PROXY_METRICS_FROM=$GS_PROXY_METRICS_FROM"} "$@"
@@ -69,9 +67,9 @@ proxy_shards() {
     for replica in $(replicas_of "$1"); do
         line=$(shard_of "$replica")
         for node in $(processes_of "$replica"); do
-            line+=" 127.0.0.1:$(node_port "$node") 127.0.0.1:$(stream_port "$node")"
+            line+=" 127.0.0.1:$(node_port "$node") standby"
         done
-        echo "$line"
+        echo "${line% standby}"
     done
 }
 

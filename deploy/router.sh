@@ -1,10 +1,12 @@
 #!/bin/sh
 # usage: deploy/router.sh [--resolve] [FILE]
 # Prints the HAProxy configuration that routes one region's requests to its shards (docs/shards.md). FILE, or the
-# standard input, has one line for each shard, in order: its number, its SERVER_ADDR and its STREAM_ADDR, and then the
-# same two addresses of its second process if the shard has a standby. A "#" starts a comment.
-#     0 10.0.0.1:8087 10.0.0.1:8088 10.0.0.2:8087 10.0.0.2:8088
-#     1 10.0.0.3:8087 10.0.0.3:8088
+# standard input, has one line for each shard, in order: its number and its SERVER_ADDR, and then the word "standby" and
+# the SERVER_ADDR of its second process, if it has one. A "#" starts a comment.
+#     0 10.0.0.1:8087 standby 10.0.0.2:8087
+#     1 10.0.0.3:8087
+# A line may instead give SERVER_ADDR and STREAM_ADDR for each process, which nodes before release 0.4 need:
+#     2 10.0.0.4:8087 10.0.0.4:8088 10.0.0.5:8087 10.0.0.5:8088
 # The configuration uses the environment variables of haproxy.cfg, except for the addresses of the nodes.
 #   --resolve   Resolve host names while HAProxy runs, so that a name may appear late or change its address. Names must
 #               be fully qualified. HAProxy queries GS_PROXY_NAMESERVER (ADDRESS:PORT), or the servers in resolv.conf.

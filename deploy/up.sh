@@ -4,7 +4,7 @@
 # It then replays the bundled battle trace through all three and verifies that they converge. A later run starts only
 # the processes that are not running, and preserves keys, secrets and data.
 #   --no-demo       Skip the replay.
-#   --tls           Start HAProxy in front of each region, with TLS 1.3 on the HTTP port + 3. A later run reloads
+#   --tls           Start HAProxy in front of each region, with TLS on the HTTP port + 3. A later run reloads
 #                   deploy/haproxy.cfg and the certificate (var/cluster/tls/proxy.pem).
 #   --postgres      Use a private PostgreSQL server in var/cluster/postgres/ instead of SQLite, with one database per
 #                   region and shard. The first run selects the store permanently.

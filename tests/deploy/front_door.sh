@@ -208,7 +208,7 @@ fetch() {
     [[ $said == "$wanted "* ]] || fail "curl $* answered $said: $(head -c 300 "$home/body" 2>/dev/null)"
 }
 
-# TLS 1.3 at the proxy, the client's address at the node, a certificate that changes under open connections, a node that
+# TLS at the proxy, the client's address at the node, a certificate that changes under open connections, a node that
 # goes and comes, and down again.
 check_tls() {
     local url="https://localhost:$((UP_FIRST_PORT + 3))" token before serial
@@ -217,7 +217,7 @@ check_tls() {
     fetch 200 "$url/health"
     [[ $said == "200 2 0" ]] || fail "not HTTP/2 with a certificate that verifies: $said"
     fetch 200 --http1.1 "$url/health"
-    fetch 000 --tls-max 1.2 "$url/health"
+    fetch 200 --tls-max 1.2 "$url/health"
     fetch 401 "$url/state/player/none"
     token="Authorization: Bearer $(<"$cluster/token")"
     fetch 201 -X PUT -H "$token" -d '{"name":"Ada"}' "$url/state/player/tls"

@@ -31,8 +31,8 @@ class BehindTheProxy(unittest.TestCase):
             ["setpriv", "--pdeathsig", "KILL", "haproxy", "-f", ROOT / "deploy/haproxy.cfg"],
             stderr=self.enterContext(open(self.log, "wb")),
             env={"PATH": os.environ["PATH"] + ":/usr/sbin", "GS_PROXY_PLAIN": f"127.0.0.1:{self.port}",
-                 "GS_PROXY_NODE": f"127.0.0.1:{a.http_port}", "GS_PROXY_STREAM": f"127.0.0.1:{a.stream_port}",
-                 "GS_PROXY_NODE_B": f"127.0.0.1:{b.http_port}", "GS_PROXY_STREAM_B": f"127.0.0.1:{b.stream_port}"}))
+                 "GS_PROXY_NODE": f"127.0.0.1:{a.http_port}",
+                 "GS_PROXY_NODE_B": f"127.0.0.1:{b.http_port}"}))
         self.addCleanup(proxy.kill)
         self.wait_logged("Server node/b is DOWN")
 

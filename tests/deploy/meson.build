@@ -16,6 +16,9 @@ test('routing', python3, args: [files('routing.py'), globalstate_exe], suite: 'd
 # What the proxy and the router report about a write, and whose address they forward.
 test('forwarding', python3, args: [files('forwarding.py')], suite: 'deploy', timeout: 400)
 
+# Dead and sleeping peers of the proxy and the router, and TLS versions.
+test('proxy_connections', python3, args: [files('connections.py')], suite: 'deploy', timeout: 400)
+
 # Requests that arrive just after a reload of the proxy or the router.
 test('reload', python3, args: [files('reload.py')], suite: 'deploy', timeout: 400)
 

@@ -141,7 +141,8 @@ class Rules(unittest.TestCase):
                 self.expect(5, "POST", "/events", json.dumps(body, indent=indent).replace("\n", "\r\n").encode())
         self.expect(5, "POST", "/events", b'{"aggregateId" : "\\u0070%s"}' % self.ids[5][1:].encode())
         self.expect(5, "POST", "/events", b'{,"aggregateId":"%s"' % self.ids[5].encode())
-        for aggregates in ([{"type": "id", "id": self.ids[5]}, {"id": self.ids[2]}], [{}, {"id": self.ids[5]}]):
+        for aggregates in ([{"type": "id", "id": self.ids[5]}, {"id": self.ids[2]}], [{}, {"id": self.ids[5]}],
+                           [{"aggregateType": "a", "aggregateId": self.ids[5]}], [{}, {"aggregateId": self.ids[5]}]):
             self.expect(5, "POST", "/state/read?fields=a", {"aggregates": aggregates})
         for body in (b"", b"{}", b"\x81\xabaggregateId\xa2p1"):
             self.expect("shard_required", "POST", "/events", body)
@@ -257,6 +258,13 @@ class Configurations(unittest.TestCase):
             self.assertEqual(generate(text.replace("\n", end).encode("utf-8-sig")).stdout, expected)
             self.assertIn(b"line 4 must", generate((text + "x").replace("\n", end).encode()).stderr)
         self.assertIn(b"UTF-16", generate(text.encode("utf-16")).stderr)
+
+    def test_one_address_for_each_process(self):
+        def generate(text):
+            return subprocess.run([GENERATOR], input=text, capture_output=True, text=True, check=True)
+        short = generate("0 a:1 standby b:1\n1 c:1\n2 d:1 d:2\n")
+        self.assertEqual((short.stdout, short.stderr), (generate("0 a:1 a:1 b:1 b:1\n1 c:1 c:1\n2 d:1 d:2").stdout, ""))
+        self.assertIn('write "standby b:1"', generate("0 a:1 b:1\n").stderr)
 
     def test_invalid_lists(self):
         many = "".join(f"{shard} a:1 a:2\n" for shard in range(65))

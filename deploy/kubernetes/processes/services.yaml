@@ -12,6 +12,7 @@ spec:
 ---
 # Each process has a Service whose address stays the same when the pod moves, so the proxy resolves it only once and
 # no DNS cache delays a hand-over. The proxy checks health itself, and must also reach a pod that is not ready.
+# Only a proxy before release 0.4 uses port 8088.
 apiVersion: v1
 kind: Service
 metadata:

@@ -38,9 +38,7 @@ spec:
           env:
             - {name: GS_PROXY_PLAIN, value: ":8087,:8088"}
             - {name: GS_PROXY_NODE, value: "globalstate-a:8087"}
-            - {name: GS_PROXY_STREAM, value: "globalstate-a:8088"}
             - {name: GS_PROXY_NODE_B, value: "globalstate-b:8087"}
-            - {name: GS_PROXY_STREAM_B, value: "globalstate-b:8088"}
           ports:
             - {name: http, containerPort: 8087}
             - {name: stream, containerPort: 8088}
@@ -69,7 +67,7 @@ spec:
         - name: tmp
           emptyDir: {}
 ---
-# Game servers connect to this Service.
+# Game servers connect to port 8087 of this Service. Port 8088 is for client libraries before release 0.4.
 apiVersion: v1
 kind: Service
 metadata:

@@ -16,10 +16,8 @@ spec:
           env:
             - name: SHARDS
               value: |
-                0 globalstate-a-s0:8087 globalstate-a-s0:8088 globalstate-b-s0:8087 globalstate-b-s0:8088
-                1 globalstate-a-s1:8087 globalstate-a-s1:8088 globalstate-b-s1:8087 globalstate-b-s1:8088
-                2 globalstate-a-s2:8087 globalstate-a-s2:8088 globalstate-b-s2:8087 globalstate-b-s2:8088
+                0 globalstate-a-s0:8087 standby globalstate-b-s0:8087
+                1 globalstate-a-s1:8087 standby globalstate-b-s1:8087
+                2 globalstate-a-s2:8087 standby globalstate-b-s2:8087
             - {name: GS_PROXY_NODE, $patch: delete}
-            - {name: GS_PROXY_STREAM, $patch: delete}
             - {name: GS_PROXY_NODE_B, $patch: delete}
-            - {name: GS_PROXY_STREAM_B, $patch: delete}
