@@ -79,6 +79,7 @@ crdt_lib = static_library(
     'parts/touch.c',
     'parts/walk.c',
     'schema/alias.c',
+    'schema/growth.c',
     'schema/judge.c',
     'schema/names.c',
     'schema/read.c',

@@ -7,6 +7,7 @@ install_headers(
   'dot.h',
   'entries.h',
   'fields.h',
+  'growth.h',
   'hlc.h',
   'json.h',
   'json_document.h',

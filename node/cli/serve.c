@@ -506,6 +506,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         .address_rate = config->rate_address,
         .subject_rate = config->rate_subject,
         .player_rate = config->rate_player,
+        .player_budgets = config->player_budgets,
         .trusted_proxies = config->trusted_proxies,
         .cors_origins = config->cors_origins,
         .log = (enum gs_access_log_level)config->http_log,

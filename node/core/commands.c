@@ -6,6 +6,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
+#include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
@@ -41,9 +42,12 @@ static int begin_write(struct gs_core *core, struct gs_command *command, struct 
         command->error = GS_EBUSY;
         return gs_update_answer(update, command);
     }
+    if (gs_metering_rejects(command)) {
+        return gs_update_answer(update, command);
+    }
     gs_new_id_choose(core, command);
     if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
-        return gs_volatile_command(core, command, update);
+        return gs_metering_run(core, command, update, gs_volatile_command);
     }
     if (core->mode.store_away) {
         return gs_write_command(core, command, update); /* which rejects it, without a wait in the backlog */
@@ -71,7 +75,8 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
     case GS_COMMAND_WRITE:
         return run_write(core, command, update);
     case GS_COMMAND_READ:
-        return gs_read_command(core, command, update);
+        return gs_metering_rejects(command) ? gs_update_answer(update, command)
+                                            : gs_metering_run(core, command, update, gs_read_command);
     case GS_COMMAND_STATUS:
         return gs_status_command(core, command, update);
     case GS_COMMAND_RETIRE:

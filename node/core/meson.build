@@ -127,6 +127,7 @@ core_lib = static_library(
     'rules/readers.c',
     'rules/renames.c',
     'rules/rules.c',
+    'rules/size_limit.c',
     'show/bans.c',
     'show/books.c',
     'show/origins.c',

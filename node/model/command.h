@@ -51,12 +51,14 @@ enum gs_command_kind {
 
 struct gs_command {
     enum gs_command_kind kind;
+    bool needs_budget;     /* `meter` may reject the command before it begins */
     struct gs_arena arena; /* holds the request and the result */
     void *owner;           /* for the shell's use */
 
     /* The `sub` of a player token, or empty. The core then applies the access rules to a read or a write, and rejects
      * it with GS_EACCESS (node/core/rules/access.h). Borrowed. */
     struct gs_slice player;
+    struct gs_meter *meter; /* is charged for a read or a write; borrowed. May be NULL */
 
     /* Limits on waiting for other regions (node/core/waits), which writes and reads of the newest state may do. */
     uint32_t wait_ms;

@@ -64,7 +64,8 @@ struct gs_service {
     struct gs_rate_limit *reason_limit;  /* access/audit_reason.h */
     struct gs_rate_limit *player_limit;  /* NULL: none */
     struct gs_player_quotas *player_quotas;
-    uint32_t requests_max; /* in progress over HTTP */
+    struct gs_accounts *accounts; /* access/account.h */
+    uint32_t requests_max;        /* in progress over HTTP */
     struct gs_trusted_proxies trusted_proxies;
     struct gs_cors cors;
 

@@ -1,6 +1,7 @@
 #include "node/service/router.h"
 
 #include "node/service/access/audit.h"
+#include "node/service/access/budget.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/causal.h"
 #include "node/service/access/client.h"
@@ -81,6 +82,9 @@ static int check_access(struct gs_request *request, const struct gs_route *route
     if (error == 0) {
         error = gs_request_authenticate(request, fault);
     }
+    if (error == 0 && request->principal->player) {
+        gs_budget_begin(request);
+    }
     if (error == 0) {
         error = gs_request_limit_subject(request, fault);
     }
@@ -92,7 +96,8 @@ static int check_access(struct gs_request *request, const struct gs_route *route
     }
     if (error == 0 && !gs_principal_has(request->principal, route->scopes)) {
         if (request->principal->player) {
-            return gs_player_admit(request, fault);
+            error = gs_player_admit(request, fault);
+            return error != 0 ? error : gs_account_admit(request->budget.account, fault);
         }
         error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "the token does not have the scope %s",
                                gs_scope_name(route->scopes));
@@ -124,7 +129,7 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
         (gs_request_is_player(request) && gs_player_redact_response(response) != 0)) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    return 0;
+    return request->budget.account != NULL ? gs_budget_fit_response(request, fault) : 0;
 }
 
 static int guard_and_handle(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

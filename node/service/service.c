@@ -5,6 +5,7 @@
 #include "node/history/seasons.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/audit_reason.h"
+#include "node/service/access/budget.h"
 #include "node/service/access/handshake.h"
 #include "node/service/access/provider.h"
 #include "node/service/access/retry.h"
@@ -30,7 +31,8 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     service->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
     service->player_limit = config->player_rate > 0 ? gs_rate_limit_new(config->player_rate, secret) : NULL;
     service->player_quotas = gs_player_quotas_new();
-    if (service->reason_limit == NULL || service->player_quotas == NULL ||
+    service->accounts = gs_accounts_new(&config->player_budgets);
+    if (service->reason_limit == NULL || service->accounts == NULL || service->player_quotas == NULL ||
         (config->player_rate > 0 && service->player_limit == NULL) ||
         (config->address_rate > 0 && service->address_limit == NULL) ||
         (config->subject_rate > 0 && service->subject_limit == NULL)) {
@@ -138,6 +140,7 @@ void gs_service_free(struct gs_service *service) {
     gs_provider_free(service->provider);
     gs_rate_limit_free(service->player_limit);
     gs_player_quotas_free(service->player_quotas);
+    gs_accounts_free(service->accounts);
     gs_keyring_close(&service->keyring);
     gs_query_patterns_close(&service->query_patterns);
     gs_waits_destroy(&service->waits);
@@ -214,10 +217,13 @@ static void finish(struct gs_request *request, int error) {
 static enum gs_request_status report(struct gs_request *request, int result) {
     if (result != GS_PENDING) {
         finish(request, result);
-        return GS_REQUEST_DONE;
     }
     enum gs_await_kind waiting = request->steps.waiting;
-    return waiting == GS_AWAIT_BODY     ? GS_REQUEST_NEEDS_BODY
+    if (request->budget.account != NULL) {
+        gs_budget_suspend(request, result != GS_PENDING || waiting == GS_AWAIT_OUTPUT);
+    }
+    return result != GS_PENDING         ? GS_REQUEST_DONE
+           : waiting == GS_AWAIT_BODY   ? GS_REQUEST_NEEDS_BODY
            : waiting == GS_AWAIT_OUTPUT ? GS_REQUEST_HAS_OUTPUT
                                         : GS_REQUEST_SUSPENDED;
 }
@@ -233,11 +239,17 @@ enum gs_request_status gs_service_submit(struct gs_service *service, struct gs_c
 }
 
 enum gs_request_status gs_service_resume(struct gs_request *request) {
+    if (request->budget.account != NULL) {
+        gs_budget_resume(request);
+    }
     return report(request, gs_steps_resume(request));
 }
 
 enum gs_request_status gs_service_resume_on_pool(struct gs_request *request) {
     GS_ASSERT(request->steps.waiting == GS_AWAIT_BODY && request->fault.problem.code == 0);
+    if (request->budget.account != NULL) {
+        gs_budget_resume(request);
+    }
     return report(request, gs_steps_run(request, gs_await_disk(request, NULL)));
 }
 

@@ -40,6 +40,7 @@ struct gs_service_config {
     uint32_t address_rate, subject_rate, player_rate; /* requests per second; 0: no limit */
     const char *trusted_proxies;                      /* access/client.h; may be NULL */
     const char *cors_origins;                         /* access/cors.h; may be NULL */
+    struct gs_budget_limits player_budgets;
     enum gs_access_log_level log;
     uint32_t waits_max; /* requests that may be suspended at once, for each kind of long wait; a quarter of the HTTP
                            requests in progress */

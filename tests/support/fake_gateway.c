@@ -263,6 +263,10 @@ static bool ignores_other_regions(const struct gs_write *write) {
            (write->change_count == 1 && gs_slice_is(write->changes[0].aggregate_type, "ladder"));
 }
 
+void gs_gateway_meter_calls(struct gs_meter *meter) {
+    (void)meter; /* there is no core whose time could be charged */
+}
+
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     pthread_mutex_lock(&gateway->lock);
     command->error = 0; /* as gs_gateway_submit does, because a command may be submitted again */

@@ -39,6 +39,8 @@ struct gs_access {
     struct gs_access_list read;
     uint32_t write_count;
     const struct gs_access_write *writes;
+    bool has_max_bytes;
+    uint32_t max_bytes; /* size_limit.h; 0: unlimited */
 };
 
 /* Reads the member `access` of a schema whose fields are `schema`. Errors name the member: GS_EINVAL, GS_ETOOBIG,

@@ -2,6 +2,7 @@
 #include "node/core/rules/access.h"
 
 #include <globalstate/json.h>
+#include <globalstate/whole.h>
 
 #include <stdio.h>
 
@@ -49,8 +50,8 @@ static struct gs_slice next_text(struct gs_reader *reader) {
     return (struct gs_slice){0};
 }
 
-/* An object that has no members other than `first` and `second`. */
-static int check_members(struct gs_slice value, const char *place, const char *first, const char *second,
+/* An object that has no members other than `names`, which end with NULL. `listed` has them for the message. */
+static int check_members(struct gs_slice value, const char *place, const char *const *names, const char *listed,
                          const char *example, struct gs_problem *problem) {
     struct gs_reader reader;
     uint32_t count = 0;
@@ -60,11 +61,15 @@ static int check_members(struct gs_slice value, const char *place, const char *f
     for (; count > 0; count--) {
         const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         (void)gs_skip_value(&reader);
-        if (!gs_slice_is(name, first) && !gs_slice_is(name, second)) {
+        const char *const *known = names;
+        while (*known != NULL && !gs_slice_is(name, *known)) {
+            known++;
+        }
+        if (*known == NULL) {
             char member[GS_PROBLEM_FIELD_MAX];
             join(member, place, name);
-            return gs_problem_set(problem, GS_EINVAL, member, "is unknown: the members are %s and %s, as in %s", first,
-                                  second, example);
+            return gs_problem_set(problem, GS_EINVAL, member, "is unknown: the members are %s, as in %s", listed,
+                                  example);
         }
     }
     return 0;
@@ -178,7 +183,8 @@ static int parse_write(const struct parsing *parsing, struct gs_slice path, stru
                                   : gs_problem_set(parsing->problem, GS_EINVAL, place,
                                                    "the name must be a JSON Pointer, like \"/settings\"");
     }
-    error = check_members(value, place, "who", "ops", WRITE_EXAMPLE, parsing->problem);
+    error = check_members(value, place, (const char *const[]){"who", "ops", NULL}, "who and ops", WRITE_EXAMPLE,
+                          parsing->problem);
     join(member, place, gs_slice_make("who", 3));
     error = error != 0 ? error : parse_list(parsing, gs_map_get(value, "who"), member, &ret_write->who);
     join(member, place, gs_slice_make("ops", 3));
@@ -208,10 +214,21 @@ static int parse_writes(const struct parsing *parsing, struct gs_slice value, st
     return error;
 }
 
+static int parse_max_bytes(struct gs_slice value, struct gs_access *access, struct gs_problem *problem) {
+    int64_t bytes = 0;
+    if (value.length > 0 && (!gs_whole_read(value, &bytes) || bytes < 0 || bytes > UINT32_MAX)) {
+        return gs_problem_set(problem, GS_EINVAL, "/access/maxBytes", "must be an integer from 0 to %u", UINT32_MAX);
+    }
+    access->has_max_bytes = value.length > 0;
+    access->max_bytes = (uint32_t)bytes;
+    return 0;
+}
+
 int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struct gs_arena *arena,
                     struct gs_access *ret_access, struct gs_problem *problem) {
     const struct parsing parsing = {.schema = schema, .arena = arena, .problem = problem};
-    int error = check_members(value, "/access", "read", "write", "{\"read\":" LIST_EXAMPLE "}", problem);
+    int error = check_members(value, "/access", (const char *const[]){"read", "write", "maxBytes", NULL},
+                              "read, write and maxBytes", "{\"read\":" LIST_EXAMPLE "}", problem);
     if (error != 0) {
         return error;
     }
@@ -223,6 +240,7 @@ int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struc
     if (error == 0 && write.length > 0) {
         error = parse_writes(&parsing, write, &access);
     }
+    error = error != 0 ? error : parse_max_bytes(gs_map_get(value, "maxBytes"), &access, problem);
     if (error == 0) {
         *ret_access = access;
     }

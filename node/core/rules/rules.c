@@ -189,6 +189,7 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         require_level(&rules, rules.schema.fields[i].first_wins_ties ? GS_FORM_LADDERS : GS_FORM_BASE, "/fields");
         require_level(&rules, limits_sizes(&rules.schema.fields[i]) ? GS_FORM_SIZES : GS_FORM_BASE, "/fields");
     }
+    require_level(&rules, rules.access.has_max_bytes ? GS_FORM_PLAYER_IDS : GS_FORM_BASE, "/access/maxBytes");
     if (rules.public_s > 0) {
         gs_access_default_to_public(&rules.access);
     }
@@ -362,6 +363,7 @@ void gs_rules_close(struct gs_core *core) {
         free_page(core, page);
     }
     gs_table_close(&book->types);
+    free(book->sizes);
     if (book->scripts != NULL) {
         core->config.scripts->close(book->scripts);
     }

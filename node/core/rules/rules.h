@@ -68,6 +68,7 @@ struct gs_rulebook {
     uint32_t personal_count;    /* of types that are personal */
     struct gs_gains gains;
     struct gs_judging judging;
+    struct gs_measured_size *sizes;  /* a cache for size_limit.h; owned, or NULL */
     struct gs_buffer reader_changes; /* of this step, for gs_update (readers.h) */
 };
 

@@ -141,6 +141,17 @@ static int read_earlier(struct gs_core *core, struct gs_command *command, struct
     return gs_update_answer(update, command);
 }
 
+/* Ends a player's read of several aggregates as soon as their views exceed the size of a response. The service cuts
+ * small views down to the wanted fields, and checks the response itself. */
+static int count_view(struct gs_command *command, const struct gs_view *view, uint64_t *bytes) {
+    const struct gs_read_request *read = &command->request.read;
+    if (command->meter == NULL || read->count == 1 || (read->fields.count > 0 && !view->is_part)) {
+        return 0;
+    }
+    *bytes += view->json.length;
+    return command->meter->methods->admit_size(command->meter, *bytes, &command->problem);
+}
+
 int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
     int lost = 0;
@@ -178,10 +189,12 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (command->error == 0 && command->request.read.entries != NULL) {
         return read_entries(core, command, update);
     }
+    uint64_t bytes = 0;
     for (uint32_t i = 0; command->error == 0 && i < command->request.read.count; i++) {
         command->error = take_view(core, command->request.read.keys[i].aggregate_type,
                                    command->request.read.keys[i].aggregate_id, &command->request.read.fields,
                                    &command->result.read.views[i], &group, &command->result.read.level);
+        command->error = command->error != 0 ? command->error : count_view(command, views[i], &bytes);
     }
     if (command->error != 0) {
         return gs_update_answer(update, command);

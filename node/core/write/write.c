@@ -2,6 +2,7 @@
 #include "node/base/local_memory.h"
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
+#include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/log/group.h"
@@ -890,7 +891,7 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     bool stood = command->progress.write.in_line;
     uint32_t next = command->progress.write.next;
-    int error = go_on(core, command, update);
+    int error = gs_metering_run(core, command, update, go_on);
     if (stood && (!command->progress.write.in_line || command->progress.write.next != next)) {
         core->homes.asked.line_moved = true; /* somebody may have stood behind it */
     }

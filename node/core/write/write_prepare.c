@@ -2,6 +2,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
+#include "node/core/rules/size_limit.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/volatile/volatile.h"
@@ -312,6 +313,10 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         }
         result->guard = error == GS_EGUARD ? find_guard(change, prefix, &result->problem) : NULL;
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
+    }
+    if (error == 0 && rules != NULL && target->write->limits != NULL) {
+        error = gs_size_limit_admit(core, target->write->limits->of[GS_BUDGET_AGGREGATE_BYTES], change, aggregate,
+                                    ret_delta, result);
     }
     if (error == 0 && rules != NULL) {
         const uint32_t earlier = violations->count;

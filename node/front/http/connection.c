@@ -28,6 +28,7 @@ static void drop_output(struct gs_http_connection *connection) {
     }
     connection->loop->unsent_bytes -= connection->output.length;
     connection->output_sent = 0;
+    gs_unsent_set(&connection->unsent, NULL, 0);
     gs_buffer_close(&connection->output);
 }
 

@@ -7,6 +7,7 @@
 
 #include "node/front/http/context.h"
 #include "node/front/http/departure.h"
+#include "node/service/access/account.h"
 
 /* What the connection does next, once it is not suspended and has no unsent bytes. */
 enum gs_http_phase {
@@ -40,7 +41,8 @@ struct gs_http_connection {
     uint64_t skipping; /* bytes that may still be discarded */
     struct gs_buffer output;
     size_t output_sent;
-    bool streaming; /* progress does not restart the time limit for output */
+    struct gs_unsent unsent; /* `output`, if it is for a player */
+    bool streaming;          /* progress does not restart the time limit for output */
 
     bool is_stream_only; /* it was accepted at the stream address */
     bool has_served;     /* at least one request */

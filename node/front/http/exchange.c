@@ -6,6 +6,8 @@
 #include "node/front/http/session.h"
 #include "node/front/http/switch.h"
 #include "node/front/liveness.h"
+#include "node/service/access/budget.h"
+#include "node/service/access/player.h"
 #include "node/service/request/text.h"
 
 #include <stdlib.h>
@@ -182,13 +184,20 @@ static void send_head(struct gs_http_exchange *exchange, struct gs_slice content
     gs_http_connection_break(connection);
 }
 
+static void count_unsent(struct gs_http_exchange *exchange) {
+    struct gs_http_connection *connection = exchange->connection;
+    gs_unsent_set(&connection->unsent, exchange->request.budget.account, connection->output.length);
+}
+
 static void respond(struct gs_http_exchange *exchange) {
     struct gs_http_connection *connection = exchange->connection;
     const bool streamed = exchange->request.response.streamed;
-    connection->closes = connection->closes || streamed || connection->loop->stopping;
+    connection->closes =
+        connection->closes || streamed || connection->loop->stopping || gs_budget_closes_connection(&exchange->request);
     plan_discard(exchange);
     if (!streamed) {
         send_head(exchange, gs_http_response_content(&exchange->request));
+        count_unsent(exchange);
     }
     gs_service_release(&exchange->request);
     gs_http_exchange_end(exchange);
@@ -233,6 +242,7 @@ static bool follow(struct gs_http_exchange *exchange, enum gs_request_status sta
         break;
     case GS_REQUEST_HAS_OUTPUT:
         send_part(exchange);
+        count_unsent(exchange);
         break;
     }
     return true;
@@ -291,6 +301,10 @@ bool gs_http_exchange_read_body(struct gs_http_exchange *exchange) {
     struct gs_request *request = &exchange->request;
     struct gs_http_body *body = &exchange->body;
     int error = gs_http_body_feed(body, &connection->unread, &request->fault);
+    if (error == 0 && request->budget.account != NULL &&
+        !gs_http_body_is_complete(body)) { /* chunks announce no size */
+        error = gs_player_check_size(body->content.length, &request->fault.problem);
+    }
     if (error == 0 && !gs_http_body_is_complete(body)) {
         if (!connection->late && !connection->ended) {
             return await_body(exchange);

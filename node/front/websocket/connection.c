@@ -324,6 +324,7 @@ static bool serve(struct gs_websocket *connection) {
     if (connection->unsent.length == 0 && !connection->close_sent && !connection->is_aborted) {
         send_frames(connection);
     }
+    gs_session_note_unsent(connection->session, connection->unsent.length);
     const bool has_sent_all = connection->close_sent && connection->unsent.length == 0;
     if (connection->is_aborted || (has_sent_all && connection->input == INPUT_CLOSED)) {
         destroy(connection);
@@ -398,7 +399,6 @@ void gs_websocket_open(struct gs_websockets *all, const struct gs_upgrade *upgra
     connection->all = all;
     connection->socket = upgrade->socket;
     connection->poll.data = connection;
-    connection->decoder.message_max = GS_SESSION_REQUEST_MAX;
     connection->reject_ms = connection->close_ms = connection->abort_ms = UINT64_MAX;
     connection->session = gs_handshake_respond(all->sessions, upgrade, all->shard, connection,
                                                &connection->decoder.binary, &all->scratch);
@@ -407,6 +407,7 @@ void gs_websocket_open(struct gs_websockets *all, const struct gs_upgrade *upgra
         destroy(connection);
         return;
     }
+    connection->decoder.message_max = gs_session_message_max(connection->session);
     (void)setsockopt(connection->socket, SOL_SOCKET, SO_SNDBUF, &send_buffer, sizeof send_buffer);
     decode(connection, upgrade->unread);
     gs_websocket_wake(connection);

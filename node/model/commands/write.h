@@ -5,6 +5,7 @@
 #include "gossip/batch.h"
 #include "node/base/shard.h"
 #include "node/model/commands/home.h"
+#include "node/model/meter.h"
 #include "node/model/names.h"
 #include "node/model/view.h"
 #include "node/model/violations.h"
@@ -69,6 +70,7 @@ struct gs_write {
     uint32_t feature_level;   /* that every member must have (enum gs_form); otherwise GS_EOLDREGION */
     uint32_t change_count;
     const struct gs_write_change *changes;
+    const struct gs_budget_limits *limits; /* of a player's write; borrowed. NULL: none apply */
 };
 
 /* What became of one aggregate. */
@@ -114,8 +116,10 @@ struct gs_write_result {
     struct gs_violations violations; /* GS_ERULE: all of them; in `arena` */
     struct gs_arena *arena;          /* the command's */
     const char *current_tag;   /* 409, 412: the ETag of what is there, if the write is about it alone; in the arena */
+    uint32_t added_bytes;      /* an estimate of the memory that a player's write adds to the state */
     bool replayed;             /* the idempotency key was known: this is the earlier event */
     bool may_read;             /* the command's player may read the state before the write */
+    bool exceeds_budget;       /* GS_ETOOBIG: players cannot grow the aggregate further */
     bool is_volatile;          /* nothing of it is stored: seq is 0 */
     bool at_home;              /* one region decides about what it changes, … */
     struct gs_home_shown home; /* … which is away (GS_EHOME), or did when it was `replayed`; else this one did */

@@ -58,6 +58,12 @@ enum setting {
     RATE_ADDRESS,
     RATE_SUBJECT,
     RATE_PLAYER,
+    PLAYER_WRITE_BYTES, /* these six are in the order of enum gs_budget */
+    PLAYER_BYTES,
+    PLAYER_CPU_MS,
+    PLAYER_UNSENT_BYTES,
+    PLAYER_QUERIES,
+    PLAYER_AGGREGATE_BYTES,
     TRUSTED_PROXIES,
     CORS_ORIGINS,
     PURGE_URL,
@@ -175,6 +181,25 @@ static const struct {
                       "requests per second per token subject; 0: unlimited", .least = 0, .most = 10000000},
     [RATE_PLAYER] = {"GS_RATE_PLAYER", "rate-player", "50", "requests per second per player; 0: unlimited", .least = 0,
                      .most = 10000000},
+    [PLAYER_WRITE_BYTES] = {"GS_PLAYER_WRITE_BYTES", "player-write-bytes", "268435456",
+                            "bytes that a player can write per day; 0: unlimited", .least = 0,
+                            .most = UINT64_C(1) << 40},
+    [PLAYER_BYTES] = {"GS_PLAYER_BYTES", "player-bytes", "2097152",
+                      "bytes per second that are sent to a player; 0: unlimited", .least = 0,
+                      .most = UINT64_C(1) << 40},
+    [PLAYER_CPU_MS] = {"GS_PLAYER_CPU_MS", "player-cpu-ms", "20",
+                       "milliseconds of processor time per second that are spent for a player; 0: unlimited",
+                       .least = 0, .most = 1000000},
+    [PLAYER_UNSENT_BYTES] =
+        {"GS_PLAYER_UNSENT_BYTES", "player-unsent-bytes", "4194304",
+         "unsent bytes over all connections of a player, and the size of one response; 0: unlimited", .least = 0,
+         .most = UINT64_C(1) << 40},
+    [PLAYER_QUERIES] = {"GS_PLAYER_QUERIES", "player-queries", "256",
+                        "live queries, streams and waits of a player; 0: unlimited", .least = 0, .most = 1000000},
+    [PLAYER_AGGREGATE_BYTES] =
+        {"GS_PLAYER_AGGREGATE_BYTES", "player-aggregate-bytes", "1048576",
+         "size to which players can grow an aggregate, unless its schema has access.maxBytes; 0: unlimited", .least = 0,
+         .most = UINT64_C(1) << 40},
     [TRUSTED_PROXIES] = {"GS_TRUSTED_PROXIES", "trusted-proxies", "",
                          "IP addresses or networks (10.0.0.0/8) of proxies whose X-Forwarded-For is trusted"},
     [CORS_ORIGINS] = {"GS_CORS_ORIGINS", "cors-origins", "",
@@ -365,6 +390,23 @@ static int read_number(const char *values[SETTING_COUNT], enum setting setting, 
     return 0;
 }
 
+/* The defaults of the budgets per second suit the default of GS_RATE_PLAYER, so they follow a higher `rate`. */
+static int read_budgets(const char *values[SETTING_COUNT], uint64_t rate, struct gs_budget_limits *limits,
+                        struct gs_problem *problem) {
+    _Static_assert(PLAYER_AGGREGATE_BYTES - PLAYER_WRITE_BYTES + 1 == GS_BUDGETS, "each budget has a setting");
+    const uint64_t usual_rate = strtoull(settings[RATE_PLAYER].fallback, NULL, 10);
+    int error = 0;
+    for (int i = 0; i < GS_BUDGETS && error == 0; i++) {
+        const enum setting setting = (enum setting)(PLAYER_WRITE_BYTES + i);
+        const bool follows_rate = (setting == PLAYER_BYTES || setting == PLAYER_CPU_MS) && !is_given(values, setting);
+        error = read_number(values, setting, &limits->of[i], problem);
+        if (follows_rate && (rate == 0 || rate > usual_rate)) {
+            limits->of[i] = limits->of[i] * rate / usual_rate;
+        }
+    }
+    return error;
+}
+
 static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     uint64_t threads = 0;
     uint64_t clients = 0;
@@ -467,6 +509,9 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     }
     if (error == 0) {
         error = read_number(values, RATE_PLAYER, &player, problem);
+    }
+    if (error == 0) {
+        error = read_budgets(values, player, &config->player_budgets, problem);
     }
     if (error == 0) {
         error = read_number(values, QUEUE_TARGET, &queue_target, problem);

@@ -8,6 +8,7 @@
 
 #include "gossip/identity.h"
 #include "node/base/shard.h"
+#include "node/model/meter.h"
 #include "node/model/retention.h"
 
 #include <globalstate/memory.h>
@@ -60,6 +61,7 @@ struct gs_serve_config {
     uint32_t rate_address; /* requests a second; 0: no limit */
     uint32_t rate_subject;
     uint32_t rate_player;
+    struct gs_budget_limits player_budgets;
     const char *trusted_proxies; /* "" : none */
     const char *cors_origins;    /* "" : none */
     const char *purge_url;       /* NULL: nobody is told */

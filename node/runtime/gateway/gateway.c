@@ -174,10 +174,17 @@ static void post(void *context) {
     sem_post(context);
 }
 
+static _Thread_local struct gs_meter *calls_meter;
+
+void gs_gateway_meter_calls(struct gs_meter *meter) {
+    calls_meter = meter;
+}
+
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     sem_t answered;
     struct gs_pending_command pending = {.done = post, .context = &answered};
     sem_init(&answered, 0, 0);
+    command->meter = calls_meter;
     if (gs_gateway_must_recall(gateway, command)) {
         gs_gateway_recall(gateway, command);
     }

@@ -33,6 +33,8 @@ void gs_gateway_recall(struct gs_gateway *gateway, struct gs_command *command);
 
 /* For background threads: recalls, submits, and blocks until the command is the caller's again. */
 void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command);
+/* Charges the commands of the calling thread's later gs_gateway_call to `meter`, which is borrowed. NULL ends that. */
+void gs_gateway_meter_calls(struct gs_meter *meter);
 
 /* Would a call be refused now? Then a request that needs one can be refused before its body is looked at: what is not
  * done for it is done for those that were let in. Counted as refused. */

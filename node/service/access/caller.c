@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/runtime/gateway/bans.h"
+#include "node/service/access/account.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 #include "node/store/removal_clock.h"
@@ -20,6 +21,8 @@ struct gs_credentials {
     unsigned bans_seen;       /* the generation of the bans that `banned_until_ms` reflects */
     uint64_t banned_until_ms; /* 0: the subject is not banned */
     struct gs_principal principal;
+    struct gs_account *account; /* of a player: a reference */
+    int connections;            /* counted in the account: 1, or 0 for a worker's link, which many clients share */
     size_t token_length;
     char token[];
 };
@@ -33,8 +36,16 @@ const struct gs_principal *gs_credentials_principal(const struct gs_credentials 
     return &credentials->principal;
 }
 
+struct gs_account *gs_credentials_account(const struct gs_credentials *credentials) {
+    return credentials->account;
+}
+
 void gs_credentials_release(struct gs_credentials *credentials) {
     if (credentials != NULL && atomic_fetch_sub(&credentials->references, 1) == 1) {
+        if (credentials->account != NULL) {
+            (void)gs_account_count_connections(credentials->account, -credentials->connections);
+            gs_account_release(credentials->account);
+        }
         gs_principal_close(&credentials->principal);
         free(credentials);
     }
@@ -106,6 +117,16 @@ static bool is_cached(const struct gs_credentials *credentials, struct gs_keyrin
            at_s < credentials->principal.expires_s;
 }
 
+static int open_account(const struct gs_request *request, struct gs_credentials *credentials) {
+    credentials->account = gs_account_open(request->service->accounts, credentials->principal.subject);
+    if (credentials->account == NULL) {
+        return GS_ENOMEM;
+    }
+    credentials->connections = request->caller->may_block ? 0 : 1;
+    (void)gs_account_count_connections(credentials->account, credentials->connections);
+    return 0;
+}
+
 /* Replaces the caller's credentials if the token is valid. An admitted caller has only one token and keeps its
  * credentials, because its live session borrows the principal. */
 static int verify(struct gs_request *request, struct gs_slice token, int64_t at_s, struct gs_fault *fault) {
@@ -131,6 +152,10 @@ static int verify(struct gs_request *request, struct gs_slice token, int64_t at_
         caller->credentials->keys_seen = credentials->keys_seen;
         gs_credentials_release(credentials);
         return 0;
+    }
+    if (credentials->principal.player && open_account(request, credentials) != 0) {
+        gs_credentials_release(credentials);
+        return gs_fault_set(fault, GS_ENOMEM);
     }
     gs_credentials_release(caller->credentials);
     caller->credentials = credentials;

@@ -11,6 +11,7 @@
 
 #include <netinet/in.h>
 
+struct gs_account;
 struct gs_credentials;
 struct gs_request;
 struct gs_service;
@@ -59,9 +60,11 @@ int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
  * must not be called from a disk step. */
 enum gs_token_state gs_request_check_token(struct gs_request *request);
 
-/* Any thread may use these three. Retaining returns its argument, and releasing accepts NULL. */
+/* Any thread may use these four. Retaining returns its argument, and releasing accepts NULL. */
 struct gs_credentials *gs_credentials_retain(struct gs_credentials *credentials);
 const struct gs_principal *gs_credentials_principal(const struct gs_credentials *credentials);
+/* Borrowed; NULL unless the token is a player's. */
+struct gs_account *gs_credentials_account(const struct gs_credentials *credentials);
 void gs_credentials_release(struct gs_credentials *credentials);
 
 #endif

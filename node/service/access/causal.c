@@ -1,6 +1,7 @@
 #include "node/service/access/causal.h"
 
 #include "node/base/clock.h"
+#include "node/service/access/budget.h"
 #include "node/service/request/query.h"
 
 int gs_request_wait_ms(const struct gs_request *request, const char *header, uint32_t *ret_ms, struct gs_fault *fault) {
@@ -47,6 +48,9 @@ static int check_gate(struct gs_request *request, struct gs_response *response, 
     }
     bool waits = error == GS_EBUSY && gs_mono_ms() < wait->deadline_ms;
     if (waits && wait->waiters == NULL) {
+        if (gs_budget_begin_wait(request, fault) != 0) {
+            return fault->problem.code;
+        }
         wait->waiters = &gs_request_long_waits(request)->causal;
         error = atomic_fetch_add(wait->waiters, 1) >= gs_request_waits_max(request) ? GS_EOVERLOADED : error;
     }

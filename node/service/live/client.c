@@ -3,6 +3,7 @@
 
 #include "node/runtime/gateway/gateway.h"
 #include "node/runtime/gateway/news.h"
+#include "node/service/access/account.h"
 #include "node/service/access/shard_guard.h"
 #include "node/service/live/players.h"
 #include "node/service/live/resume.h"
@@ -69,6 +70,10 @@ static int subscribe(struct gs_hub *hub, struct gs_client *client, struct gs_sli
                                GS_SUBSCRIPTIONS_MAX, GS_SUBSCRIPTION_AGGREGATES_MAX);
     } else {
         error = check_shard(hub, subscription, value, fault);
+    }
+    if (error == 0 && client->account != NULL) { /* gs_hub_unwatch ends the count */
+        error = gs_account_admit(client->account, fault);
+        error = error != 0 ? error : gs_account_begin_query(client->account, 0, problem);
     }
     if (error != 0) {
         gs_subscription_free(subscription);
@@ -209,6 +214,20 @@ static void end_forbidden(struct gs_client *client, const struct gs_subscription
     remove_query(client, find(client, subscription->id));
 }
 
+/* Ends a player's live query whose message exceeds the budget. `result` is that of building the message. */
+static bool end_if_too_large(struct gs_client *client, const struct gs_subscription *subscription, int result,
+                             size_t bytes) {
+    const uint64_t limit = gs_account_limits(client->account)->of[GS_BUDGET_UNSENT_BYTES];
+    if (limit == 0 || (result != GS_ETOOBIG && (result != 1 || bytes <= limit))) {
+        return false;
+    }
+    struct gs_fault fault = {0};
+    (void)gs_account_admit_size(client->account, limit + 1, &fault.problem);
+    refuse(client, subscription->id, &fault);
+    remove_query(client, find(client, subscription->id));
+    return true;
+}
+
 static int next_reply(struct gs_client *client, struct gs_buffer *out) {
     const char *reply = (const char *)client->replies.bytes + client->replied;
     size_t length = strlen(reply);
@@ -250,6 +269,10 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
         }
         int error = subscription->is_player ? next_of_player(hub, subscription, out) : next_of(hub, subscription, out);
         gs_players_follow_erasure(hub, subscription);
+        if (client->account != NULL && end_if_too_large(client, subscription, error, out->length)) {
+            out->length = 0;
+            return client->replies.failed != 0 ? GS_ENOMEM : next_reply(client, out);
+        }
         if (error == 1) {
             return out->failed != 0 ? out->failed : 1;
         }

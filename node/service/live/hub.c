@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
+#include "node/service/access/account.h"
 #include "node/service/live/catch_up.h"
 #include "node/service/live/players.h"
 #include "node/service/live/views.h"
@@ -73,11 +74,27 @@ struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *pri
     return client;
 }
 
+/* Every change walks its chain, so a live query is in it once, however often it names the aggregate. */
+static bool repeats_selector(const struct gs_selector *chain, const struct gs_selector *selector) {
+    for (; chain != NULL && chain->subscription == selector->subscription && !selector->is_prefix;
+         chain = chain->next) {
+        if (chain->hash == selector->hash && gs_selector_matches(chain, selector->type, selector->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription) {
     for (uint32_t i = 0; i < subscription->selector_count; i++) {
         struct gs_selector *selector = &subscription->selectors[i];
         selector->hash = gs_recent_hash(&hub->recent, selector->type, selector->is_prefix ? no_id : selector->id);
         struct gs_selector **chain = &hub->watchers[selector->hash & (hub->watcher_count - 1)];
+        if (repeats_selector(*chain, selector)) {
+            selector->next = NULL;
+            selector->link = &selector->next;
+            continue;
+        }
         selector->next = *chain;
         selector->link = chain;
         if (selector->next != NULL) {
@@ -89,6 +106,9 @@ void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription) {
 }
 
 void gs_hub_unwatch(struct gs_subscription *subscription) {
+    if (subscription->client->account != NULL) {
+        gs_account_end_query(subscription->client->account, 0);
+    }
     for (uint32_t i = 0; i < subscription->selector_count; i++) {
         struct gs_selector *selector = &subscription->selectors[i];
         *selector->link = selector->next;

@@ -30,6 +30,7 @@ enum {
 struct gs_client {
     struct gs_client *next, **link;       /* of the hub */
     const struct gs_principal *principal; /* borrowed */
+    struct gs_account *account;           /* of a player, or NULL; borrowed, and set by the owner */
     struct gs_subscription *subscriptions;
     struct gs_subscription *turn; /* whose it is next; NULL: the first one's */
     uint32_t subscription_count, selector_count;

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
+#include "node/service/access/budget.h"
 #include "node/service/context.h"
 #include "node/service/live/hub.h"
 #include "node/service/pipeline/outbox.h"
@@ -32,16 +33,19 @@ STAILQ_HEAD(input_queue, input);
 struct gs_listener {
     struct gs_listeners *all;
     void *owner;
+    struct gs_account *account; /* of a player, or NULL; borrowed from the credentials, whose subject stays */
     bool packed;
     atomic_size_t backlog; /* bytes of inputs */
 
     /* The front's. */
     struct gs_outbox taken;
+    struct gs_unsent taken_bytes;
     bool has_batch; /* `built` may hold messages */
 
     /* Guarded by the lock. */
     struct input_queue received;
     struct gs_outbox built;
+    struct gs_unsent built_bytes;
     bool closed, is_posted, is_ready;
     bool waits_for_front; /* the hub has more to do as soon as `built` is taken */
     STAILQ_ENTRY(gs_listener) of_posted;
@@ -51,7 +55,8 @@ struct gs_listener {
     struct gs_credentials *credentials; /* a reference */
     struct gs_client *client;           /* NULL until it is served for the first time */
     struct input_queue inputs;
-    bool is_due, leaves;
+    bool is_due, is_deferred, leaves;
+    TAILQ_ENTRY(gs_listener) of_deferred;
     STAILQ_ENTRY(gs_listener) of_due;
 };
 
@@ -73,7 +78,8 @@ struct gs_listeners {
     /* The hub's. */
     struct gs_hub hub;
     STAILQ_HEAD(, gs_listener) due;
-    uint64_t turn_ms, rest_ms; /* monotonic: when each is due; 0: not scheduled */
+    TAILQ_HEAD(, gs_listener) deferred;    /* players whose changes wait for their budgets */
+    uint64_t turn_ms, rest_ms, recheck_ms; /* monotonic: when each is due; 0: not scheduled */
     struct gs_buffer json;
 };
 
@@ -104,7 +110,29 @@ static void take_posted(struct gs_listeners *all) {
     }
 }
 
+static void defer(struct gs_listener *listener) {
+    struct gs_listeners *all = listener->all;
+    if (!listener->is_deferred) {
+        listener->is_deferred = true;
+        TAILQ_INSERT_TAIL(&all->deferred, listener, of_deferred);
+        all->recheck_ms = all->recheck_ms != 0 ? all->recheck_ms : gs_mono_ms() + GS_BUDGET_RECHECK_MS;
+    }
+}
+
+static void recheck_deferred(struct gs_listeners *all) {
+    for (struct gs_listener *one = TAILQ_FIRST(&all->deferred); one != NULL; one = TAILQ_NEXT(one, of_deferred)) {
+        one->is_deferred = false;
+        make_due(one);
+    }
+    TAILQ_INIT(&all->deferred);
+    all->recheck_ms = 0;
+}
+
 static void free_listener(struct gs_listener *listener) {
+    if (listener->is_deferred) {
+        TAILQ_REMOVE(&listener->all->deferred, listener, of_deferred);
+    }
+    gs_unsent_set(&listener->built_bytes, NULL, 0);
     if (listener->client != NULL) {
         gs_hub_leave(&listener->all->hub, listener->client);
     }
@@ -147,6 +175,11 @@ static int step(struct gs_listener *listener, struct gs_outbox *batch) {
     if (!gs_client_has_more(listener->client)) {
         return 0;
     }
+    if (listener->account != NULL && listener->client->replies.length == 0 &&
+        gs_account_defers_changes(listener->account)) {
+        defer(listener);
+        return 0;
+    }
     json->length = 0;
     int result = gs_hub_next(&listener->all->hub, listener->client, json);
     if (result == 1) {
@@ -162,10 +195,25 @@ static int build_batch(struct gs_listener *listener, struct gs_outbox *batch) {
     if (listener->client == NULL) {
         listener->client = gs_hub_join(&listener->all->hub, gs_credentials_principal(listener->credentials), listener);
     }
-    int result = listener->client != NULL ? 1 : GS_ENOMEM;
+    if (listener->client == NULL) {
+        return GS_ENOMEM;
+    }
+    listener->client->account = listener->account;
+    int result = 1;
     for (int i = 0; i < BATCH_MESSAGES && result == 1 && gs_outbox_size(batch) < BATCH_BYTES; i++) {
         result = step(listener, batch);
     }
+    return result;
+}
+
+/* The player pays for this thread's work, and for the views that the core renders for it. */
+static int build_player_batch(struct gs_listener *listener, struct gs_outbox *batch) {
+    const uint64_t begun_us = gs_busy_us();
+    gs_gateway_meter_calls(gs_account_meter(listener->account));
+    const int result = build_batch(listener, batch);
+    gs_gateway_meter_calls(NULL);
+    gs_account_charge_time(listener->account, gs_busy_us() - begun_us);
+    gs_account_charge_sent(listener->account, gs_outbox_size(batch));
     return result;
 }
 
@@ -173,6 +221,7 @@ static void publish(struct gs_listener *listener, struct gs_outbox *batch) {
     struct gs_listeners *all = listener->all;
     pthread_mutex_lock(&all->lock);
     listener->built = *batch;
+    gs_unsent_set(&listener->built_bytes, listener->account, gs_outbox_size(batch));
     if (!listener->closed && !listener->is_ready) {
         listener->is_ready = true;
         TAILQ_INSERT_TAIL(&all->ready, listener, of_ready);
@@ -194,7 +243,7 @@ static void serve(struct gs_listener *listener) {
         return;
     }
     const bool had_inputs = !STAILQ_EMPTY(&listener->inputs);
-    int result = build_batch(listener, &batch);
+    int result = listener->account != NULL ? build_player_batch(listener, &batch) : build_batch(listener, &batch);
     if (result < 0) {
         batch.bytes.failed = GS_ENOMEM; /* which ends the connection */
     }
@@ -229,6 +278,9 @@ static bool needs_turn(struct gs_listeners *all, uint64_t now_ms) {
 
 static void run_timers(struct gs_listeners *all) {
     const uint64_t now_ms = gs_mono_ms();
+    if (all->recheck_ms != 0 && now_ms >= all->recheck_ms) {
+        recheck_deferred(all);
+    }
     if (needs_turn(all, now_ms)) {
         atomic_store(&all->has_changes, false);
         uint32_t again_ms = gs_hub_turn(&all->hub);
@@ -247,7 +299,8 @@ static void run_timers(struct gs_listeners *all) {
 static void await_work(struct gs_listeners *all) {
     const uint64_t now_ms = gs_mono_ms();
     const uint64_t turn_ms = all->turn_ms != 0 ? all->turn_ms : UINT64_MAX;
-    const uint64_t until_ms = all->rest_ms != 0 && all->rest_ms < turn_ms ? all->rest_ms : turn_ms;
+    uint64_t until_ms = all->rest_ms != 0 && all->rest_ms < turn_ms ? all->rest_ms : turn_ms;
+    until_ms = all->recheck_ms != 0 && all->recheck_ms < until_ms ? all->recheck_ms : until_ms;
     if (!STAILQ_EMPTY(&all->due) || !STAILQ_EMPTY(&all->posted) || needs_turn(all, now_ms) || until_ms <= now_ms) {
         return;
     }
@@ -299,6 +352,7 @@ struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)
     all->context = context;
     STAILQ_INIT(&all->posted);
     STAILQ_INIT(&all->due);
+    TAILQ_INIT(&all->deferred);
     TAILQ_INIT(&all->ready);
     pthread_mutex_init(&all->lock, NULL);
     gs_mono_cond_init(&all->changed);
@@ -373,6 +427,7 @@ struct gs_listener *gs_listener_open(struct gs_listeners *listeners, struct gs_c
         listener->all = listeners;
         listener->owner = owner;
         listener->packed = packed;
+        listener->account = gs_credentials_account(credentials);
         listener->credentials = gs_credentials_retain(credentials);
         STAILQ_INIT(&listener->received);
         STAILQ_INIT(&listener->inputs);
@@ -385,6 +440,7 @@ void gs_listener_close(struct gs_listener *listener) {
         return;
     }
     gs_outbox_close(&listener->taken);
+    gs_unsent_set(&listener->taken_bytes, NULL, 0);
     pthread_mutex_lock(&listener->all->lock);
     listener->closed = true;
     if (listener->is_ready) {
@@ -435,8 +491,14 @@ bool gs_listener_is_full(const struct gs_listener *listener) {
     return atomic_load(&listener->backlog) > GS_LISTENER_BACKLOG_MAX;
 }
 
+static int take_message(struct gs_listener *listener, struct gs_slice *ret_message) {
+    const int result = gs_outbox_take(&listener->taken, ret_message);
+    gs_unsent_set(&listener->taken_bytes, listener->account, gs_outbox_size(&listener->taken));
+    return result;
+}
+
 int gs_listener_next(struct gs_listener *listener, struct gs_slice *ret_message) {
-    int result = gs_outbox_take(&listener->taken, ret_message);
+    int result = take_message(listener, ret_message);
     if (result != 0 || !listener->has_batch) {
         return result;
     }
@@ -444,11 +506,13 @@ int gs_listener_next(struct gs_listener *listener, struct gs_slice *ret_message)
     pthread_mutex_lock(&listener->all->lock);
     listener->taken = listener->built;
     listener->built = (struct gs_outbox){0};
+    gs_unsent_set(&listener->taken_bytes, listener->account, gs_outbox_size(&listener->taken));
+    gs_unsent_set(&listener->built_bytes, NULL, 0);
     if (listener->waits_for_front) {
         listener->waits_for_front = false;
         post_and_unlock(listener);
     } else {
         pthread_mutex_unlock(&listener->all->lock);
     }
-    return gs_outbox_take(&listener->taken, ret_message);
+    return take_message(listener, ret_message);
 }

@@ -1,6 +1,7 @@
 #include "node/service/live/session.h"
 
 #include "node/base/assertion.h"
+#include "node/service/access/account.h"
 #include "node/service/access/client.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
@@ -18,6 +19,7 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
+enum { PLAYER_MESSAGE_MAX = 256 * 1024 /* bytes up to which an oversized request of a player gets a response */ };
 enum { NOTICE_S = 30 /* before a token expires */ };
 
 static const int64_t last_second = 253402300799; /* of the year 9999 */
@@ -31,6 +33,7 @@ struct gs_session {
     struct gs_listener *listener;  /* NULL until a message needs the hub, which is idle without listeners */
     struct gs_player_claim *claim; /* NULL for a server */
     struct gs_player_socket socket;
+    struct gs_unsent unsent; /* in the front */
     bool packed;
     bool ended;         /* it has no live queries, and starts none */
     bool notified;      /* that its token is about to expire */
@@ -132,7 +135,8 @@ static int join(struct gs_session *session, struct gs_fault *fault) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "the limit of %u connected clients is reached",
                               (unsigned)sessions->config.limit);
     }
-    session->pipeline = gs_pipeline_open(sessions->pipelines, session->packed, session->owner);
+    session->pipeline = gs_pipeline_open(sessions->pipelines, gs_credentials_account(session->caller.credentials),
+                                         session->packed, session->owner);
     if (session->pipeline == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
@@ -193,6 +197,7 @@ void gs_session_close(struct gs_session *session) {
     gs_pipeline_close(session->pipeline);
     gs_player_sockets_remove(&session->sessions->players, &session->socket);
     gs_player_release(&session->claim);
+    gs_unsent_set(&session->unsent, NULL, 0);
     gs_caller_close(&session->caller);
     free(session);
 }
@@ -318,6 +323,14 @@ bool gs_session_is_full(const struct gs_session *session) {
 
 bool gs_session_is_idle(const struct gs_session *session) {
     return gs_pipeline_is_idle(session->pipeline);
+}
+
+uint32_t gs_session_message_max(const struct gs_session *session) {
+    return gs_caller_principal(&session->caller)->player ? PLAYER_MESSAGE_MAX : GS_SESSION_REQUEST_MAX;
+}
+
+void gs_session_note_unsent(struct gs_session *session, size_t bytes) {
+    gs_unsent_set(&session->unsent, gs_credentials_account(session->caller.credentials), bytes);
 }
 
 int gs_session_next(struct gs_session *session, struct gs_slice *ret_message) {

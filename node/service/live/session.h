@@ -81,6 +81,11 @@ bool gs_session_is_full(const struct gs_session *session);
 /* True if every request has received its response. */
 bool gs_session_is_idle(const struct gs_session *session);
 
+/* The size in bytes above which the front closes the connection instead of assembling a message. */
+uint32_t gs_session_message_max(const struct gs_session *session);
+/* Reports the number of bytes that the front holds because the socket has not taken them. */
+void gs_session_note_unsent(struct gs_session *session, size_t bytes);
+
 /* Returns 1 and the next message, which is borrowed until the next call of any function here. Returns 0 if there is
  * none until the next `wake`. After an error the front closes the connection, and the client resumes from its cursor.
  */

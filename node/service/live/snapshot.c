@@ -128,8 +128,9 @@ static int write_items(struct gs_hub *hub, struct gs_subscription *subscription,
 
 static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read,
                       struct gs_buffer *out) {
-    read->request.read.fields =
-        shows_states(subscription) ? gs_subscription_view_fields(subscription) : gs_change_no_fields;
+    read->request.read.fields = shows_states(subscription) && !subscription->from_now
+                                    ? gs_subscription_view_fields(subscription)
+                                    : gs_change_no_fields;
     int error = choose_keys(hub, subscription, read);
     if (error == 0 && read->request.read.count > 0) {
         read->player = subscription->client->principal->player_sub;
@@ -228,7 +229,7 @@ int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, s
         subscription->page_selector = selector;
         memcpy(subscription->page_after, after, sizeof after);
         out->length = 0;
-        return error == GS_ENOMEM || error == GS_EACCESS ? error : GS_EBUSY;
+        return error == GS_ENOMEM || error == GS_EACCESS || error == GS_ETOOBIG ? error : GS_EBUSY;
     }
     subscription->from_now = false;
     return 1;

@@ -1,6 +1,7 @@
 #include "node/service/live/state_follow.h"
 
 #include "node/runtime/gateway/news.h"
+#include "node/service/access/budget.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
 #include "node/service/live/feed_follow.h"
@@ -148,6 +149,9 @@ static int write_state(struct gs_request *request, struct gs_response *response,
     following->version = request->view->version;
     int error = write_view(following, request->view, gs_slice_make(following->cursor.bytes, following->cursor.length),
                            &response->body);
+    if (error == 0 && request->budget.account != NULL) {
+        return gs_account_admit_size(request->budget.account, response->body.length, &fault->problem);
+    }
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
@@ -192,8 +196,12 @@ static int after_poll(struct gs_request *request, struct gs_response *response, 
 
 /* Appends the state to the response, unless it is the one that was sent last. */
 static int poll_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct following *following = request->state;
-    (void)response, (void)fault;
+    struct following *following = request->state;
+    (void)fault;
+    if (response->streamed && request->budget.account != NULL && gs_account_defers_changes(request->budget.account)) {
+        following->feed.news--; /* so that the stream polls again without a further change */
+        return gs_await_timer(request, GS_BUDGET_RECHECK_MS, NULL);
+    }
     gs_step_catch(request, after_poll);
     return gs_await_view(request, following->type, following->id, &request->fields, NULL);
 }
@@ -203,14 +211,17 @@ static int begin_stream(struct gs_request *request, struct gs_response *response
     return gs_feed_follow_stream(request, poll_state);
 }
 
-/* Every state is read in the player's name, so the stream fails as soon as the player may not read it. */
-static int end_if_forbidden(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    if (fault->problem.code != GS_EACCESS || !response->streamed) {
+/* Every state is read in the player's name, so the stream fails as soon as the player may not read it, or as soon as it
+ * exceeds the player's budget. */
+static int end_with_reason(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const bool is_too_large = fault->problem.code == GS_ETOOBIG;
+    if ((fault->problem.code != GS_EACCESS && !is_too_large) || !response->streamed) {
         return fault->problem.code;
     }
     const struct following *following = request->state;
-    response->body.length = following->has_last_event ? response->body.length : 0;
-    gs_event_stream_add(&response->body, (struct gs_slice){0}, "end", gs_text_slice("{\"code\":\"forbidden\"}"));
+    response->body.length = following->has_last_event && !is_too_large ? response->body.length : 0;
+    gs_event_stream_add(&response->body, (struct gs_slice){0}, "end",
+                        gs_text_slice(is_too_large ? "{\"code\":\"too_large\"}" : "{\"code\":\"forbidden\"}"));
     return gs_await_output(request, NULL);
 }
 
@@ -243,7 +254,7 @@ int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_
     }
     int error = gs_fields_read(request, &following->fields, fault);
     error = error == 0 ? gs_follower_enter(request, fault) : error;
-    gs_step_catch(request, end_if_forbidden);
+    gs_step_catch(request, end_with_reason);
     gs_step_push(request, begin_stream);
     return error != 0 ? error : gs_feed_follow_open(request, gs_slice_make("now", 3), "since", poll_state);
 }

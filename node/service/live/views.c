@@ -6,8 +6,9 @@
 
 enum {
     SLOTS = 256,
-    TEXT_MAX = 65536, /* of a text that is cached for the next client */
-    FRESH_TURNS = 16, /* a view that is ahead of the index stays until that has caught up */
+    CURRENT_BYTES_MAX = 16 * 1024 * 1024, /* of the large views in `current`, beside the newest */
+    TEXT_MAX = 65536,                     /* of a text that is cached for the next client */
+    FRESH_TURNS = 16,                     /* a view that is ahead of the index stays until that has caught up */
     /* The budget for earlier states, in replayed events: it grows with time, up to a maximum. */
     BUDGET_MAX = 16384,
     BUDGET_PER_MS = 2,
@@ -80,6 +81,19 @@ static struct gs_view *read_view(struct gs_hub *hub, const struct gs_change_ask 
     return gs_gateway_view_from(hub->tail.gateway, ask->type, ask->id, &fields, &level, ret_error);
 }
 
+/* Each selection of fields has a view of its own, so one large aggregate could fill all slots. */
+static void limit_large_views(struct view_slot slots[SLOTS]) {
+    size_t bytes = 0;
+    for (int i = 0; i < SLOTS; i++) {
+        const size_t size = slots[i].view != NULL ? slots[i].view->json.length : 0;
+        bytes += size >= GS_VIEW_LARGE ? size : 0;
+        if (size >= GS_VIEW_LARGE && bytes > CURRENT_BYTES_MAX) {
+            gs_view_release(slots[i].view);
+            slots[i].view = NULL;
+        }
+    }
+}
+
 int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest,
                         const struct gs_view **ret_view) {
     expire_erased(hub);
@@ -93,6 +107,9 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
         struct gs_view *view = read_view(hub, ask, &error);
         if (view == NULL) {
             return error == GS_ENOMEM ? error : GS_EBUSY;
+        }
+        if (view->json.length >= GS_VIEW_LARGE) {
+            limit_large_views(hub->views->current);
         }
         gs_view_release(slot->view);
         slot->view = view;

@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/local_memory.h"
+#include "node/service/access/account.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
 #include "node/service/pipeline/envelope.h"
@@ -15,11 +16,12 @@
 #include <sys/queue.h>
 
 enum {
-    NAME_BYTES = 128,    /* charged for the lane of each aggregate that a request names */
-    LOCAL_BYTES = 2048,  /* hold the message and the arena of a typical request */
-    SPARE_MAX = 512,     /* calls that are kept for reuse */
-    RETRY_MS = 1,        /* while the gateway rejects commands */
-    DEADLINE_STEP_MS = 2 /* the least time between two scans of the deadlines */
+    NAME_BYTES = 128,          /* charged for the lane of each aggregate that a request names */
+    LOCAL_BYTES = 2048,        /* hold the message and the arena of a typical request */
+    SPARE_MAX = 512,           /* calls that are kept for reuse */
+    PLAYER_OUTBOX_MAX = 65536, /* bytes at which input stops; it bounds the rejections, which no budget can */
+    RETRY_MS = 1,              /* while the gateway rejects commands */
+    DEADLINE_STEP_MS = 2       /* the least time between two scans of the deadlines */
 };
 
 /* One request, or one deferred message. */
@@ -64,6 +66,8 @@ struct gs_pipeline {
     struct call_list calls;
     struct call_queue stalled; /* could run, but the client is not reading its responses */
     struct gs_outbox outbox;
+    struct gs_account *account; /* of a player, or NULL */
+    struct gs_unsent unsent;    /* the outbox */
 };
 
 struct gs_pipelines {
@@ -179,6 +183,12 @@ static void discard(struct call *call) {
     free_call(call);
 }
 
+static void count_unsent(struct gs_pipeline *pipeline) {
+    if (pipeline->account != NULL) {
+        gs_unsent_set(&pipeline->unsent, pipeline->account, gs_outbox_size(&pipeline->outbox));
+    }
+}
+
 static void respond(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
     if (!pipeline->cancelled) {
@@ -186,6 +196,7 @@ static void respond(struct call *call) {
         gs_envelope_write_response(&call->request, call->envelope.id, pipeline->packed, &pipeline->all->scratch,
                                    &pipeline->outbox.bytes);
         gs_outbox_end(&pipeline->outbox, begin);
+        count_unsent(pipeline);
         pipeline->all->config.wake(pipeline->owner);
     }
     gs_service_release(&call->request);
@@ -356,10 +367,11 @@ int64_t gs_pipelines_work(struct gs_pipelines *pipelines) {
     return deadline_ms == 0 ? -1 : deadline_ms > pipelines->now_ms ? (int64_t)(deadline_ms - pipelines->now_ms) : 0;
 }
 
-struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, bool packed, void *owner) {
+struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, struct gs_account *account, bool packed,
+                                     void *owner) {
     struct gs_pipeline *pipeline = malloc(sizeof *pipeline);
     if (pipeline != NULL) {
-        *pipeline = (struct gs_pipeline){.all = pipelines, .owner = owner, .packed = packed};
+        *pipeline = (struct gs_pipeline){.all = pipelines, .account = account, .owner = owner, .packed = packed};
         STAILQ_INIT(&pipeline->stalled);
     }
     return pipeline;
@@ -395,6 +407,7 @@ void gs_pipeline_reject_waiting(struct gs_pipeline *pipeline) {
 void gs_pipeline_cancel(struct gs_pipeline *pipeline) {
     pipeline->cancelled = true;
     gs_outbox_close(&pipeline->outbox);
+    count_unsent(pipeline);
     unstall(pipeline);
     end_waits(pipeline);
 }
@@ -528,6 +541,7 @@ void gs_pipeline_visit_lanes(const struct gs_pipeline *pipeline,
 
 bool gs_pipeline_is_full(const struct gs_pipeline *pipeline) {
     return pipeline->count >= GS_PIPELINE_REQUESTS_MAX || pipeline->deferred_size >= GS_PIPELINE_DEFERRED_MAX ||
+           (pipeline->account != NULL && gs_outbox_size(&pipeline->outbox) >= PLAYER_OUTBOX_MAX) ||
            pipeline->size + gs_outbox_size(&pipeline->outbox) >= GS_PIPELINE_BYTES_MAX;
 }
 
@@ -553,6 +567,7 @@ void gs_pipeline_send_error(struct gs_pipeline *pipeline, const struct gs_proble
 
 int gs_pipeline_next(struct gs_pipeline *pipeline, struct gs_slice *ret_message) {
     int result = gs_outbox_take(&pipeline->outbox, ret_message);
+    count_unsent(pipeline);
     if (gs_outbox_size(&pipeline->outbox) < GS_PIPELINE_BYTES_MAX / 2) {
         unstall(pipeline);
     }

@@ -38,8 +38,10 @@ bool gs_pipelines_busy(const struct gs_pipelines *pipelines);
  * Returns the milliseconds after which it is due again even without `notify`, or -1. */
 int64_t gs_pipelines_work(struct gs_pipelines *pipelines);
 
-/* `packed`: all messages are MessagePack. NULL when out of memory. */
-struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, bool packed, void *owner);
+/* `account` is a player's or NULL, and is borrowed until gs_pipeline_close. `packed`: all messages are MessagePack.
+ * NULL when out of memory. */
+struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, struct gs_account *account, bool packed,
+                                     void *owner);
 /* The client may read no further response, so `take` requests end without leasing events. */
 void gs_pipeline_end_takes(struct gs_pipeline *pipeline);
 /* Answers the requests that have not started, or are in a cancellable wait, with GS_ETIMEOUT. A write that has reached

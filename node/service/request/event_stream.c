@@ -1,6 +1,7 @@
 #include "node/service/request/event_stream.h"
 
 #include "node/base/clock.h"
+#include "node/service/access/budget.h"
 #include "node/service/access/caller.h"
 #include "node/service/context.h"
 #include "node/service/request/text.h"
@@ -14,6 +15,9 @@ static void leave(void *state) {
 
 int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
     struct gs_long_waits *waits = gs_request_long_waits(request);
+    if (gs_budget_begin_wait(request, fault) != 0) {
+        return fault->problem.code;
+    }
     if (atomic_fetch_add(&waits->followers, 1) >= gs_request_waits_max(request)) {
         leave(&waits);
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL,

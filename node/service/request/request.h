@@ -12,6 +12,7 @@
 
 #include <netinet/in.h>
 
+struct gs_account;
 struct gs_caller;
 struct gs_credentials;
 struct gs_player_claim;
@@ -73,6 +74,13 @@ struct gs_request {
     struct gs_slice reason;               /* the decoded Audit-Reason header, or empty; in the arena */
     struct gs_view_fields fields;         /* that states in the response are to have */
     bool only_replays;                    /* the request may return an earlier result, but not write: access/retry.h */
+
+    /* For access/budget.h. */
+    struct {
+        struct gs_account *account; /* borrowed from the credentials; NULL unless they are a player's */
+        uint64_t resumed_us;        /* the processor time of the front's thread */
+        bool has_write, has_wait, has_response;
+    } budget;
 
     /* Set by handlers. */
     struct gs_slice homes;          /* for the header Home: the regions that decided about the writes; in the arena */

@@ -5,6 +5,7 @@
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/runtime/gateway/pacing.h"
+#include "node/service/access/budget.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
@@ -91,6 +92,9 @@ int gs_await_command(struct gs_request *request, struct gs_command *command, gs_
     }
     request->steps.command = command;
     gs_step_push(request, next);
+    if (request->budget.account != NULL) {
+        gs_budget_attach(request, command);
+    }
     return gs_gateway_must_recall(request->service->gateway, command) ? gs_await_disk(request, recall_keys)
                                                                       : await(request, GS_AWAIT_COMMAND, NULL);
 }
@@ -251,7 +255,12 @@ static int run_next(struct gs_request *request) {
 
 static void run_on_pool(void *context) {
     struct gs_request *request = context;
+    struct gs_account *account = request->budget.account;
+    const uint64_t begun_us = account != NULL ? gs_busy_us() : 0;
     request->steps.disk_result = run_next(request);
+    if (account != NULL) {
+        gs_account_charge_time(account, gs_busy_us() - begun_us);
+    }
     request->steps.completion.wake(request->steps.completion.context);
 }
 

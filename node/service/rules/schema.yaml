@@ -301,6 +301,13 @@ Access:
         Maps a JSON Pointer to the writes that players may make at or below that path. A name of `*` in the pointer
         matches any name. The rules are evaluated against the state before the write.
       additionalProperties: {$ref: "#/components/schemas/AccessWrite"}
+    maxBytes:
+      type: integer
+      minimum: 0
+      maximum: 4294967295
+      description: >-
+        The size, in bytes of compact JSON, to which players can grow the state of an aggregate. It overrides
+        `GS_PLAYER_AGGREGATE_BYTES`, and 0 removes the limit.
   example:
     read: [/owner, /members]
     write: {/settings: {who: [/owner], ops: [set, unset]}}

@@ -3,6 +3,7 @@
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
 #include "node/base/local_memory.h"
+#include "node/service/access/account.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/player.h"
 #include "node/service/handlers.h"
@@ -56,6 +57,7 @@ static int make_write(struct gs_request *request, struct gs_command *command, st
     }
     *change = (struct gs_write_change){.prefix = "/ops"};
     *write = (struct gs_write){.change_count = 1, .changes = change};
+    write->limits = request->budget.account != NULL ? gs_account_limits(request->budget.account) : NULL;
     if (copy_slice(arena, type, &change->aggregate_type) != 0 || copy_slice(arena, id, &change->aggregate_id) != 0 ||
         copy_slice(arena, request->principal->subject, &write->actor) != 0) {
         return gs_fault_set(fault, GS_ENOMEM);

@@ -192,6 +192,16 @@ class Upgrade(unittest.TestCase):
                     standbys.write(standbys.wait_active(old), "two")
         self.assertEqual(standbys.wait_active(new).state("a/b"), {"n": 2})
 
+    def test_size_limit_of_players_between_versions(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        new, old = cluster
+        new.upgrade()
+        wait_for("both have declared", lambda: new.call("PUT", "/schema/wall", {"access": {}}).status == 200)
+        limited = {"access": {"maxBytes": 100}}
+        self.assertEqual(new.call("PUT", "/schema/wall", limited).json["code"], "region_too_old")
+        old.upgrade()
+        wait_for("the feature level", lambda: new.call("PUT", "/schema/wall", limited).status == 200)
+
     def test_log_entries_between_versions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
         new, old = cluster

@@ -3,7 +3,7 @@ import type { Int, Op as Operation } from "../api.js";
 
 export type Op = Operation<Int>;
 export type AbsentState = { aggregateType: Name; aggregateId: Name; alreadyApplied: AlreadyApplied };
-export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite } };
+export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite }; maxBytes?: number };
 export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
 export type AlreadyApplied = boolean;

@@ -1,0 +1,29 @@
+/* Charges the processor time of a command to its meter (node/model/meter.h). A server's command has none. */
+#ifndef GS_NODE_CORE_EXCHANGE_METERING_H
+#define GS_NODE_CORE_EXCHANGE_METERING_H
+
+#include "node/core/replica.h"
+#include "node/model/command.h"
+
+/* Commands that were admitted together may have used up the budget while this one was queued. Sets command->error. */
+static inline bool gs_metering_rejects(struct gs_command *command) {
+    if (!command->needs_budget) {
+        return false;
+    }
+    command->error = command->meter->methods->admit(command->meter, &command->problem);
+    return command->error != 0;
+}
+
+/* Returns the result of `run`, which must not call this function with the same command. */
+static inline int gs_metering_run(struct gs_core *core, struct gs_command *command, struct gs_update *update,
+                                  int (*run)(struct gs_core *, struct gs_command *, struct gs_update *)) {
+    struct gs_meter *meter = command->meter;
+    const uint64_t begun_us = meter != NULL && core->config.busy_us != NULL ? core->config.busy_us() : 0;
+    const int error = run(core, command, update);
+    if (begun_us != 0) {
+        meter->methods->charge(meter, core->config.busy_us() - begun_us);
+    }
+    return error;
+}
+
+#endif

@@ -1,0 +1,131 @@
+#include "node/core/rules/size_limit.h"
+
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+
+#include <globalstate/growth.h>
+#include <globalstate/packer.h>
+
+#include <stdlib.h>
+
+enum {
+    JSON_PER_BYTE = 6,         /* the most that a byte in memory can become: \u0001 */
+    MEMORY_FACTOR = 8,         /* times the limit, ... */
+    MEMORY_SLACK = 256 * 1024, /* ... plus this, is the limit in memory */
+    CACHED_MIN = 64 * 1024,    /* bytes in memory; a smaller state is measured whenever its size matters */
+    VALUE_BYTES = 80,          /* in memory for each field or element, beside its name and value */
+    SLOTS = 4096,
+    FRESH_MS = 1000 /* for which a measurement can reject writes, unless the state's memory shrinks */
+};
+
+struct gs_measured_size {
+    uint64_t hash; /* of the aggregate's name */
+    uint64_t mono_ms;
+    size_t bytes, memory; /* at that time; `bytes` is 0 if there is no measurement */
+    size_t added;         /* by players in this region since then, at most */
+};
+
+struct sizing {
+    const struct gs_aggregate *aggregate;
+    const struct gs_delta *delta;
+    struct gs_growth growth;
+    struct gs_measured_size *size;
+    size_t memory;
+    uint64_t limit, mono_ms;
+};
+
+/* NULL if the size is not cached. */
+static struct gs_measured_size *find_slot(struct gs_core *core, const struct gs_write_change *change) {
+    const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
+    if (core->rules.sizes == NULL) {
+        core->rules.sizes = calloc(SLOTS, sizeof *core->rules.sizes);
+    }
+    if (cell == NULL || core->rules.sizes == NULL) {
+        return NULL;
+    }
+    struct gs_measured_size *slot = &core->rules.sizes[cell->entry.hash % SLOTS];
+    if (slot->hash != cell->entry.hash) {
+        *slot = (struct gs_measured_size){.hash = cell->entry.hash};
+    }
+    return slot;
+}
+
+/* The writes of servers and of other regions show only as more memory. */
+static size_t estimate_size(const struct sizing *sizing) {
+    const struct gs_measured_size *size = sizing->size;
+    const size_t grown = sizing->memory > size->memory ? sizing->memory - size->memory : 0;
+    const size_t cached = size->bytes + size->added + (JSON_PER_BYTE * grown);
+    return cached < JSON_PER_BYTE * sizing->memory ? cached : JSON_PER_BYTE * sizing->memory;
+}
+
+/* 0 if the state has room for `bytes` more; GS_ETOOBIG or GS_ENOMEM. */
+static int check_room(const struct sizing *sizing, size_t bytes) {
+    struct gs_measured_size *size = sizing->size;
+    if (estimate_size(sizing) + bytes <= sizing->limit) {
+        return 0;
+    }
+    if (size->bytes + bytes > sizing->limit && sizing->memory >= size->memory &&
+        sizing->mono_ms - size->mono_ms < FRESH_MS) {
+        return GS_ETOOBIG;
+    }
+    struct gs_measured_size measured = {.hash = size->hash, .mono_ms = sizing->mono_ms, .memory = sizing->memory};
+    if (gs_growth_measure_state(sizing->aggregate, &measured.bytes) != 0) {
+        return GS_ENOMEM;
+    }
+    *size = measured;
+    return size->bytes + bytes <= sizing->limit ? 0 : GS_ETOOBIG;
+}
+
+/* Each step costs more than the one before, and is taken only if that one has left the result open. */
+static int check(struct sizing *sizing) {
+    struct gs_growth *growth = &sizing->growth;
+    const bool fills_memory = sizing->memory > (MEMORY_FACTOR * sizing->limit) + MEMORY_SLACK;
+    if (fills_memory && (!growth->removes || growth->is_permanent)) {
+        return GS_ETOOBIG;
+    }
+    if (!fills_memory && sizing->size->bytes + growth->added <= sizing->limit) {
+        const int error = check_room(sizing, growth->added);
+        if (error != GS_ETOOBIG) {
+            return error;
+        }
+    }
+    if (growth->removes || sizing->memory < CACHED_MIN) {
+        int64_t bytes = 0;
+        const int error = gs_growth_measure(sizing->aggregate, sizing->delta, &bytes);
+        growth->added = bytes > 0 ? (size_t)bytes : 0;
+        if (error != 0 || bytes <= 0) {
+            return error;
+        }
+    }
+    return fills_memory ? GS_ETOOBIG : check_room(sizing, growth->added);
+}
+
+int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const struct gs_write_change *change,
+                        const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                        struct gs_write_result *result) {
+    const struct gs_access *access = &gs_rules_find(core, change->aggregate_type)->access;
+    struct gs_measured_size uncached = {0};
+    struct sizing sizing = {.aggregate = aggregate,
+                            .delta = delta,
+                            .memory = gs_aggregate_unpacked_bytes(aggregate),
+                            .limit = access->has_max_bytes ? access->max_bytes : default_bytes,
+                            .mono_ms = core->mono_ms};
+    int error = gs_growth_estimate(aggregate, delta, &sizing.growth);
+    result->added_bytes = (uint32_t)(sizing.growth.added + (VALUE_BYTES * sizing.growth.values));
+    if (error != 0 || sizing.limit == 0 || sizing.growth.added == 0) {
+        return error;
+    }
+    sizing.size = sizing.memory >= CACHED_MIN ? find_slot(core, change) : NULL;
+    sizing.size = sizing.size != NULL ? sizing.size : &uncached;
+    error = check(&sizing);
+    if (error != GS_ETOOBIG) {
+        sizing.size->added += sizing.growth.added;
+        return error;
+    }
+    result->exceeds_budget = true;
+    return gs_problem_set(&result->problem, error, NULL,
+                          "the write exceeds the budget of %llu bytes to which players can grow an aggregate (%s)",
+                          (unsigned long long)sizing.limit,
+                          access->has_max_bytes ? "access.maxBytes, which overrides GS_PLAYER_AGGREGATE_BYTES"
+                                                : "GS_PLAYER_AGGREGATE_BYTES, or access.maxBytes in the schema");
+}

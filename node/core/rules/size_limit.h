@@ -1,0 +1,19 @@
+/* Limits the size to which players can grow an aggregate: GS_PLAYER_AGGREGATE_BYTES, or `access.maxBytes`.
+ *
+ * The size is that of the state's compact JSON. Tombstones and tiny values cost much more than their JSON shows, so an
+ * aggregate is also full when it takes eight times the limit in memory. A large state is not rendered for each write:
+ * its last measurement is cached, together with an upper bound of what was added since. */
+#ifndef GS_NODE_CORE_RULES_SIZE_LIMIT_H
+#define GS_NODE_CORE_RULES_SIZE_LIMIT_H
+
+#include "node/model/commands/write.h"
+
+struct gs_core;
+
+/* For a player's change to a type that has rules. `default_bytes` applies without `access.maxBytes`. Returns 0,
+ * GS_ENOMEM, or GS_ETOOBIG with the result's `problem` and `exceeds_budget`. Sets the result's `added_bytes`. */
+int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const struct gs_write_change *change,
+                        const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                        struct gs_write_result *result);
+
+#endif

@@ -1,0 +1,150 @@
+#include "node/service/access/budget.h"
+
+#include "node/base/clock.h"
+#include "node/service/access/caller.h"
+#include "node/service/context.h"
+
+enum {
+    WAITING_WRITES_GUARANTEED = 2, /* further writes of a player wait only while half of the places are free */
+    STORED_BYTES_PER_US = 10, /* signing, storing, indexing and checkpoints are batched, so their time is estimated */
+    FREE_GROWTH = 256         /* bytes of each write, so that a chat line or a position is never counted */
+};
+
+void gs_budget_begin(struct gs_request *request) {
+    request->budget.account = gs_credentials_account(request->credentials);
+    gs_budget_resume(request);
+}
+
+void gs_budget_resume(struct gs_request *request) {
+    request->budget.resumed_us = gs_busy_us();
+}
+
+static size_t count_content(const struct gs_request *request) {
+    const struct gs_response *response = &request->response;
+    const bool has_content = response->status != 204 && response->status != 304 && request->method != GS_METHOD_HEAD;
+    return has_content ? gs_response_body(response).length : 0;
+}
+
+/* A rejection by a budget is free. Otherwise a client that retries at once would never get out of debt. */
+void gs_budget_suspend(struct gs_request *request, bool has_output) {
+    if (has_output && request->fault.problem.code == GS_ERATE && !request->budget.has_response) {
+        return;
+    }
+    gs_account_charge_time(request->budget.account, gs_busy_us() - request->budget.resumed_us);
+    if (has_output) {
+        gs_account_charge_sent(request->budget.account, count_content(request));
+    }
+}
+
+static bool may_have_written(const struct gs_command *command) {
+    if (command->error != 0) {
+        return command->error == GS_EUNCERTAIN || command->error == GS_ENOTSTORED || command->error == GS_ESHUTDOWN;
+    }
+    return command->result.write.items[0].error == 0 && !command->result.write.items[0].replayed;
+}
+
+static void charge_stored(const struct gs_request *request, const struct gs_write_result *result) {
+    gs_account_charge_time(request->budget.account, request->body.length / STORED_BYTES_PER_US);
+    if (result->added_bytes > FREE_GROWTH) {
+        gs_account_charge_growth(request->budget.account, result->added_bytes - FREE_GROWTH);
+    }
+}
+
+static int settle_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = gs_step_result(request);
+    struct gs_account *account = request->budget.account;
+    (void)response, (void)fault;
+    (void)gs_account_count_writes(account, -1);
+    if (!may_have_written(command)) {
+        gs_account_refund_write(account, request->body.length);
+    } else if (command->result.write.items != NULL && !command->result.write.items[0].is_volatile) {
+        charge_stored(request, &command->result.write.items[0]);
+    }
+    if (command->error == 0 && command->result.write.items[0].exceeds_budget) {
+        gs_account_note_rejection(account, GS_BUDGET_AGGREGATE_BYTES);
+    }
+    return 0;
+}
+
+/* The state is the rejection by the daily budget, or NULL if there was no memory for it. */
+static int reject_unless_replayed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_fault *rejection = request->state;
+    (void)response;
+    if (gs_step_result(request)->error != GS_ENOTFOUND) {
+        return 0;
+    }
+    if (rejection == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    *fault = *rejection;
+    return fault->problem.code;
+}
+
+static void reserve_write(struct gs_request *request, struct gs_command *command) {
+    struct gs_fault rejection = {0};
+    if (gs_account_reserve_write(request->budget.account, request->body.length, &rejection) == 0) {
+        if (gs_account_count_writes(request->budget.account, 1) > WAITING_WRITES_GUARANTEED) {
+            command->waits_max /= 2;
+        }
+        gs_step_push(request, settle_write);
+        return;
+    }
+    void *state = request->state;
+    command->request.write.only_replays = true;
+    request->state = gs_arena_copy(&request->arena, &rejection, sizeof rejection);
+    gs_step_push(request, reject_unless_replayed);
+    request->state = state;
+}
+
+void gs_budget_attach(struct gs_request *request, struct gs_command *command) {
+    const bool is_write = command->kind == GS_COMMAND_WRITE;
+    command->meter = gs_account_meter(request->budget.account);
+    command->needs_budget = !request->budget.has_write && !request->response.streamed;
+    request->budget.has_write = request->budget.has_write || is_write;
+    if (is_write && !command->request.write.only_replays) {
+        reserve_write(request, command);
+    }
+}
+
+int gs_budget_fit_response(struct gs_request *request, struct gs_fault *fault) {
+    const size_t bytes = count_content(request);
+    int error = bytes > 0 ? gs_account_admit_response(request->budget.account, bytes, &fault->problem) : 0;
+    request->budget.has_response = true;
+    if (error != 0 && request->budget.has_write) {
+        request->response.status = 204;
+        gs_buffer_close(&request->response.body);
+        return 0;
+    }
+    return error;
+}
+
+struct wait {
+    struct gs_account *account; /* NULL: the wait was rejected */
+    uint32_t pool;
+};
+
+static void end_wait(void *state) {
+    const struct wait *wait = state;
+    if (wait->account != NULL) {
+        gs_account_end_query(wait->account, wait->pool);
+    }
+}
+
+int gs_budget_begin_wait(struct gs_request *request, struct gs_fault *fault) {
+    if (request->budget.account == NULL || request->budget.has_wait) {
+        return 0;
+    }
+    void *state = request->state;
+    struct wait *wait = gs_step_state(request, sizeof *wait, end_wait);
+    request->state = state;
+    if (wait == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    wait->pool = gs_request_is_pipelined(request) ? 0 : gs_request_waits_max(request);
+    int error = gs_account_begin_query(request->budget.account, wait->pool, &fault->problem);
+    if (error == 0) {
+        wait->account = request->budget.account;
+        request->budget.has_wait = true;
+    }
+    return error;
+}
