@@ -142,6 +142,7 @@ service_lib = static_library(
     'live/query_order.c',
     'live/recent.c',
     'live/resume.c',
+    'live/schema_point.c',
     'live/scan.c',
     'live/session.c',
     'live/snapshot.c',

@@ -272,8 +272,8 @@ static bool resolve_alike(const struct gs_rules *before, const struct gs_rules *
     return alike;
 }
 
-void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, const struct gs_rules *before,
-                             const struct gs_rules *after) {
+void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, uint64_t schema_version,
+                             const struct gs_rules *before, const struct gs_rules *after) {
     static const struct gs_rules none;
     before = before != NULL ? before : &none;
     after = after != NULL ? after : &none;
@@ -282,6 +282,7 @@ void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, const s
     }
     core->cells.names_changed = true;
     if (!core->mode.recovering) {
-        gs_reader_change_write(&(struct gs_reader_change){.type = type}, &core->rules.reader_changes);
+        gs_reader_change_write(&(struct gs_reader_change){.type = type, .version = schema_version},
+                               &core->rules.reader_changes);
     }
 }

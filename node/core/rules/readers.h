@@ -52,7 +52,7 @@ void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, con
 
 /* Call when the rules of a type are replaced; either may be NULL. If the readers can differ, this invalidates all views
  * and reports the type. */
-void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, const struct gs_rules *before,
-                             const struct gs_rules *after);
+void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, uint64_t schema_version,
+                             const struct gs_rules *before, const struct gs_rules *after);
 
 #endif

@@ -308,7 +308,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     struct page *page = gs_aggregate_exists(cell->aggregate) ? calloc(1, sizeof *page) : NULL;
     struct gs_problem problem;
     int error = page == NULL ? 0 : gs_rules_load(cell->aggregate, &page->arena, &page->rules, &page->readable);
-    gs_readers_follow_rules(core, gs_cell_id(cell), old != NULL && old->readable ? &old->rules : NULL,
+    gs_readers_follow_rules(core, gs_cell_id(cell), cell->version, old != NULL && old->readable ? &old->rules : NULL,
                             page != NULL && page->readable ? &page->rules : NULL);
     if (old != NULL) {
         free_page(core, old);

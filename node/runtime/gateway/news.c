@@ -129,15 +129,29 @@ void gs_news_unwatch_loss(struct gs_news *news, struct gs_loss_watch *watch) {
     pthread_mutex_lock(&news->lock);
     LIST_REMOVE(watch, of_player);
     pthread_mutex_unlock(&news->lock);
-    gs_view_release(watch->loss.state);
+    gs_view_release(watch->record.loss.state);
 }
 
-bool gs_news_find_loss(struct gs_news *news, const struct gs_loss_watch *watch, struct gs_access_loss *ret_loss) {
+struct gs_loss_record gs_news_read_watch(struct gs_news *news, const struct gs_loss_watch *watch) {
     pthread_mutex_lock(&news->lock);
-    const bool is_lost = watch->is_lost;
-    *ret_loss = watch->loss;
+    const struct gs_loss_record record = watch->record;
     pthread_mutex_unlock(&news->lock);
-    return is_lost;
+    return record;
+}
+
+/* `change` is NULL if reports are missing. */
+static void record_rule_change(struct gs_news *news, const struct gs_reader_change *change) {
+    for (size_t i = 0; i < WATCH_LISTS; i++) {
+        for (struct gs_loss_watch *watch = LIST_FIRST(&news->watches[i]); watch != NULL;
+             watch = LIST_NEXT(watch, of_player)) {
+            if (change == NULL) {
+                watch->record.rule_changes += 2;
+            } else if (gs_slice_compare(watch->type, change->type) == 0) {
+                watch->record.rule_changes++;
+                watch->record.schema_version = change->version;
+            }
+        }
+    }
 }
 
 static void record_loss(struct gs_news *news, const struct gs_reader_change *change) {
@@ -147,11 +161,11 @@ static void record_loss(struct gs_news *news, const struct gs_reader_change *cha
             gs_slice_compare(watch->type, change->type) != 0) {
             continue;
         }
-        if (!watch->is_lost && change->is_loss) {
-            watch->loss = gs_access_loss_from(change);
-            watch->is_lost = true;
-        } else if (gs_access_loss_is_outdated(&watch->loss, change)) {
-            watch->loss.version = 0;
+        if (!watch->record.is_lost && change->is_loss) {
+            watch->record.loss = gs_access_loss_from(change);
+            watch->record.is_lost = true;
+        } else if (gs_access_loss_is_outdated(&watch->record.loss, change)) {
+            watch->record.loss.version = 0;
         }
     }
 }
@@ -166,13 +180,16 @@ void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *ch
     gs_reader_init(&reader, changes->bytes, changes->length);
     pthread_mutex_lock(&news->lock);
     while (gs_reader_change_read(&reader, &change)) {
-        record_loss(news, &change);
+        (change.id.length > 0 ? record_loss : record_rule_change)(news, &change);
         if (change.is_loss && change.is_volatile) {
             atomic_store(&news->volatile_loss_count, gs_news_count(news) + 1);
         }
         if (news->heard != NULL && all->failed == 0) {
             gs_reader_change_write(&change, all);
         }
+    }
+    if (changes->failed != 0) {
+        record_rule_change(news, NULL);
     }
     if (news->heard != NULL && (changes->failed != 0 || all->failed != 0)) {
         gs_buffer_close(all);

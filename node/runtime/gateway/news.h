@@ -56,18 +56,25 @@ struct gs_buffer gs_news_take_reader_changes(struct gs_news *news);
 /* The gs_news_count from which all changes up to the last reported loss of a volatile aggregate have been told. */
 uint64_t gs_news_volatile_loss_count(struct gs_news *news);
 
-/* Records one player's first loss of one aggregate, for a stream that does not use the listener. */
+/* What has been reported about one player and one aggregate. */
+struct gs_loss_record {
+    bool is_lost; /* a write has removed the player; `loss` describes the first */
+    struct gs_access_loss loss;
+    uint64_t rule_changes;   /* of the type; missing reports count as several */
+    uint64_t schema_version; /* of the last of them */
+};
+
+/* Keeps that record for a stream that does not use the listener. */
 struct gs_loss_watch {
     struct gs_slice type, id, player; /* borrowed; `player` is the player id. The other members start at zero. */
-    bool is_lost;
-    struct gs_access_loss loss;
+    struct gs_loss_record record;
     LIST_ENTRY(gs_loss_watch) of_player;
 };
 
 /* Any thread may call these three. The watch is borrowed until gs_news_unwatch_loss. */
 void gs_news_watch_loss(struct gs_news *news, struct gs_loss_watch *watch);
 void gs_news_unwatch_loss(struct gs_news *news, struct gs_loss_watch *watch);
-/* True if a loss was recorded. Its state is borrowed from the watch. */
-bool gs_news_find_loss(struct gs_news *news, const struct gs_loss_watch *watch, struct gs_access_loss *ret_loss);
+/* A copy of the record. Its state is borrowed from the watch. */
+struct gs_loss_record gs_news_read_watch(struct gs_news *news, const struct gs_loss_watch *watch);
 
 #endif

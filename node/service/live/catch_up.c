@@ -38,9 +38,9 @@ static bool is_read(const struct gs_hub *hub, struct gs_subscription *subscripti
            (subscription->shown_end != 0 && hub->tail.position + 1 >= subscription->shown_end);
 }
 
-/* No later change would wake a query that has to end after a volatile loss. */
+/* No later change would wake a query that has to end at a position. */
 static bool may_settle(const struct gs_hub *hub, struct gs_subscription *subscription) {
-    return is_read(hub, subscription) && !subscription->has_volatile_loss;
+    return is_read(hub, subscription) && !subscription->ends_at_position;
 }
 
 /* The volatile or repaired aggregate that is to be sent next; NULL: there is none. */

@@ -191,19 +191,9 @@ static int next_of(struct gs_hub *hub, struct gs_subscription *subscription, str
                                                     : gs_catch_up(hub, subscription, out);
 }
 
-/* A message is dropped if the permission has changed at an unknown point while it was built. Its changes are then lost,
- * so the live query ends or is reset. */
 static int next_of_player(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
-    int result = gs_players_review(hub, subscription);
-    result = result != 0 ? result : next_of(hub, subscription, out);
-    if (result != 1) {
-        return result;
-    }
-    result = gs_players_review(hub, subscription);
-    if (result == GS_EBUSY) {
-        gs_subscription_reset(subscription, "history_gone");
-    }
-    return result != 0 ? result : 1;
+    const int error = gs_players_review(hub, subscription);
+    return error != 0 ? error : next_of(hub, subscription, out);
 }
 
 static void end_forbidden(struct gs_client *client, const struct gs_subscription *subscription) {

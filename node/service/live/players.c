@@ -2,6 +2,7 @@
 
 #include "node/runtime/gateway/news.h"
 #include "node/service/live/catch_up.h"
+#include "node/service/live/schema_point.h"
 #include "node/service/live/views.h"
 #include "node/service/request/text.h"
 
@@ -61,8 +62,8 @@ static bool record_loss(struct gs_hub *hub, struct gs_selector *selector, const 
     *selector->loss =
         (struct gs_access_loss){.version = loss->version, .state = is_unsent ? gs_view_retain(loss->state) : NULL};
     subscription->has_loss = true;
-    if (change->is_volatile && !subscription->has_volatile_loss) {
-        subscription->has_volatile_loss = true;
+    if (change->is_volatile && !subscription->ends_at_position) {
+        subscription->ends_at_position = true;
         subscription->now_news = gs_news_volatile_loss_count(gs_gateway_news(hub->tail.gateway));
         subscription->now_position = 0;
     }
@@ -93,24 +94,29 @@ bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_subscription *s
                              const struct gs_journal_change *next) {
     const struct gs_access_loss *loss = next != NULL ? gs_players_find_loss(subscription, next->type, next->id) : NULL;
     return (loss != NULL && next->version > loss->version) ||
-           (subscription->has_volatile_loss && gs_snapshot_has_reached_now(hub, subscription) &&
+           (subscription->ends_at_position && gs_snapshot_has_reached_now(hub, subscription) &&
             subscription->progress.position > subscription->now_position);
 }
 
-static bool names_type(const struct gs_subscription *subscription, struct gs_slice type) {
+/* False if the query has no readable aggregate of the type. */
+static bool note_schema(struct gs_subscription *subscription, struct gs_slice type, uint64_t version) {
     bool found = false;
-    for (uint32_t i = 0; i < subscription->selector_count && !found; i++) {
-        found = gs_slice_compare(subscription->selectors[i].type, type) == 0 && !is_lost(&subscription->selectors[i]);
+    for (uint32_t i = 0; i < subscription->selector_count; i++) {
+        struct gs_selector *selector = &subscription->selectors[i];
+        if (gs_slice_compare(selector->type, type) == 0 && !is_lost(selector)) {
+            selector->schema_version = selector->schema_version != 0 ? selector->schema_version : version;
+            found = true;
+        }
     }
     return found;
 }
 
 /* An empty type: reports are missing, which is like several changes of all rules. */
-static void note_rule_change(struct gs_hub *hub, struct gs_slice type) {
+static void note_rule_change(struct gs_hub *hub, struct gs_slice type, uint64_t schema_version) {
     gs_hub_forget_readers(hub);
     for (const struct gs_client *client = hub->clients; client != NULL; client = client->next) {
         for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
-            if (one->is_admitted && (type.length == 0 || names_type(one, type))) {
+            if (one->is_admitted && (type.length == 0 || note_schema(one, type, schema_version))) {
                 one->rule_changes = type.length == 0 || one->rule_changes > 0 ? 2 : 1;
                 gs_hub_fall_behind(hub, one);
             }
@@ -132,24 +138,51 @@ void gs_players_take_reports(struct gs_hub *hub) {
         if (change.id.length > 0) {
             note_reader_change(hub, &change, &loss);
         } else {
-            note_rule_change(hub, change.type);
+            note_rule_change(hub, change.type, change.version);
         }
     }
     if (reports.failed != 0) {
-        note_rule_change(hub, (struct gs_slice){0});
+        note_rule_change(hub, (struct gs_slice){0}, 0);
     }
     gs_view_release(loss.state);
     gs_buffer_close(&reports);
 }
 
-int gs_players_check_all(struct gs_hub *hub, const struct gs_subscription *subscription) {
+/* For an aggregate that the player may no longer read. GS_EACCESS unless one change of the rules explains that. */
+static int record_loss_by_rules(struct gs_hub *hub, struct gs_selector *selector) {
+    struct gs_subscription *subscription = selector->subscription;
+    struct gs_schema_point point = {0};
+    if (selector->schema_version == 0 || subscription->rule_changes != 1 ||
+        selector != first_selector(subscription, selector->type, selector->id)) {
+        return GS_EACCESS;
+    }
+    const int error =
+        gs_schema_point_find(hub->tail.past.reader, selector->type, selector->id, selector->schema_version, &point);
+    if (error != 0) {
+        return error == GS_EGONE ? GS_EACCESS : GS_EBUSY;
+    }
+    const struct gs_access_loss loss = {.version = point.version};
+    selector->loss = gs_arena_alloc(&subscription->arena, sizeof loss);
+    if (selector->loss == NULL) {
+        return GS_ENOMEM;
+    }
+    *selector->loss = loss;
+    if (!subscription->ends_at_position) {
+        subscription->now_news = 0;
+        subscription->now_position = point.position;
+    }
+    subscription->has_loss = subscription->ends_at_position = true;
+    return 0;
+}
+
+int gs_players_check_all(struct gs_hub *hub, struct gs_subscription *subscription) {
     int error = 0;
     for (uint32_t i = 0; i < subscription->selector_count && error == 0; i++) {
-        const struct gs_selector *selector = &subscription->selectors[i];
+        struct gs_selector *selector = &subscription->selectors[i];
         error = gs_hub_check_reader(hub, selector->hash, selector->type, selector->id, player_of(subscription));
         if (error == GS_EACCESS) {
             gs_players_take_reports(hub);
-            error = is_lost(selector) ? 0 : error;
+            error = is_lost(selector) ? 0 : record_loss_by_rules(hub, selector);
         }
     }
     return error;
@@ -163,6 +196,9 @@ int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription) 
             return error;
         }
         gs_players_take_reports(hub); /* the check may have seen later rules, or a later addition of the player */
+        for (uint32_t i = 0; i < subscription->selector_count; i++) {
+            subscription->selectors[i].schema_version = 0;
+        }
     }
     const bool is_uncertain = subscription->rule_changes > 1;
     subscription->rule_changes = 0;
@@ -201,7 +237,8 @@ int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscrip
     }
     const int error = check_readers(hub, ask);
     gs_players_take_reports(hub);
-    if (gs_players_find_loss(subscription, ask->type, ask->id) != NULL) {
+    if (subscription->is_revoked || subscription->rule_changes > 0 ||
+        gs_players_find_loss(subscription, ask->type, ask->id) != NULL) {
         return GS_EBUSY;
     }
     if (error == GS_EACCESS && (ask->view == NULL || !ask->view->exists) && is_erased(hub, ask)) {

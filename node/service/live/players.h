@@ -5,13 +5,14 @@
  * 1. The core reports each write that adds or removes a reader, before that write can be read. A removal becomes the
  *    selector's `loss`: the query delivers what precedes it, and then ends. An addition without a known loss *revokes*
  *    the query at once, because the player was no reader before it.
- * 2. The core reports each change of a type's rules. After one, the aggregates are checked again. After several, the
- *    rules in between are unknown, so the query is reset, and the player gets current states instead of changes.
+ * 2. The core reports each change of a type's rules. After one, the aggregates are checked again, and one that fails
+ *    gets a `loss` at the schema's event. After several, the rules in between are unknown, so the query is reset, and
+ *    the player gets current states instead of changes.
  * 3. Each change is checked against the aggregate's current readers, which covers expiry, erasure and repair.
  *
- * Checks 2 and 3 skip an aggregate with a `loss`. A query that `has_loss` ends when its scan reaches the write that
- * caused it. A volatile write has no place in the log, so a query that `has_volatile_loss` ends when it has passed the
- * end that the log had after the report. Before either end, each selector's unsent volatile change is `flushed`.
+ * Checks 2 and 3 skip an aggregate with a `loss`. A query that `has_loss` ends when its scan reaches a later version.
+ * None may follow a volatile write or a change of the rules, so after those the query `ends_at_position`: at the end
+ * that the log had after the report, or at the schema's event. First, unsent volatile changes are `flushed`.
  *
  * An erased aggregate has no values left to hide, so its deletion passes check 3. A query that `has_erased` is checked
  * again when it has caught up, and ends unless a rule still admits the player.
@@ -25,7 +26,7 @@
 
 /* Applies the core's reports to all admitted queries, and wakes the affected clients. */
 void gs_players_take_reports(struct gs_hub *hub);
-/* Checks 1 and 2, which run before a message is built and again before it is sent. 0; GS_EACCESS; GS_EBUSY, also if the
+/* Checks 1 and 2, which run before a message is built. 0; GS_EACCESS; GS_EBUSY, also if the
  * query was reset; GS_ENOMEM. */
 int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription);
 /* The reported loss of an aggregate of the query, or NULL. Borrowed from the query. */
@@ -37,11 +38,11 @@ bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_subscription *s
 /* Notes that the query was sent this state, so that it is not repeated before the end. Ignores servers. */
 void gs_players_note_sent(const struct gs_hub *hub, struct gs_subscription *subscription, struct gs_slice type,
                           struct gs_slice id, const struct gs_view *view);
-/* Check 3. Returns 0 at once for a server. GS_EBUSY if a loss was reported after the change was chosen. */
+/* Check 3. Returns 0 at once for a server. GS_EBUSY if a report has arrived since the review. */
 int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask);
 /* Schedules the check that follows an erasure, if it is due. */
 void gs_players_follow_erasure(struct gs_hub *hub, struct gs_subscription *subscription);
 /* Checks all aggregates of a player's query against their current readers. */
-int gs_players_check_all(struct gs_hub *hub, const struct gs_subscription *subscription);
+int gs_players_check_all(struct gs_hub *hub, struct gs_subscription *subscription);
 
 #endif

@@ -5,6 +5,7 @@
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
 #include "node/service/live/feed_follow.h"
+#include "node/service/live/schema_point.h"
 #include "node/service/request/event_stream.h"
 #include "node/service/request/fields.h"
 #include "node/service/request/json_walk.h"
@@ -27,7 +28,9 @@ struct following {
     struct gs_player_names player;
     struct gs_news *news; /* NULL: `watch` is not registered */
     struct gs_loss_watch watch;
-    struct gs_past_state last; /* the last readable state of a durable aggregate */
+    uint64_t rules_before_read; /* the watch's `rule_changes` before the current read */
+    uint64_t rules_passed;      /* the same before the last successful read */
+    struct gs_past_state last;  /* the last readable state of a durable aggregate */
     struct gs_document last_document;
     bool has_last_event; /* the response holds that state */
 };
@@ -103,20 +106,28 @@ static int render_last(struct gs_request *request, struct gs_fault *fault) {
     return gs_await_success(request, read, end_with_rendered);
 }
 
+/* GS_EGONE if there is no unsent state before the loss. GS_ENOTFOUND if the log does not have it yet. */
+static int rebuild_before_loss(struct following *following) {
+    const struct gs_loss_record record = gs_news_read_watch(following->news, &following->watch);
+    const struct gs_past *past = &following->feed.look.past;
+    struct gs_schema_point found = {.version = record.loss.version};
+    struct gs_problem problem = {0};
+    int error = 0;
+    if (!record.is_lost && record.rule_changes == following->rules_passed + 1) {
+        error = gs_schema_point_find(past->reader, following->type, following->id, record.schema_version, &found);
+    }
+    error = error == 0 && found.version <= following->version ? GS_EGONE : error;
+    const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = found.version};
+    return error != 0 ? error
+                      : gs_past_rebuild(past, following->type, following->id, &point, &following->last, &problem);
+}
+
 /* A disk step. A loss is reported before its commit, whose notification causes the next attempt. */
 static int rebuild_last(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct following *following = request->state;
-    struct gs_access_loss loss = {0};
-    struct gs_problem problem = {0};
     (void)response;
     int error = gs_look_open(request, &following->feed.look, fault);
-    if (error == 0) {
-        (void)gs_news_find_loss(following->news, &following->watch, &loss);
-        const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = loss.version};
-        error = loss.version == 0 ? GS_EGONE
-                                  : gs_past_rebuild(&following->feed.look.past, following->type, following->id, &point,
-                                                    &following->last, &problem);
-    }
+    error = error == 0 ? rebuild_before_loss(following) : error;
     gs_feed_follow_end_read(&following->feed);
     if (error == GS_ENOTFOUND) {
         return 0;
@@ -124,19 +135,35 @@ static int rebuild_last(struct gs_request *request, struct gs_response *response
     return error == 0 ? render_last(request, fault) : end_with(request, NULL, fault);
 }
 
-/* Follows each read. If a write has removed the player, the last readable state replaces the result of the read. */
+/* Follows each read. If the player has lost access, the last readable state replaces the result of the read. */
 static int check_loss(struct gs_request *request, gs_step_fn next, struct gs_fault *fault) {
-    const struct following *following = request->state;
-    struct gs_access_loss loss = {0};
-    if (following->news == NULL || !request->response.streamed ||
-        !gs_news_find_loss(following->news, &following->watch, &loss)) {
-        return fault->problem.code != 0 ? fault->problem.code : gs_step_then(request, next);
-    }
-    if (loss.version > following->version) {
+    struct following *following = request->state;
+    const int error = fault->problem.code;
+    const struct gs_loss_record record = following->news != NULL && request->response.streamed
+                                             ? gs_news_read_watch(following->news, &following->watch)
+                                             : (struct gs_loss_record){0};
+    if (record.is_lost ? record.loss.version > following->version : error == GS_EACCESS && record.rule_changes > 0) {
         return gs_feed_follow_await_read(request, rebuild_last);
     }
-    return end_with(request, loss.state != NULL && strcmp(loss.state->etag, following->etag) != 0 ? loss.state : NULL,
-                    fault);
+    if (record.is_lost) {
+        const struct gs_view *last = record.loss.state;
+        return end_with(request, last != NULL && strcmp(last->etag, following->etag) != 0 ? last : NULL, fault);
+    }
+    if (error != 0) {
+        return error;
+    }
+    following->rules_passed = following->rules_before_read;
+    return gs_step_then(request, next);
+}
+
+/* `after` runs whatever the result, and calls check_loss. */
+static int await_state(struct gs_request *request, gs_step_fn after) {
+    struct following *following = request->state;
+    if (following->news != NULL) {
+        following->rules_before_read = gs_news_read_watch(following->news, &following->watch).rule_changes;
+    }
+    gs_step_catch(request, after);
+    return gs_await_view(request, following->type, following->id, &request->fields, NULL);
 }
 
 static int write_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -161,10 +188,8 @@ static int after_fetch(struct gs_request *request, struct gs_response *response,
 }
 
 static int fetch_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct following *following = request->state;
     (void)response, (void)fault;
-    gs_step_catch(request, after_fetch);
-    return gs_await_view(request, following->type, following->id, &request->fields, NULL);
+    return await_state(request, after_fetch);
 }
 
 /* A disk step. The cursor is taken before the state that it accompanies, so a client that resumes misses nothing. */
@@ -202,8 +227,7 @@ static int poll_state(struct gs_request *request, struct gs_response *response, 
         following->feed.news--; /* so that the stream polls again without a further change */
         return gs_await_timer(request, GS_BUDGET_RECHECK_MS, NULL);
     }
-    gs_step_catch(request, after_poll);
-    return gs_await_view(request, following->type, following->id, &request->fields, NULL);
+    return await_state(request, after_poll);
 }
 
 static int begin_stream(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

@@ -34,6 +34,7 @@ struct gs_selector {
     /* For players, in the first selector that names the aggregate (players.h). */
     struct gs_access_loss *loss; /* in the subscription's arena; NULL: none was reported */
     uint64_t sent_state;         /* a hash of the ETag of the volatile state that was sent last */
+    uint64_t schema_version;     /* of the first change of the rules that has not been reviewed; 0: none */
 };
 
 /* A place in the feed, which many subscriptions may stand at. */
@@ -93,7 +94,7 @@ struct gs_subscription {
     bool is_revoked;
     bool has_erased;
     bool has_loss;
-    bool has_volatile_loss;
+    bool ends_at_position;
     uint32_t flushed; /* selectors whose last volatile change was sent before the end */
     uint32_t rule_changes;
     struct gs_cursor *since;              /* WAIT: owned */

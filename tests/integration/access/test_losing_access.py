@@ -145,6 +145,22 @@ class LosingAccess(unittest.TestCase):
         wait_for("the removals hold in both regions", lambda: statuses() == {403})
         self.assert_winner_then_end(*streams)
 
+    def test_a_change_of_the_rules(self):
+        for is_last in (False, True):
+            type, sub = next(NAMES), next(NAMES)
+            put_schema(self.eu, type, MATCH)
+            name = self.create(type, sub)
+            self.cluster.wait_converged()
+            near, far = (self.follow(node, sub, name) for node in self.cluster)
+            with self.partition():  # the other region applies everything at once
+                patch(self.eu, name, WINNER)
+                put_schema(self.eu, type, {"fields": MATCH["fields"]})
+                if not is_last:
+                    patch(self.eu, name, SECRET)
+            self.cluster.wait_converged()
+            self.assert_winner_then_end(*near)
+            self.assert_winner_then_end(*far)
+
     def test_a_schema_in_which_a_removal_can_be_undone_causes_a_warning(self):
         def warned(path, read=("/team/members",), who=("*",), **more):
             schema = {"access": {"read": read, "write": {path: {"who": who, "ops": ["set"]}}}, **more}

@@ -1,0 +1,17 @@
+/* Finds the version that an aggregate had when this region applied a version of its type's schema. */
+#ifndef GS_NODE_SERVICE_LIVE_SCHEMA_POINT_H
+#define GS_NODE_SERVICE_LIVE_SCHEMA_POINT_H
+
+#include "node/history/past.h"
+
+struct gs_schema_point {
+    uint64_t position; /* of the record with the schema's event */
+    uint64_t version;  /* of the aggregate before that event; 0 if the log has no earlier event of it */
+};
+
+/* GS_ENOTFOUND: the reader does not see that event yet. GS_EGONE: retention has removed it. Or an error of the store.
+ */
+int gs_schema_point_find(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
+                         uint64_t schema_version, struct gs_schema_point *ret_point);
+
+#endif
