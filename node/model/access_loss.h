@@ -14,10 +14,12 @@ struct gs_access_loss {
  * an earlier loss at an unknown point, so nothing is readable. */
 struct gs_access_loss gs_access_loss_from(const struct gs_reader_change *change);
 
-/* True if a change that was reported after the loss precedes it: the events before the loss were never committed. */
+/* True if a change that was reported after the loss precedes it: the events before the loss were never committed.
+ * One write reports a loss for each field that named the player. */
 static inline bool gs_access_loss_is_outdated(const struct gs_access_loss *loss,
                                               const struct gs_reader_change *change) {
-    return !change->is_volatile && change->version <= loss->version;
+    return !change->is_volatile &&
+           (change->is_loss ? change->version < loss->version : change->version <= loss->version);
 }
 
 #endif

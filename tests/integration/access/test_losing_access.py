@@ -18,7 +18,7 @@ from support.websocket import WebSocket
 PROGRAM = sys.argv.pop(1)
 CONTENTS = ("state", "changes", "none", "versions")
 MATCH = {"fields": {"/players": {"type": "set"}},
-         "access": {"read": ["/players"], "write": {"/at": {"who": ["/players"], "ops": ["set"]}}}}
+         "access": {"read": ["/players", "/host"], "write": {"/at": {"who": ["/players"], "ops": ["set"]}}}}
 SCHEMAS = {"match": MATCH, "lobby": {**MATCH, "lifetime": {"kind": "volatile", "ttlSeconds": 3600}}}
 WINNER, SECRET = assign("/winner", "the-winner"), assign("/plan", "secret")
 NAMES = (f"n{number}" for number in itertools.count())
@@ -85,6 +85,13 @@ class LosingAccess(unittest.TestCase):
                 commit_together(self.eu, name, *([assign("/turn", turn + 2)] for turn in range(turns)), [WINNER],
                                 [leave(sub), SECRET], [join(sub)])
                 self.assert_winner_then_end(*streams, version=turns + 2)
+
+    def test_a_player_whom_two_rules_admitted(self):
+        sub = next(NAMES)
+        name = self.create("match", sub, assign("/host", sub))
+        streams = self.follow(self.eu, sub, name)
+        commit_together(self.eu, name, [WINNER], [leave(sub), op("unset", "/host"), SECRET])
+        self.assert_winner_then_end(*streams)
 
     def test_deletion(self):
         for type, waits in itertools.product(SCHEMAS, (False, True)):
