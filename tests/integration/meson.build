@@ -84,6 +84,7 @@ process_tests = [
   ['volatile', files('types/test_volatile.py'), [], 180],
   ['expiry', files('types/test_expiry.py'), [], 180],
   ['standby_provider', files('standby/test_standby_provider.py'), [], 300],
+  ['threat_model', files('access/test_threat_model.py'), [], 240],
   ['token_keys', files('access/test_token_keys.py'), [], 120],
   ['erasure', files('history/test_erasure.py'), [], 400],
   ['bans', files('access/test_bans.py'), [], 240],

@@ -20,6 +20,7 @@ class Link:
         self.modes, self.is_cut, self.sockets, self.closed = {}, False, set(), False
         self.bytes = {}  # that went through, by direction
         self.limits = {}  # by direction: the value of `bytes` at which it is paused
+        self.captured = None  # or a bytearray, which receives the bytes of both directions
         self.delay = 0.0  # seconds; bytes take between this time and twice as long
 
     def mode(self, direction):
@@ -82,6 +83,8 @@ class Link:
                     break
                 if mode == PASS:
                     self.bytes[direction] = self.bytes.get(direction, 0) + len(data)
+                    if self.captured is not None:
+                        self.captured.extend(data)
                     target.sendall(data)
         except OSError:
             pass
