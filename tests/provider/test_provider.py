@@ -193,8 +193,9 @@ class Provider(unittest.TestCase):
 
     def test_without_a_prefix_every_token_is_a_players(self):
         self.start(GS_JWKS_SCOPE_PREFIX=None, JWT_SECRET=None, GS_HTTP_LOG="all")
-        bearer = self.token("rs", scope="admin gs.admin", scp={"admin": 1}, roles=["admin", "gs.admin"])
+        bearer = self.token("rs", scope="admin gs.admin", scp=["admin"], roles=["admin", "gs.admin"])
         self.assertEqual((self.status(bearer), self.subject(bearer)), (PLAYER, "player:auth0|123"))
+        self.assertEqual(self.status(self.token("rs", scope=1, scp={})), PLAYER)
         self.assertEqual(self.status(own_token()), REJECTED)
 
     def test_a_signature_is_verified_once(self):
