@@ -5,6 +5,7 @@
 #ifndef GS_NODE_AUTH_AUTH_H
 #define GS_NODE_AUTH_AUTH_H
 
+#include "gossip/actor.h"
 #include "node/auth/deny_list.h"
 #include "node/auth/jwt.h"
 #include "node/base/player_id.h"
@@ -21,9 +22,6 @@ enum gs_scope {
     GS_SCOPE_ALL = (1 << 8) - 1,
     GS_SCOPE_PLAYER = 1 << 8 /* only a result of parsing: a principal has `player` instead */
 };
-
-/* The subject of a player is this prefix and the token's `sub`. */
-#define GS_PLAYER_PREFIX "player:"
 
 enum {
     GS_SUBJECT_MAX = 256,            /* bytes of a subject: what an event's actor holds */

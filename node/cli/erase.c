@@ -1,5 +1,6 @@
 /* `globalstate erase`: erases one aggregate in all regions. With --actor, it instead removes the data and metadata of
- * one subject's events from the logs of running nodes, or from a stopped node's log. */
+ * one subject's events from the logs of running nodes, or from a stopped node's log. Running nodes can also hide
+ * the subject's name. */
 #include "node/history/erase.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/aggregate_path.h"
@@ -19,11 +20,27 @@
 
 enum { ANSWER_DEPTH = 4, OVERLOADED = 503, TRIES = 20, PAUSE_MS = 250 };
 
+struct subject {
+    const char *name;
+    bool hides_actor; /* it is requested, … */
+    bool is_hidden;   /* … and the current node has confirmed it */
+};
+
+static void print_what_stays(const struct subject *subject) {
+    gs_print("%s\n", subject->is_hidden
+                         ? "Responses of all regions now hide this actor in its past events and audit entries."
+                         : "Responses still show this actor, unless it was hidden earlier (--hide-actor with --url).");
+    gs_print("The signed log keeps the actor and its operations until retention purges the events (GS_RETENTION).\n"
+             "No state has changed: what the subject wrote to shared aggregates stays readable.\n"
+             "Erase its own aggregates with: globalstate erase TYPE/ID\n");
+}
+
 static void on_progress(void *context, uint64_t done) {
     gs_progress_update(context, done);
 }
 
-static void print_report(const char *where, struct gs_shard shard, const struct gs_erasure_report *report, bool json) {
+static void print_report(const char *where, struct gs_shard shard, const struct gs_erasure_report *report,
+                         bool is_hidden, bool json) {
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
@@ -34,6 +51,9 @@ static void print_report(const char *where, struct gs_shard shard, const struct 
         gs_json_uint(&out, "events", report->events);
         gs_json_uint(&out, "erased", report->erased);
         gs_json_uint(&out, "records", report->records);
+        if (is_hidden) {
+            gs_json_bool(&out, "actorHidden", true);
+        }
         gs_json_end_object(&out);
         gs_cli_print_line(stdout, &out);
     } else {
@@ -60,7 +80,7 @@ static int erase_store(const char *url, const char *actor, bool json) {
     if (error != 0) {
         status = gs_cli_fail("erase", "after %" PRIu64 " events: %s", report.erased, gs_error_message(error));
     } else {
-        print_report(NULL, (struct gs_shard){0}, &report, json);
+        print_report(NULL, (struct gs_shard){0}, &report, false, json);
     }
     store->methods->close(store);
     return status;
@@ -71,6 +91,13 @@ static uint64_t number_of(struct gs_slice map, const char *name) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     return gs_value_kind(value) == GS_KIND_INT ? gs_read_uint(&reader) : 0;
+}
+
+static bool is_true(struct gs_slice map, const char *name) {
+    struct gs_slice value = gs_map_get(map, name);
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_read_bool(&reader);
 }
 
 /* One piece of the log; a node that is busy is asked again. */
@@ -117,7 +144,7 @@ static bool go_on(struct gs_slice answer, struct gs_buffer *body) {
     return true;
 }
 
-static int erase_region(const char *url, const char *token, struct gs_shard shard, const char *actor, bool json) {
+static int erase_region(const char *url, const char *token, struct gs_shard shard, struct subject *subject, bool json) {
     struct gs_region_view region = {0};
     struct gs_erasure_report report = {0};
     struct gs_progress progress;
@@ -127,9 +154,10 @@ static int erase_region(const char *url, const char *token, struct gs_shard shar
         return gs_cli_fail("erase", "out of memory");
     }
     gs_http_client_name_shard(region.client, shard);
-    gs_subject_path_write(actor, "erase", &path);
+    gs_subject_path_write(subject->name, "erase", &path);
     gs_buffer_byte(&path, '\0');
-    gs_buffer_text(&body, "{}");
+    gs_buffer_text(&body, subject->hides_actor ? "{\"hideActor\":true}" : "{}");
+    subject->is_hidden = false;
     gs_progress_start(&progress, "scanning", "records", 0, json);
     int status = path.failed != 0 ? gs_cli_fail("erase", "out of memory") : 0;
     for (bool more = true; status == 0 && more;) {
@@ -137,6 +165,7 @@ static int erase_region(const char *url, const char *token, struct gs_shard shar
         status = call(&region, (const char *)path.bytes, &body, &value);
         struct gs_slice answer = gs_slice_make(value.bytes, value.length);
         if (status == 0) {
+            subject->is_hidden = subject->is_hidden || is_true(answer, "actorHidden");
             report.events += number_of(answer, "events");
             report.erased += number_of(answer, "erased");
             report.records += number_of(answer, "records");
@@ -147,7 +176,7 @@ static int erase_region(const char *url, const char *token, struct gs_shard shar
         gs_buffer_close(&value);
     }
     if (status == 0) {
-        print_report(url, shard, &report, json);
+        print_report(url, shard, &report, subject->is_hidden, json);
     }
     gs_buffer_close(&path);
     gs_buffer_close(&body);
@@ -156,22 +185,22 @@ static int erase_region(const char *url, const char *token, struct gs_shard shar
 }
 
 /* A subject's events can be in any shard. */
-static int erase_shards(const char *url, const char *token, const char *shard, const char *actor, bool json) {
+static int erase_shards(const char *url, const char *token, const char *shard, struct subject *subject, bool json) {
     struct gs_shards shards = {.command = "erase", .url = url, .token = token, .option = shard};
     int status = gs_shards_select_all(&shards);
     while (status == 0 && gs_shards_next(&shards)) {
-        gs_shards_record(&shards, erase_region(url, token, shards.current, actor, json));
+        gs_shards_record(&shards, erase_region(url, token, shards.current, subject, json));
     }
     return status != 0 ? status : gs_shards_finish(&shards, GS_SHARDS_REPEAT);
 }
 
 /* Each region has a copy of its own: one that fails keeps none of the others from it. */
 static int erase_regions(const char *const *urls, uint32_t count, const char *token_file, const char *shard,
-                         const char *actor, bool json) {
+                         struct subject *subject, bool json) {
     struct gs_buffer token = {0};
     int status = gs_region_token("erase", token_file, &token) != 0 ? 1 : 0;
     for (uint32_t i = 0; i < count && (i > 0 || status == 0); i++) {
-        int failed = erase_shards(urls[i], (const char *)token.bytes, shard, actor, json);
+        int failed = erase_shards(urls[i], (const char *)token.bytes, shard, subject, json);
         status = status != 0 ? status : failed;
     }
     gs_buffer_close(&token);
@@ -218,7 +247,7 @@ int gs_cli_erase(int argc, char **argv) {
     const char *name = NULL;
     const char *shard = NULL;
     struct gs_option options[] = {
-        {"actor", &actor, 1, 0, "erase only the data and metadata of the events that this token subject wrote"},
+        {"actor", &actor, 1, 0, "erase the data and metadata of this subject's events; for a player, hide the actor"},
         {"url", urls, GS_REGIONS_MAX, 0,
          "URL of a running node (default for TYPE/ID: http://127.0.0.1:8087); with --actor, repeat for every region"},
         {"token-file", &token_file, 1, 0, "file containing a JWT with scope admin"},
@@ -227,15 +256,16 @@ int gs_cli_erase(int argc, char **argv) {
         {"reason", &reason, 1, 0, "with TYPE/ID: the reason, which is retained permanently"},
         {"shard", &shard, 1, 0,
          "with --actor and --url: cover only this shard (default: all shards, through the router)"},
+        {"hide-actor", NULL, 1, 0, "with --actor and --url: also hide an actor that is not a player"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed =
-        gs_options_parse("erase",
-                         "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--json]\n"
-                         "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] | "
-                         "--store URL) [--json]",
-                         argc, argv, options, &name, 1, &words);
+    int parsed = gs_options_parse(
+        "erase",
+        "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--json]\n"
+        "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] [--hide-actor] | "
+        "--store URL) [--json]",
+        argc, argv, options, &name, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -247,6 +277,10 @@ int gs_cli_erase(int argc, char **argv) {
     if (shard != NULL && (name != NULL || store != NULL)) {
         return gs_cli_usage("erase", "--shard applies only to --actor with --url");
     }
+    struct subject subject = {.name = actor, .hides_actor = options[7].count > 0};
+    if (subject.hides_actor && (name != NULL || store != NULL)) {
+        return gs_cli_usage("erase", "--hide-actor applies only to --actor with --url");
+    }
     if (name != NULL) {
         return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", urls[0], token_file,
                                json);
@@ -254,6 +288,10 @@ int gs_cli_erase(int argc, char **argv) {
     if (actor == NULL || reason != NULL || (store == NULL) == (options[1].count == 0)) {
         return gs_cli_usage("erase", "give TYPE/ID, or --actor and exactly one of --url and --store");
     }
-    return store != NULL ? erase_store(store, actor, json)
-                         : erase_regions(urls, options[1].count, token_file, shard, actor, json);
+    int status = store != NULL ? erase_store(store, actor, json)
+                               : erase_regions(urls, options[1].count, token_file, shard, &subject, json);
+    if (status == 0 && !json) {
+        print_what_stays(&subject);
+    }
+    return status;
 }

@@ -130,6 +130,7 @@ core_lib = static_library(
     'rules/size_limit.c',
     'show/bans.c',
     'show/books.c',
+    'show/erased_subjects.c',
     'show/origins.c',
     'show/read.c',
     'show/report.c',

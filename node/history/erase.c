@@ -1,6 +1,7 @@
 #include "node/history/erase.h"
 
 #include "gossip/sealed.h"
+#include "node/model/actor.h"
 
 #include <stdlib.h>
 
@@ -37,15 +38,17 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
     struct gs_batch_head head;
     struct gs_event *events = NULL;
     struct gs_erasable found = {0};
+    struct gs_slice recorded = {0};
     int error = decode(bytes, &arena, &record, &head, &events);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        bool actors = gs_slice_compare(events[i].actor, actor) == 0;
+        bool actors = gs_actor_has_name(events[i].actor, actor);
+        recorded = actors ? events[i].actor : recorded;
         found.events += actors ? 1 : 0;
         found.with_data += actors && events[i].detached.length > 0 ? 1 : 0;
     }
     if (error == 0 && ret_record != NULL && found.with_data > 0) {
         bool changed = false;
-        error = gs_record_strip(bytes, &(struct gs_strip){.actor = &actor}, ret_record, &changed);
+        error = gs_record_strip(bytes, &(struct gs_strip){.actor = &recorded}, ret_record, &changed);
     }
     gs_arena_close(&arena);
     if (error == 0) {

@@ -19,6 +19,7 @@ struct gs_past {
     uint32_t origin_count;
     const char *region;              /* ours */
     struct gs_past_records *records; /* NULL, or records that several rebuilds at this look share; borrowed */
+    bool keeps_actors; /* erased actors stay in the records, because checks read them; not for responses */
 };
 
 /* Names of origins for documents; borrows `past`. */
@@ -45,12 +46,11 @@ struct gs_past_record {
  * an aggregate becomes an erasing delta, and its event loses the detached data. */
 void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint32_t count);
 
-/* True if `value`, the register of a violation record, is about an erased aggregate and may quote its values. */
+/* True if `value`, the register of a violation record, is about an erased aggregate or actor. */
 bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, struct gs_slice value);
 
-/* Loads the record at `position`, unless it is the one that is loaded, and hides the reader's erased aggregates.
- * GS_ENOTFOUND, GS_ECORRUPT (the problem names the
- * position), GS_EIO, GS_ENOMEM. */
+/* Loads the record at `position`, unless it is the one that is loaded, and hides the reader's erased aggregates and
+ * actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO, GS_ENOMEM. */
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem);
 void gs_past_record_close(struct gs_past_record *record);

@@ -82,10 +82,19 @@ void gs_past_hide_erased(struct gs_erased *erased, struct gs_event *events, uint
 }
 
 bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, struct gs_slice value) {
-    struct gs_slice subject_type;
-    struct gs_slice subject_id;
-    return gs_slice_is(type, GS_VIOLATION_TYPE) && gs_violation_subject(value, &subject_type, &subject_id) &&
-           gs_erased_has(past->reader->erased, subject_type, subject_id);
+    struct gs_violation_subject subject;
+    return gs_slice_is(type, GS_VIOLATION_TYPE) && gs_violation_subject(value, &subject) &&
+           (gs_erased_has(past->reader->erased, subject.type, subject.id) ||
+            gs_erased_hides_actor(past->reader->erased, subject.actor, subject.clock));
+}
+
+/* The clocks of a batch ascend, so an actor that is visible in one event needs no lookup for the following ones. */
+static void hide_actors(struct gs_erased *erased, struct gs_event *events, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (i == 0 || gs_slice_compare(events[i].actor, events[i - 1].actor) != 0) {
+            events[i].actor = gs_erased_show_actor(erased, events[i].actor, events[i].clock);
+        }
+    }
 }
 
 /* A cached record may have been loaded before an erasure. */
@@ -94,6 +103,9 @@ static void hide(const struct gs_past *past, struct gs_past_record *record) {
     if (record->hidden != generation) {
         record->hidden = generation;
         gs_past_hide_erased(past->reader->erased, record->events, record->head.count);
+        if (!past->keeps_actors) {
+            hide_actors(past->reader->erased, record->events, record->head.count);
+        }
     }
 }
 

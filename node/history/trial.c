@@ -195,7 +195,8 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
     return error != 0 || walk->bytes <= GS_TRIAL_BYTES_MAX ? error : say_too_big(walk);
 }
 
-static int count_actor(struct walk *walk, struct gs_slice name) {
+static int count_actor(struct walk *walk, const struct gs_event *event) {
+    const struct gs_slice name = gs_erased_show_actor(walk->past.reader->erased, event->actor, event->clock);
     struct gs_trial_actor *actor = (struct gs_trial_actor *)gs_table_find(&walk->actors, name);
     if (actor == NULL) {
         actor = gs_arena_alloc(&walk->trial->arena, sizeof *actor);
@@ -203,7 +204,7 @@ static int count_actor(struct walk *walk, struct gs_slice name) {
         if (actor == NULL || copy == NULL) {
             return GS_ENOMEM;
         }
-        *actor = (struct gs_trial_actor){.entry.key = gs_slice_make(copy, name.length)};
+        *actor = (struct gs_trial_actor){.entry.key = gs_slice_make(copy, name.length), .clock = event->clock};
         walk->bytes += sizeof *actor + name.length;
         if (gs_table_insert(&walk->actors, &actor->entry) != 0) {
             return GS_ENOMEM;
@@ -250,7 +251,7 @@ static int take_event(struct walk *walk, const struct gs_event *event, uint32_t 
     }
     if (error == 0 && verdict.violations.count > 0) {
         atomic_fetch_add(&trial->breaches, 1);
-        error = count_actor(walk, event->actor);
+        error = count_actor(walk, event);
         error = error != 0 ? error : add_found(walk, number, &verdict.violations);
     }
     gs_arena_close(&arena);

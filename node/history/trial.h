@@ -32,6 +32,7 @@ struct gs_trial_found {
 struct gs_trial_actor {
     struct gs_table_entry entry; /* key: the actor; in the trial's arena */
     uint64_t breaches;
+    gs_hlc clock; /* of the first of them, for an erasure that follows the backtest */
 };
 
 /* Zero-initialise, fill in, gs_trial_run, gs_trial_close. */

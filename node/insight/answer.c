@@ -143,12 +143,19 @@ static void write_number(struct gs_buffer *out, const char *name, double value) 
     gs_json_decimal(out, name, value, value == floor(value) ? 0 : DECIMALS);
 }
 
-static void write_oddity(struct gs_buffer *out, const struct gs_oddity *item) {
+void gs_answer_actor(struct gs_answer *answer, struct gs_slice actor, uint64_t since_ms) {
+    const struct gs_insight_question *question = answer->question;
+    gs_json_slice(answer->out, "actor",
+                  question->show_actor != NULL ? question->show_actor(question->erased, actor, since_ms) : actor);
+}
+
+static void write_oddity(struct gs_answer *answer, const struct gs_oddity *item) {
+    struct gs_buffer *out = answer->out;
     static const char *const measures[] = {"size", "sum", "speed"};
     gs_json_object(out, NULL);
     gs_json_text(out, "aggregateType", item->type);
     gs_json_text(out, "aggregateId", item->id);
-    gs_json_text(out, "actor", item->actor);
+    gs_answer_actor(answer, gs_slice_make(item->actor, strlen(item->actor)), item->since_ms);
     if (item->path[0] != '\0') {
         gs_json_text(out, "path", item->path);
     }
@@ -172,7 +179,7 @@ void gs_answer_anomalies(struct gs_answer *answer) {
     qsort(items, count, sizeof(items[0]), compare_oddities);
     gs_json_array(answer->out, "anomalies");
     for (uint32_t i = 0; i < count && i < GS_INSIGHT_ODDITIES; i++) {
-        write_oddity(answer->out, items[i]);
+        write_oddity(answer, items[i]);
     }
     gs_json_end_array(answer->out);
 }

@@ -23,6 +23,8 @@ void gs_answer_gather(struct gs_answer *answer, struct gs_series *series, void *
 void gs_answer_note(struct gs_answer *answer, double error);
 /* A count for each second that is covered. */
 void gs_answer_rate(struct gs_answer *answer, const char *name, uint64_t count);
+/* The member "actor", which is hidden if the actor was erased at or after `since_ms`. */
+void gs_answer_actor(struct gs_answer *answer, struct gs_slice actor, uint64_t since_ms);
 /* The value that `percent` of them do not exceed; null if there are none. */
 void gs_answer_quantile(struct gs_answer *answer, const char *name, const struct gs_quantiles *quantiles, int percent);
 /* The margin of error of a top list's counts. Occurrences that the list has lost are noted in the answer's error. */

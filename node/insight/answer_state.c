@@ -41,7 +41,8 @@ static void write_names(struct gs_answer *answer, const struct gs_hottest *names
             gs_json_slice(answer->out, "aggregateType", gs_slice_make(items[i]->name, type));
             gs_json_slice(answer->out, "aggregateId", gs_slice_make(slash + 1, items[i]->length - type - 1));
         } else {
-            gs_json_slice(answer->out, "actor", gs_slice_make(items[i]->name, items[i]->length));
+            gs_answer_actor(answer, gs_slice_make(items[i]->name, items[i]->length),
+                            gs_windows_begin(question->window, question->now_ms));
         }
         gs_json_uint(answer->out, "changes", gs_answer_count(answer, items[i], margin));
         double scale = (double)items[i]->count / (double)items[i]->seen; /* sizes are known only while it is tracked */

@@ -68,6 +68,8 @@ struct gs_insight_question {
     const void *context;
     /* NULL, or true for an aggregate that the response must not name because it is erased. */
     bool (*is_erased)(void *erased, struct gs_slice type, struct gs_slice id);
+    /* NULL, or the name to show for what the actor has done since that time. */
+    struct gs_slice (*show_actor)(void *erased, struct gs_slice actor, uint64_t since_ms);
     void *erased;
     uint64_t now_ms;
     bool has_total;

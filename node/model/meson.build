@@ -2,6 +2,7 @@
 model_lib = static_library(
   'gs_model',
   files(
+    'actor.c',
     'ban.c',
     'claims.c',
     'command.c',

@@ -23,14 +23,18 @@ int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *
     return 0;
 }
 
-bool gs_violation_subject(struct gs_slice value, struct gs_slice *ret_type, struct gs_slice *ret_id) {
+bool gs_violation_subject(struct gs_slice value, struct gs_violation_subject *ret_subject) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (value.length == 0 || gs_read_array(&reader, 1) != 1) {
         return false;
     }
     struct gs_slice record = gs_read_value(&reader);
-    *ret_type = gs_map_text(record, "aggregateType");
-    *ret_id = gs_map_text(record, "aggregateId");
-    return ret_type->length > 0 && ret_id->length > 0;
+    uint64_t ms = 0;
+    (void)gs_time_parse(gs_map_text(record, "timestamp"), &ms);
+    *ret_subject = (struct gs_violation_subject){.type = gs_map_text(record, "aggregateType"),
+                                                 .id = gs_map_text(record, "aggregateId"),
+                                                 .actor = gs_map_text(record, "actor"),
+                                                 .clock = gs_hlc_from_ms(ms)};
+    return ret_subject->type.length > 0 && ret_subject->id.length > 0;
 }

@@ -8,8 +8,13 @@
  * empty. */
 int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena, struct gs_violations *ret_copy);
 
-/* The aggregate that a violation record is about. `value` is the record's register /violation, and the results borrow
- * from it. False if it is no such value. */
-bool gs_violation_subject(struct gs_slice value, struct gs_slice *ret_type, struct gs_slice *ret_id);
+/* The aggregate and the event that a violation record is about. */
+struct gs_violation_subject {
+    struct gs_slice type, id, actor;
+    gs_hlc clock; /* rounded down to a millisecond */
+};
+
+/* Reads the register of a violation record, from which the result borrows. False if `value` is something else. */
+bool gs_violation_subject(struct gs_slice value, struct gs_violation_subject *ret_subject);
 
 #endif

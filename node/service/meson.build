@@ -106,6 +106,7 @@ service_lib = static_library(
     'access/account.c',
     'access/address.c',
     'access/audit.c',
+  'access/audit_erased.c',
   'access/audit_filter.c',
   'access/patterns.c',
     'access/audit_reason.c',

@@ -11,11 +11,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct subject {
+    struct gs_table_entry entry; /* key: the id, which follows the struct */
+    gs_hlc cutoff;
+};
+
 struct set {
     struct gs_erased readers;
-    pthread_mutex_t lock; /* of `table` and `arena` */
+    pthread_mutex_t lock; /* of the tables and arenas */
     struct gs_table table;
     struct gs_arena arena; /* the entries and their keys */
+    struct gs_table subjects;
+    struct gs_arena subject_arena;
+    atomic_uint_least64_t latest_cutoff; /* newer events need no lookup */
     atomic_uint_least64_t generation;
 };
 
@@ -39,14 +47,33 @@ static bool has(struct gs_erased *erased, struct gs_slice type, struct gs_slice 
     return found;
 }
 
+gs_hlc gs_erased_cutoff(struct gs_erased *erased, struct gs_actor_id id) {
+    struct set *set = (struct set *)erased;
+    pthread_mutex_lock(&set->lock);
+    const struct subject *subject = (const struct subject *)gs_table_find(&set->subjects, gs_actor_id_text(&id));
+    const gs_hlc cutoff = subject != NULL ? subject->cutoff : 0;
+    pthread_mutex_unlock(&set->lock);
+    return cutoff;
+}
+
+static bool is_within(gs_hlc clock, gs_hlc cutoff) {
+    return cutoff != 0 && clock <= cutoff;
+}
+
+static bool hides_actor(struct gs_erased *erased, struct gs_slice actor, gs_hlc clock) {
+    return actor.length > 0 && is_within(clock, atomic_load(&((struct set *)erased)->latest_cutoff)) &&
+           is_within(clock, gs_erased_cutoff(erased, gs_actor_id(actor)));
+}
+
 struct gs_erased *gs_erased_new(void) {
     struct set *set = calloc(1, sizeof *set);
     if (set == NULL) {
         return NULL;
     }
-    set->readers = (struct gs_erased){.has = has, .generation = generation};
+    set->readers = (struct gs_erased){.has = has, .hides_actor = hides_actor, .generation = generation};
     pthread_mutex_init(&set->lock, NULL);
     randombytes_buf(set->table.secret, sizeof set->table.secret);
+    randombytes_buf(set->subjects.secret, sizeof set->subjects.secret);
     return &set->readers;
 }
 
@@ -59,6 +86,8 @@ void gs_erased_free(struct gs_erased *erased) {
     struct set *set = (struct set *)erased;
     if (set != NULL) {
         clear(set);
+        gs_table_close(&set->subjects);
+        gs_arena_close(&set->subject_arena);
         pthread_mutex_destroy(&set->lock);
         free(set);
     }
@@ -92,4 +121,31 @@ int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32
     atomic_fetch_add(&set->generation, 1);
     pthread_mutex_unlock(&set->lock);
     return error;
+}
+
+/* NULL when out of memory. */
+static struct subject *obtain_subject(struct set *set, struct gs_slice id) {
+    struct subject *subject = (struct subject *)gs_table_find(&set->subjects, id);
+    if (subject != NULL) {
+        return subject;
+    }
+    subject = gs_arena_alloc(&set->subject_arena, sizeof *subject + id.length);
+    if (subject == NULL) {
+        return NULL;
+    }
+    *subject = (struct subject){.entry.key = gs_slice_make(memcpy(subject + 1, id.bytes, id.length), id.length)};
+    return gs_table_insert(&set->subjects, &subject->entry) == 0 ? subject : NULL;
+}
+
+int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff) {
+    struct set *set = (struct set *)erased;
+    pthread_mutex_lock(&set->lock);
+    struct subject *subject = obtain_subject(set, id);
+    if (subject != NULL && cutoff > subject->cutoff) {
+        subject->cutoff = cutoff;
+        atomic_store(&set->latest_cutoff, gs_hlc_observe(atomic_load(&set->latest_cutoff), cutoff));
+        atomic_fetch_add(&set->generation, 1);
+    }
+    pthread_mutex_unlock(&set->lock);
+    return subject != NULL ? 0 : GS_ENOMEM;
 }

@@ -274,7 +274,8 @@ struct gs_command *gs_judge_step(struct gs_judge *judge, struct gs_history_reade
     const struct gs_past past = {.reader = reader,
                                  .origins = judge->facts->result.origins.names,
                                  .origin_count = judge->facts->result.origins.count,
-                                 .records = &judge->read};
+                                 .records = &judge->read,
+                                 .keeps_actors = true};
     int error = judge->facts->error != 0 || (reader == NULL && judge->exchange.has_schemas) ? GS_EBUSY : 0;
     if (judge->write != NULL) {
         take_answer(judge);

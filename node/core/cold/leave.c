@@ -7,6 +7,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
+#include "node/model/actor.h"
 
 #include <globalstate/rights.h>
 
@@ -23,7 +24,8 @@ static bool is_permanent(struct gs_slice type) {
     bool ours = type.length >= sizeof own - 1 && memcmp(type.bytes, own, sizeof own - 1) == 0;
     struct gs_slice homed;
     return ours && !gs_slice_is(type, GS_VIOLATION_TYPE) && !gs_slice_is(type, GS_TURN_TYPE) &&
-           !gs_slice_is(type, GS_ERASURE_TYPE) && !gs_home_names(type, &homed);
+           !gs_slice_is(type, GS_ERASURE_TYPE) && !gs_slice_is(type, GS_ERASED_SUBJECT_TYPE) &&
+           !gs_home_names(type, &homed);
 }
 
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats) {

@@ -6,6 +6,7 @@
 #include "node/core/forks/forks.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/show/report.h"
 
 #include <sodium.h>
@@ -108,12 +109,13 @@ static struct gs_fork_report report_fork(struct gs_report *report, const gs_orig
     return fork;
 }
 
-/* The changes of such an event are not returned. */
+/* The actor and the changes of an event are not returned if the actor or one of the aggregates is erased. */
 static bool changes_erased(const struct gs_core *core, const struct gs_batch_head *head, uint32_t index) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    bool erased = core->erasures.all.count > 0 && gs_batch_decode(head, &arena, &events) != 0;
-    for (uint32_t i = 0; !erased && events != NULL && i < events[index].change_count; i++) {
+    bool erased = gs_batch_decode(head, &arena, &events) != 0 ||
+                  gs_core_hides_actor(core, events[index].actor, events[index].clock);
+    for (uint32_t i = 0; !erased && i < events[index].change_count; i++) {
         erased = gs_erasure_has(core, events[index].changes[i].aggregate_type, events[index].changes[i].aggregate_id);
     }
     gs_arena_close(&arena);

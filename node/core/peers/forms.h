@@ -44,7 +44,8 @@ enum gs_form {
     GS_FORM_LADDERS = 23,       /* attempts in deltas, `strike`, and scores with a season or a time */
     GS_FORM_PLAYER_IDS = 24,    /* `{me}` in access rules, and bans of player ids: node/base/player_id.h */
     GS_FORM_ACCESS_CLOCKS = 25, /* volatile states with an access clock: node/core/volatile/precedence.h */
-    GS_FORM_NEWEST = GS_FORM_ACCESS_CLOCKS
+    GS_FORM_SUBJECTS = 26,      /* erasures that hide an actor: node/model/actor.h */
+    GS_FORM_NEWEST = GS_FORM_SUBJECTS
 };
 
 struct gs_core;

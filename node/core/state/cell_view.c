@@ -4,6 +4,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/model/render/document.h"
@@ -37,18 +38,18 @@ void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]) {
     gs_document_etag(cell->entry.key, gs_aggregate_context(cell->aggregate), ret_etag);
 }
 
-/* The details of a violation can quote values, so the record is rendered empty once its aggregate is erased. */
+/* The details of a violation can quote values, so the record is rendered empty once its aggregate or actor is erased.
+ */
 static bool quotes_erased(const struct gs_core *core, const struct gs_cell *cell) {
     struct gs_buffer state = {0};
-    struct gs_slice type;
-    struct gs_slice id;
-    if (core->erasures.all.count == 0 || !gs_slice_is(gs_cell_type(cell), GS_VIOLATION_TYPE)) {
+    struct gs_violation_subject subject;
+    if (!gs_slice_is(gs_cell_type(cell), GS_VIOLATION_TYPE)) {
         return false;
     }
     bool quotes =
         gs_aggregate_write_value(cell->aggregate, &state) != 0 ||
-        (gs_violation_subject(gs_map_get(gs_slice_make(state.bytes, state.length), "violation"), &type, &id) &&
-         gs_erasure_has(core, type, id));
+        (gs_violation_subject(gs_map_get(gs_slice_make(state.bytes, state.length), "violation"), &subject) &&
+         (gs_erasure_has(core, subject.type, subject.id) || gs_core_hides_actor(core, subject.actor, subject.clock)));
     gs_buffer_close(&state);
     return quotes;
 }

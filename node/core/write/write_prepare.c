@@ -12,6 +12,7 @@
 #include "node/core/write/spend.h"
 #include "node/core/write/transfer.h"
 #include "node/core/write/write_expired.h"
+#include "node/model/actor.h"
 #include "node/model/ban.h"
 #include "node/model/import.h"
 
@@ -356,9 +357,10 @@ static int check_ops(const struct gs_write_change *change, struct gs_problem *pr
 }
 
 static int check_reserved(const struct gs_write *write, struct gs_problem *problem) {
-    static const char *const reserved[] = {GS_QUARANTINE_TYPE,   GS_ORIGIN_TYPE, GS_MEMBER_TYPE, GS_REQUEST_TYPE,
-                                           GS_TURN_TYPE,         GS_BAN_TYPE,    GS_SCHEMA_TYPE, GS_VIOLATION_TYPE,
-                                           GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE,  GS_ERASURE_TYPE};
+    static const char *const reserved[] = {GS_QUARANTINE_TYPE, GS_ORIGIN_TYPE,    GS_MEMBER_TYPE,
+                                           GS_REQUEST_TYPE,    GS_TURN_TYPE,      GS_BAN_TYPE,
+                                           GS_SCHEMA_TYPE,     GS_VIOLATION_TYPE, GS_SUBSCRIPTION_TYPE,
+                                           GS_HOMES_TYPE,      GS_ERASURE_TYPE,   GS_ERASED_SUBJECT_TYPE};
     for (uint32_t i = 0; i < write->change_count && !write->internal; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
         struct gs_slice home_of;

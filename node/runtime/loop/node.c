@@ -4,6 +4,7 @@
 #include "node/core/check.h"
 #include "node/core/log/priors.h"
 #include "node/core/peers/removal_time.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/state/strikes.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
@@ -123,15 +124,25 @@ static void feed_listeners(const struct gs_node *node, enum gs_core_event_type e
     }
 }
 
+static int hide_subject(void *erased, struct gs_slice id, gs_hlc cutoff) {
+    return gs_erased_add_subject(erased, id, cutoff);
+}
+
+static void follow_erasures(struct gs_node *node, enum gs_core_event_type event, const struct gs_update *update) {
+    struct gs_erased *erased = gs_gateway_erased(node->gateway);
+    const bool starts = event == GS_CORE_START;
+    if (gs_erased_add(erased, update->erased, update->erased_count, starts && !update->reload) != 0 ||
+        gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, erased) != 0) {
+        gs_node_fail(node, "out of memory; the node is stopping so that it returns no erased data");
+    }
+}
+
 /* Views first: who gets an answer must find what it says. The result is the append's, which the core has to hear of. */
 static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     int error = 0;
     bool stored = event == GS_CORE_STORED || event == GS_CORE_START;
     gs_node_record_evidence(node, stored || update->has_commit);
-    if (gs_erased_add(gs_gateway_erased(node->gateway), update->erased, update->erased_count,
-                      event == GS_CORE_START && !update->reload) != 0) {
-        gs_node_fail(node, "out of memory; the node is stopping so that it returns no values of erased aggregates");
-    }
+    follow_erasures(node, event, update);
     feed_listeners(node, event, update);
     if (stored) {
         gs_news_set_strike_epoch(gs_gateway_news(node->gateway), gs_core_strike_epoch(node->core));

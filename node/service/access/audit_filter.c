@@ -54,10 +54,10 @@ static bool add_covered(struct page *page, struct gs_slice entries, struct gs_bu
     return true;
 }
 
-int gs_audit_query_covered(struct gs_audit *audit, const struct gs_principal *principal,
+int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
                            const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
     if (!principal->limited) {
-        return gs_audit_query(audit, query, out, ret_next);
+        return gs_audit_query_redacted(service, query, out, ret_next);
     }
     struct page page = {.principal = principal, .room = query->limit};
     struct gs_audit_query scan = *query;
@@ -70,7 +70,7 @@ int gs_audit_query_covered(struct gs_audit *audit, const struct gs_principal *pr
     for (int i = 0; i < SCANS_MAX && more && error == 0; i++) {
         uint64_t next = 0;
         entries.length = 0;
-        error = gs_audit_query(audit, &scan, &entries, &next);
+        error = gs_audit_query_redacted(service, &scan, &entries, &next);
         error = error != 0 ? error : entries.failed;
         bool fits = error == 0 && add_covered(&page, gs_slice_make(entries.bytes, entries.length), out);
         scan.before = fits ? next : page.last;

@@ -6,11 +6,11 @@
 #define GS_NODE_SERVICE_ACCESS_AUDIT_FILTER_H
 
 #include "node/auth/auth.h"
-#include "node/store/audit/audit.h"
+#include "node/service/access/audit_erased.h"
 
-/* As gs_audit_query, and blocks as long. For a token with patterns, one call scans at most 10,000 entries, so a page
- * may be short or empty although `*ret_next` is not 0. */
-int gs_audit_query_covered(struct gs_audit *audit, const struct gs_principal *principal,
+/* As gs_audit_query_redacted, and blocks as long. For a token with patterns, one call scans at most 10,000 entries, so
+ * a page may be short or empty although `*ret_next` is not 0. */
+int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
                            const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next);
 
 #endif

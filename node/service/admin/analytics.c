@@ -22,12 +22,17 @@ static bool is_erased(void *erased, struct gs_slice type, struct gs_slice id) {
     return gs_erased_has(erased, type, id);
 }
 
+static struct gs_slice show_actor(void *erased, struct gs_slice actor, uint64_t since_ms) {
+    return gs_erased_show_actor(erased, actor, gs_hlc_from_ms(since_ms));
+}
+
 static struct gs_insight_question read_question(const struct gs_request *request) {
     struct gs_insight_question question = {.cluster = gs_query_is(request, "scope", "cluster"),
                                            .type = gs_query_text(request, "type"),
                                            .covers = covers,
                                            .context = request->principal,
                                            .is_erased = is_erased,
+                                           .show_actor = show_actor,
                                            .erased = gs_gateway_erased(request->service->gateway)};
     for (int window = 0; window < GS_WINDOW_COUNT; window++) {
         if (gs_query_is(request, "window", gs_window_names[window])) {

@@ -38,7 +38,7 @@ static int read_audit_log(struct gs_request *request, struct gs_response *respon
     }
     gs_json_object(out, NULL);
     gs_json_name(out, "entries");
-    int error = gs_audit_query_covered(request->service->audit, request->principal, &query, out, &next);
+    int error = gs_audit_query_covered(request->service, request->principal, &query, out, &next);
     if (error != 0) {
         return gs_fault_set(fault, error);
     }

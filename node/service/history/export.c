@@ -13,7 +13,7 @@
 #include "node/core/rules/rules.h"
 #include "node/core/state/ledger.h"
 #include "node/model/render/render.h"
-#include "node/store/audit/audit.h"
+#include "node/service/access/audit_erased.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -144,7 +144,7 @@ static int write_audit(const struct gs_request *request, int list, const char *r
         return 0;
     }
     struct gs_buffer entries = {0};
-    int error = gs_audit_query(request->service->audit, &query, &entries, &exporting->lists[list].at);
+    int error = gs_audit_query_redacted(request->service, &query, &entries, &exporting->lists[list].at);
     error = error != 0 ? error : entries.failed;
     exporting->lists[list].ended = exporting->lists[list].at == 0;
     struct gs_json_walk walk = gs_json_walk_into(gs_slice_make(entries.bytes, error == 0 ? entries.length : 0));

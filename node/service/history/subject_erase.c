@@ -3,7 +3,10 @@
  *
  * A request looks through a bounded number of records, has the store's thread rewrite those that hold something of the
  * subject, and says where the next one goes on: between two of them everything else goes on, too. The last one sees to
- * it that what was taken out is gone from the engine's files. */
+ * it that what was taken out is gone from the engine's files.
+ *
+ * The first request can also write the event that hides the actor in all regions (node/model/actor.h). */
+#include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
 #include "node/service/history/look.h"
 #include "node/service/history/subject.h"
@@ -12,7 +15,11 @@
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
+#include "gossip/actor.h"
+#include "node/base/clock.h"
+#include "node/core/peers/forms.h"
 #include "node/history/erase.h"
+#include "node/model/actor.h"
 #include "node/store/log/rewrite.h"
 
 #include <globalstate/json.h>
@@ -40,6 +47,7 @@ int gs_subject_read(const struct gs_request *request, struct gs_slice *ret_subje
 
 struct piece {
     struct gs_slice subject;
+    bool hides_actor;
     uint32_t scrub_tries;
     uint64_t position; /* the next record to be looked at */
     uint64_t last;     /* of the log */
@@ -48,22 +56,39 @@ struct piece {
     struct gs_buffer rewrites; /* owned until they are handed over */
 };
 
-/* {"cursor"?: "POSITION"} */
-static int read_cursor(struct gs_request *request, uint64_t *ret_position, struct gs_fault *fault) {
-    static const char *const names[] = {"cursor"};
+static int read_hide_actor(const struct gs_request *request, struct gs_slice value, struct piece *piece,
+                           struct gs_problem *problem) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    piece->hides_actor = value.bytes != NULL ? gs_read_bool(&reader) : gs_actor_is_player(piece->subject);
+    if (value.bytes != NULL && reader.error != 0) {
+        return gs_problem_set(problem, GS_EINVAL, "/hideActor", "must be true or false");
+    }
+    if (piece->hides_actor && gs_actor_has_name(request->principal->subject, piece->subject)) {
+        return gs_problem_set(problem, GS_EINVAL, "/hideActor", "a subject cannot hide its own actions");
+    }
+    return 0;
+}
+
+/* {"cursor"?: "POSITION", "hideActor"?: BOOLEAN} */
+static int read_body(struct gs_request *request, struct piece *piece, struct gs_fault *fault) {
+    static const char *const names[] = {"cursor", "hideActor"};
     struct gs_arena arena = {0};
     struct gs_slice body;
-    struct gs_slice cursor;
+    struct gs_slice members[2] = {{0}};
     struct gs_reader reader;
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &arena, &body, fault);
     if (error == 0) {
-        error = gs_members_read(body, "", names, 1, &cursor, &fault->problem);
+        error = gs_members_read(body, "", names, 2, members, &fault->problem);
     }
-    *ret_position = 1;
+    const struct gs_slice cursor = members[0];
+    error = error != 0 ? error : read_hide_actor(request, members[1], piece, &fault->problem);
+    piece->hides_actor = piece->hides_actor && cursor.bytes == NULL;
+    piece->position = 1;
     if (error == 0 && cursor.bytes != NULL) {
         gs_reader_init(&reader, cursor.bytes, cursor.length);
         bool ok = gs_value_kind(cursor) == GS_KIND_STR &&
-                  gs_digits_parse(gs_read_str(&reader, SIZE_MAX), ret_position) && *ret_position > 0;
+                  gs_digits_parse(gs_read_str(&reader, SIZE_MAX), &piece->position) && piece->position > 0;
         error =
             ok ? 0 : gs_problem_set(&fault->problem, GS_EINVAL, "/cursor", "is not a cursor returned by an erasure");
     }
@@ -120,6 +145,7 @@ static int look_through(struct gs_request *request, struct gs_slice subject, str
 static void write_answer(struct gs_slice subject, const struct piece *piece, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "subject", subject);
+    gs_json_bool(out, "actorHidden", piece->hides_actor);
     gs_json_uint(out, "events", piece->found.events);
     gs_json_uint(out, "erased", piece->found.with_data);
     gs_json_uint(out, "records", piece->records);
@@ -180,17 +206,40 @@ static int read_log(struct gs_request *request, struct gs_response *response, st
     return rewrite(request, response, fault);
 }
 
+static int scan_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)response, (void)fault;
+    return gs_await_look(request, read_log);
+}
+
+static int hide_actor(struct gs_request *request, struct gs_slice subject, struct gs_fault *fault) {
+    const struct gs_actor_id id = gs_actor_id_from_name(subject);
+    struct gs_buffer now = {0};
+    gs_write_uint(&now, gs_wall_ms());
+    const struct gs_admin_decision decision = {.type = GS_ERASED_SUBJECT_TYPE,
+                                               .id = gs_actor_id_text(&id),
+                                               .event_type = "gs.erase_subject",
+                                               .member = "at",
+                                               .value = gs_slice_make(now.bytes, now.length),
+                                               .feature_level = GS_FORM_SUBJECTS};
+    gs_step_push(request, scan_log);
+    const int result = now.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    gs_buffer_close(&now);
+    return result;
+}
+
 static void close_piece(void *state) {
     gs_buffer_close(&((struct piece *)state)->rewrites);
 }
 
 int gs_handle_erase_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct piece *piece = gs_step_state(request, sizeof *piece, close_piece);
-    (void)response;
     if (piece == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
     int error = gs_subject_read(request, &piece->subject, fault);
-    error = error != 0 ? error : read_cursor(request, &piece->position, fault);
-    return error != 0 ? error : gs_await_look(request, read_log);
+    error = error != 0 ? error : read_body(request, piece, fault);
+    if (error != 0) {
+        return error;
+    }
+    return piece->hides_actor ? hide_actor(request, piece->subject, fault) : scan_log(request, response, fault);
 }

@@ -68,7 +68,7 @@ static int write_audit(const struct gs_request *request, struct gs_slice subject
         gs_buffer_text(out, "[]");
         return 0;
     }
-    int error = gs_audit_query_covered(request->service->audit, request->principal, &query, out, &place->before);
+    int error = gs_audit_query_covered(request->service, request->principal, &query, out, &place->before);
     *ret_more = place->before != 0;
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }

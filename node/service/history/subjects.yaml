@@ -31,16 +31,20 @@
     tags: [operations]
     x-scope: admin
     x-aggregates: unrestricted
-    summary: Erase a subject's event data
+    summary: Erase a subject
     description: |
-      Erases the `data` and `metadata` of the events that the subject wrote. The operations of these events are not
+      With `hideActor`, which is the default for players, all regions show `(erased)` instead of the subject in the
+      events and audit entries that exist so far. The signed log keeps the actor until retention purges the events.
+      A player can be named as `player:SUB` or `player:PLAYER_ID`.
+
+      The request also erases the `data` and `metadata` of the subject's events. Their operations are not
       erased, because the state is derived from them. Signatures and hash chains remain valid, and the history marks the
-      events with `dataErased`. The request is idempotent.
+      events with `dataErased`. The request can be repeated.
 
       Each request processes one segment of the log. Repeat the request with `next` as `cursor` until `next` is null.
 
-      Erasure affects only this region's log, so run it in every region. A region that receives an event later gets the
-      sender's copy, which still has the data unless the sender has erased it.
+      Data is erased only from this region's log, so send the request to every region. A region that receives an event
+      later gets the sender's copy, which still has the data unless the sender has erased it.
     requestBody:
       required: false
       content:
@@ -51,6 +55,7 @@
       "200":
         description: One segment of the log was processed.
         content: {application/json: {schema: {$ref: "#/components/schemas/SubjectErased"}}}
+    x-problems: [region_too_old, region_retired, draining, not_yet_stored, starting, store_outcome_unknown]
 
 # The documents that it takes and gives.
 SubjectExport:
@@ -69,12 +74,14 @@ SubjectErase:
   additionalProperties: false
   properties:
     cursor: {type: string, description: "The `next` value of the previous response. If absent, erasure starts at the beginning of the log."}
+    hideActor: {type: boolean, description: "Whether to hide the actor in all regions. The default is true for a player, and false for other subjects. It has no effect together with `cursor`."}
 SubjectErased:
   type: object
   additionalProperties: false
   required: [subject, events, erased, records, lookedThrough, of, next]
   properties:
     subject: {type: string}
+    actorHidden: {type: boolean, description: "Whether this request has hidden the actor."}
     events: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of the subject's events in this segment of the log."}
     erased: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of those events whose data this request erased."}
     records: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of log records that this request rewrote."}

@@ -129,7 +129,8 @@ static int write_found(const struct gs_past *past, struct gs_past_record *record
     for (uint32_t i = 0; error == 0 && shown && i < record->events[found->event].change_count; i++) {
         shown = !record->events[found->event].changes[i].delta.erases; /* it was erased after the backtest ran */
     }
-    if (error == 0 && shown) {
+    /* The message of a check can quote the actor. */
+    if (error == 0 && shown && !gs_slice_is(record->events[found->event].actor, GS_ERASED_ACTOR)) {
         gs_json_object(out, NULL);
         gs_json_raw(out, "event", gs_slice_make(event.bytes, event.length));
         gs_json_array(out, "violations");
@@ -157,11 +158,11 @@ static int write_first(struct gs_request *request, const struct gs_trial *trial,
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-static void write_actors(const struct gs_trial *trial, struct gs_buffer *out) {
+static void write_actors(const struct gs_trial *trial, struct gs_erased *erased, struct gs_buffer *out) {
     gs_json_array(out, "actors");
     for (uint32_t i = 0; i < trial->actor_count && i < ACTORS_MAX; i++) {
         gs_json_object(out, NULL);
-        gs_json_slice(out, "actor", trial->actors[i]->entry.key);
+        gs_json_slice(out, "actor", gs_erased_show_actor(erased, trial->actors[i]->entry.key, trial->actors[i]->clock));
         gs_json_uint(out, "breaches", trial->actors[i]->breaches);
         gs_json_end_object(out);
     }
@@ -196,7 +197,7 @@ static int write_job(struct gs_request *request, struct gs_trial_job *job, bool 
     gs_json_uint(out, "breaches", atomic_load(&trial->breaches));
     gs_json_uint(out, "unknown", atomic_load(&trial->unknown));
     int error = write_first(request, over ? trial : &nothing, out, fault);
-    write_actors(over ? trial : &nothing, out);
+    write_actors(over ? trial : &nothing, gs_gateway_erased(request->service->gateway), out);
     gs_json_end_object(out);
     return error;
 }

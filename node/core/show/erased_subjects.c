@@ -1,0 +1,54 @@
+#include "node/core/show/erased_subjects.h"
+
+#include "node/base/order.h"
+#include "node/core/replica.h"
+#include "node/core/state/cells.h"
+#include "node/model/actor.h"
+
+#include <string.h>
+
+static const char prefix[] = GS_ERASED_SUBJECT_TYPE "/";
+enum { PREFIX_LENGTH = sizeof prefix - 1 };
+
+static bool is_record(struct gs_slice key) {
+    return key.length == PREFIX_LENGTH + GS_PLAYER_ID_LENGTH && memcmp(key.bytes, prefix, PREFIX_LENGTH) == 0;
+}
+
+static gs_hlc cutoff_of(const struct gs_core *core, struct gs_slice id) {
+    const struct gs_cell *cell = gs_cell_find(core, gs_slice_make(prefix, PREFIX_LENGTH - 1), id);
+    return cell != NULL ? cell->updated : 0;
+}
+
+bool gs_core_hides_actor(const struct gs_core *core, struct gs_slice actor, gs_hlc clock) {
+    const struct gs_actor_id id = gs_actor_id(actor);
+    const gs_hlc cutoff = cutoff_of(core, gs_actor_id_text(&id));
+    return cutoff != 0 && clock <= cutoff;
+}
+
+static int visit_all(const struct gs_core *core, gs_erased_subject_fn visit, void *context) {
+    struct gs_order_place place;
+    const struct gs_cell *cell =
+        (const struct gs_cell *)gs_order_after(&core->cells.listed, gs_slice_make(prefix, PREFIX_LENGTH), &place);
+    int result = 0;
+    while (result == 0 && cell != NULL && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE)) {
+        result = visit(context, gs_cell_id(cell), cell->updated);
+        cell = (const struct gs_cell *)gs_order_next(&core->cells.listed, &place);
+    }
+    return result;
+}
+
+int gs_core_visit_erased_subjects(const struct gs_core *core, const struct gs_update *update,
+                                  gs_erased_subject_fn visit, void *context) {
+    if (update == NULL) {
+        return visit_all(core, visit, context);
+    }
+    int result = 0;
+    for (uint32_t i = 0; result == 0 && i < update->publish_count; i++) {
+        if (is_record(update->publishes[i].key)) {
+            const struct gs_slice id =
+                gs_slice_make(update->publishes[i].key.bytes + PREFIX_LENGTH, GS_PLAYER_ID_LENGTH);
+            result = visit(context, id, cutoff_of(core, id));
+        }
+    }
+    return result;
+}

@@ -1,0 +1,42 @@
+#include "node/model/actor.h"
+
+#include "gossip/actor.h"
+
+enum { PREFIX_LENGTH = sizeof GS_PLAYER_PREFIX - 1 };
+
+static struct gs_slice without_prefix(struct gs_slice player) {
+    return gs_slice_make(player.bytes + PREFIX_LENGTH, player.length - PREFIX_LENGTH);
+}
+
+static bool names_player_id(struct gs_slice name) {
+    return gs_actor_is_player(name) && gs_is_player_id(without_prefix(name));
+}
+
+struct gs_actor_id gs_actor_id(struct gs_slice actor) {
+    const bool is_player = gs_actor_is_player(actor);
+    const struct gs_player_names names = gs_player_from_sub(is_player ? without_prefix(actor) : actor);
+    struct gs_actor_id id;
+    memcpy(id.text, names.id, sizeof id.text);
+    if (!is_player) {
+        id.text[0] = 's';
+        id.text[1] = 'u';
+    }
+    return id;
+}
+
+struct gs_actor_id gs_actor_id_from_name(struct gs_slice name) {
+    if (!names_player_id(name)) {
+        return gs_actor_id(name);
+    }
+    struct gs_actor_id id;
+    memcpy(id.text, without_prefix(name).bytes, sizeof id.text);
+    return id;
+}
+
+bool gs_actor_has_name(struct gs_slice actor, struct gs_slice name) {
+    if (!gs_actor_is_player(actor) || !names_player_id(name)) {
+        return gs_slice_compare(actor, name) == 0;
+    }
+    const struct gs_actor_id id = gs_actor_id(actor);
+    return gs_slice_compare(gs_actor_id_text(&id), without_prefix(name)) == 0;
+}
