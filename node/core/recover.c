@@ -96,7 +96,7 @@ static int recover_states(struct gs_core *core, const struct gs_record *record, 
                 continue;
             }
             error = gs_cold_fetch(core, cell);
-            error = error != 0 ? error : gs_cell_apply(core, cell, events[i].event_type, &change->delta);
+            error = error != 0 ? error : gs_cell_apply(core, cell, &events[i], &change->delta);
         }
     }
     gs_arena_close(&arena);

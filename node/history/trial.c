@@ -184,8 +184,8 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
         }
     }
     if (error == 0 && trial->rules->counts_gains && ms >= walk->gains_ms) {
-        error =
-            gs_gains_note(&walk->gains, &trial->rules->schema, change->aggregate_id, event->event_type, &change->delta);
+        error = gs_gains_note(&walk->gains, &trial->rules->schema, change->aggregate_id,
+                              (struct gs_gain_source){event->event_type, event->actor}, &change->delta);
     }
     if (error == 0 && aggregate != NULL) {
         size_t before = gs_aggregate_bytes(aggregate->state);

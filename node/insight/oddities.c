@@ -1,5 +1,6 @@
 #include "node/insight/oddities.h"
 
+#include "gossip/actor.h"
 #include "node/insight/paid.h"
 #include "node/insight/usual.h"
 
@@ -10,6 +11,7 @@
 
 #define HOUR_MS UINT64_C(3600000)
 #define DAY_MS (24 * HOUR_MS)
+#define WEEK_MS (7 * DAY_MS)
 
 enum { WAYS = 8 /* places that a key may have */, USUAL_SETS = GS_ODD_USUALS / WAYS, SUM_SETS = GS_ODD_SUMS / WAYS };
 
@@ -21,6 +23,9 @@ enum {
 
 enum { CLAIMS = 32768 }; /* slots for recent grants */
 
+/* Baselines are charged to accounts. Players are hashed to all but the first, which is that of all servers. */
+enum { SERVERS = 0, ACCOUNTS = 4096 };
+
 /* What is measured of a field, beside enum gs_measure_kind. */
 enum { IN_A_DAY = 16, MOVED = 32 };
 
@@ -28,6 +33,7 @@ enum { IN_A_DAY = 16, MOVED = 32 };
 struct known {
     uint64_t key; /* 0: none */
     uint64_t first_ms, last_ms;
+    uint16_t account; /* of the player who added it, until a server uses it */
     struct gs_usual usual;
 };
 
@@ -58,9 +64,10 @@ struct gs_oddities {
     uint8_t secret[GS_SECRET_SIZE];
     struct known_set *known[USUAL_SETS]; /* owned; NULL: not used yet */
     struct sum_set *sums[SUM_SETS];
-    struct gs_oddity *items; /* owned; a ring */
-    uint64_t count;          /* ever */
-    uint64_t *claims;        /* owned; NULL before the first grant */
+    struct gs_oddity *items;   /* owned; a ring */
+    uint64_t count;            /* ever */
+    uint64_t *claims;          /* owned; NULL before the first grant */
+    uint8_t charged[ACCOUNTS]; /* baselines; always 0 for SERVERS */
 };
 
 /* What is known of an event while it is looked at, and the oddest of it. */
@@ -71,9 +78,10 @@ struct look {
     const struct gs_path *path; /* NULL: it is about speed */
     struct gs_paid paid;
     struct gs_subject subject;
+    uint16_t account;
     uint64_t at_ms;
     uint64_t event_type; /* hashes */
-    uint64_t type;
+    uint64_t type, aggregate;
     struct {
         double times; /* 0: nothing is odd */
         double seen, expected;
@@ -122,8 +130,28 @@ static int place_of(const uint64_t keys[WAYS], uint64_t key) {
     return at;
 }
 
-/* Makes room where there is none: what has not come for an hour goes, that of the fewest values first. */
-static struct known *find_known(struct gs_oddities *oddities, uint64_t key, uint64_t at_ms) {
+static void charge(struct gs_oddities *oddities, struct known *known, uint16_t account) {
+    if (known->account != SERVERS) {
+        oddities->charged[known->account]--;
+    }
+    if (account != SERVERS) {
+        oddities->charged[account]++;
+    }
+    known->account = account;
+}
+
+static bool may_replace(const struct look *look, const struct known *known) {
+    const bool is_established = gs_usual_is_known(&known->usual);
+    if (look->account != SERVERS) {
+        return known->last_ms + (is_established ? WEEK_MS : HOUR_MS) < look->at_ms;
+    }
+    return known->last_ms + HOUR_MS < look->at_ms || (known->account != SERVERS && !is_established);
+}
+
+/* Makes room where there is none: of the replaceable baselines, the one with the fewest values goes. */
+static struct known *find_known(const struct look *look, uint64_t key) {
+    struct gs_oddities *oddities = look->oddities;
+    const uint64_t at_ms = look->at_ms;
     struct known_set **place = &oddities->known[(key >> 32) % USUAL_SETS];
     if (*place == NULL) {
         *place = gs_memory_zalloc(oddities->memory, sizeof **place);
@@ -137,11 +165,18 @@ static struct known *find_known(struct gs_oddities *oddities, uint64_t key, uint
         struct known *known = &set->items[at];
         known->first_ms = at_ms < known->first_ms ? at_ms : known->first_ms;
         known->last_ms = at_ms > known->last_ms ? at_ms : known->last_ms;
+        if (look->account == SERVERS) {
+            charge(oddities, known, SERVERS);
+        }
         return known;
     }
+    if (oddities->charged[look->account] >= GS_ODD_PLAYER_USUALS) {
+        return NULL;
+    }
+    at = place_of(set->keys, 0); /* no baseline has fewer values than an empty place */
     for (int i = 0; i < WAYS; i++) {
-        bool may_go = set->keys[i] == 0 || set->items[i].last_ms + HOUR_MS < at_ms;
-        if (may_go && (at == WAYS || set->items[i].usual.count < set->items[at].usual.count)) {
+        if (may_replace(look, &set->items[i]) &&
+            (at == WAYS || set->items[i].usual.count < set->items[at].usual.count)) {
             at = i;
         }
     }
@@ -149,7 +184,8 @@ static struct known *find_known(struct gs_oddities *oddities, uint64_t key, uint
         return NULL;
     }
     set->keys[at] = key;
-    set->items[at] = (struct known){.key = key, .first_ms = at_ms, .last_ms = at_ms};
+    charge(oddities, &set->items[at], look->account);
+    set->items[at] = (struct known){.key = key, .first_ms = at_ms, .last_ms = at_ms, .account = look->account};
     return &set->items[at];
 }
 
@@ -234,7 +270,7 @@ static struct sum *take_sum(struct look *look, const struct known *known, uint64
  * counts as lies within a stretch's length from now. */
 static void add_up(struct look *look, uint64_t key, uint64_t stretch_ms, enum gs_odd_measure measure, double value,
                    double amount) {
-    struct known *known = find_known(look->oddities, key, look->at_ms);
+    struct known *known = find_known(look, key);
     if (known == NULL) {
         return;
     }
@@ -284,7 +320,7 @@ static void learn(const struct look *look, struct known *known, double size, boo
 
 /* Against what else events of this type move there. */
 static double judge_moved(struct look *look, uint64_t thing, double size) {
-    struct known *own = find_known(look->oddities, gs_hash_mix(thing + MOVED, look->event_type), look->at_ms);
+    struct known *own = find_known(look, gs_hash_mix(thing + MOVED, look->event_type));
     if (own == NULL) {
         return 0;
     }
@@ -295,19 +331,19 @@ static double judge_moved(struct look *look, uint64_t thing, double size) {
 /* Against what else events of this type do to the field. As long as that is not known, against what they move there,
  * and against what all types do; but a loss makes nobody rich. */
 static double judge_made(struct look *look, uint64_t thing, double size, double leeway, bool is_loss) {
-    struct known *own = find_known(look->oddities, gs_hash_mix(thing, look->event_type), look->at_ms);
-    struct known *all = is_loss ? NULL : find_known(look->oddities, thing, look->at_ms);
-    if (own == NULL) {
-        return 0;
-    }
+    struct known *own = find_known(look, gs_hash_mix(thing, look->event_type));
+    struct known *all = is_loss ? NULL : find_known(look, thing);
     bool is_odd = false;
-    if (gs_usual_is_known(&own->usual)) {
+    if (own != NULL && gs_usual_is_known(&own->usual)) {
         is_odd = judge(look, own, size, leeway);
     } else {
         is_odd = judge(look, peek_known(look->oddities, gs_hash_mix(thing + MOVED, look->event_type)), size, leeway);
         if (all != NULL && look->at_ms >= all->first_ms + DAY_MS) {
             is_odd = judge(look, all, size, leeway) || is_odd;
         }
+    }
+    if (own == NULL) { /* a player who cannot add a baseline is still compared with the others */
+        return 0;
     }
     learn(look, own, size, is_odd);
     if (all != NULL) {
@@ -342,7 +378,7 @@ static bool is_duplicate(struct look *look, uint64_t field, const struct gs_chan
     if (claim == 0 || oddities->claims == NULL) {
         return false;
     }
-    claim = gs_hash_mix(gs_hash_mix(look->subject.aggregate, field), claim);
+    claim = gs_hash_mix(gs_hash_mix(look->aggregate, field), claim);
     bool is_known = oddities->claims[claim % CLAIMS] == claim;
     oddities->claims[claim % CLAIMS] = claim;
     return is_known;
@@ -417,9 +453,27 @@ static void copy_name(char *to, size_t size, struct gs_slice name) {
     to[length] = '\0';
 }
 
+/* The mildest of the actor's anomalies of the last day, or NULL if it has fewer than GS_ODD_PLAYER_KEPT. */
+static struct gs_oddity *mildest_at_limit(const struct look *look) {
+    struct gs_oddity *mildest = NULL;
+    int count = 0;
+    for (int i = 0; i < GS_ODD_KEPT; i++) {
+        struct gs_oddity *item = &look->oddities->items[i];
+        if (item->last_ms + DAY_MS >= look->at_ms && gs_slice_is(look->event->actor, item->actor)) {
+            mildest =
+                mildest == NULL || item->seen / item->expected < mildest->seen / mildest->expected ? item : mildest;
+            count++;
+        }
+    }
+    return count >= GS_ODD_PLAYER_KEPT ? mildest : NULL;
+}
+
 /* The one of this subject and thing within the last hour, or day if it is a day's sum; or a new one in the place of the
- * oldest. */
-static struct gs_oddity *find_item(struct gs_oddities *oddities, uint64_t key, uint64_t at_ms) {
+ * oldest. A player at its limit replaces its own mildest anomaly instead; NULL if the new one is milder still. */
+static struct gs_oddity *find_item(const struct look *look) {
+    struct gs_oddities *oddities = look->oddities;
+    const uint64_t key = look->worst.key;
+    const uint64_t at_ms = look->at_ms;
     for (int i = 0; i < GS_ODD_KEPT; i++) {
         struct gs_oddity *item = &oddities->items[i];
         uint64_t apart_ms = item->measure == GS_ODD_SUM ? DAY_MS : HOUR_MS;
@@ -427,14 +481,21 @@ static struct gs_oddity *find_item(struct gs_oddities *oddities, uint64_t key, u
             return item;
         }
     }
-    struct gs_oddity *item = &oddities->items[oddities->count++ % GS_ODD_KEPT];
+    struct gs_oddity *item = look->account != SERVERS ? mildest_at_limit(look) : NULL;
+    if (item != NULL && item->seen / item->expected >= look->worst.times) {
+        return NULL;
+    }
+    item = item != NULL ? item : &oddities->items[oddities->count++ % GS_ODD_KEPT];
     *item = (struct gs_oddity){.since_ms = UINT64_MAX};
     return item;
 }
 
 static void keep(const struct look *look, bool is_ours) {
     const struct gs_event_change *change = look->worst.change;
-    struct gs_oddity *item = find_item(look->oddities, look->worst.key, look->at_ms);
+    struct gs_oddity *item = find_item(look);
+    if (item == NULL) {
+        return;
+    }
     item->since_ms = look->worst.since_ms < item->since_ms ? look->worst.since_ms : item->since_ms;
     item->last_ms = look->at_ms > item->last_ms ? look->at_ms : item->last_ms;
     item->is_ours = item->is_ours || is_ours;
@@ -470,10 +531,13 @@ bool gs_oddities_see(struct gs_oddities *oddities, const struct gs_event *event,
                      bool is_ours) {
     struct look look = {
         .oddities = oddities, .event = event, .at_ms = gs_hlc_ms(event->clock), .event_type = names->event_type};
+    look.account = gs_actor_is_player(event->actor) ? (uint16_t)(1 + names->actor % (ACCOUNTS - 1)) : SERVERS;
     gs_paid_read(&look.paid, event);
     for (uint32_t i = 0; i < event->change_count; i++) {
         look.change = &event->changes[i];
-        look.subject = (struct gs_subject){.actor = names->actor, .aggregate = names->aggregates[i]};
+        look.aggregate = names->aggregates[i];
+        look.subject = (struct gs_subject){.actor = names->actor,
+                                           .aggregate = look.account == SERVERS ? look.aggregate : names->actor};
         look.type = names->types[i];
         look_at_fields(&look);
         if (is_first_of_type(names, i)) {

@@ -16,7 +16,11 @@
  * are one oddity, and so is a day's sum as long as it is odd; its numbers are those of the worst.
  *
  * Bounded: GS_ODD_USUALS things that are usual (one that has not come for an hour gives way, those of few values first)
- * and GS_ODD_SUMS sums; past that, sums begin anew and less is seen. 8 MB at most. Pure. */
+ * and GS_ODD_SUMS sums; past that, sums begin anew and less is seen. 8 MB at most. Pure.
+ *
+ * A player cannot fill these tables. It has one sum for each baseline, however many aggregates it writes, and at most
+ * GS_ODD_PLAYER_KEPT anomalies. It can add GS_ODD_PLAYER_USUALS baselines that no server uses, and those replace no
+ * established baseline that was used in the last week. A baseline needs ten subjects, so others add what it cannot. */
 #ifndef GS_NODE_INSIGHT_ODDITIES_H
 #define GS_NODE_INSIGHT_ODDITIES_H
 
@@ -26,6 +30,8 @@ enum {
     GS_ODD_USUALS = 4096,
     GS_ODD_SUMS = 65536,
     GS_ODD_KEPT = 256,
+    GS_ODD_PLAYER_USUALS = 64,
+    GS_ODD_PLAYER_KEPT = 8,
     GS_ODD_CHANGES_MAX = 256, /* of one event to one aggregate that are looked at */
     GS_ODD_PATH_MAX = 256,    /* bytes of a path that are shown */
     GS_ODD_SPEED_MS = 10000

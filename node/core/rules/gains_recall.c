@@ -22,7 +22,7 @@ struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core) {
                                     .since_ms = core->now_ms > span_ms ? core->now_ms - span_ms : 0};
 }
 
-static int recall_change(struct gs_core *core, uint64_t position, struct gs_slice event_type,
+static int recall_change(struct gs_core *core, uint64_t position, const struct gs_event *event,
                          const struct gs_event_change *change) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     if (rules == NULL || !rules->counts_gains ||
@@ -30,7 +30,7 @@ static int recall_change(struct gs_core *core, uint64_t position, struct gs_slic
         return 0;
     }
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-    return cell != NULL && cell->kept_position >= position ? gs_rules_count(core, cell, event_type, &change->delta) : 0;
+    return cell != NULL && cell->kept_position >= position ? gs_rules_count(core, cell, event, &change->delta) : 0;
 }
 
 int gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *recall, uint64_t position,
@@ -48,7 +48,7 @@ int gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *r
     error = error != 0 ? error : gs_record_attach_sealed(&parts, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
-            error = recall_change(core, position, events[i].event_type, &events[i].changes[j]);
+            error = recall_change(core, position, &events[i], &events[i].changes[j]);
         }
     }
     gs_arena_close(&arena);

@@ -347,11 +347,12 @@ bool gs_rules_are_current(const struct gs_core *core) {
     return count == core->rules.types.count;
 }
 
-int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, struct gs_slice event_type,
+int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
                    const struct gs_delta *delta) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     return rules != NULL && rules->counts_gains
-               ? gs_gains_note(&core->rules.gains, &rules->schema, cell->entry.key, event_type, delta)
+               ? gs_gains_note(&core->rules.gains, &rules->schema, cell->entry.key,
+                               (struct gs_gain_source){event->event_type, event->actor}, delta)
                : 0;
 }
 

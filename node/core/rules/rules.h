@@ -14,6 +14,7 @@
 struct gs_cell;
 struct gs_command;
 struct gs_core;
+struct gs_event;
 struct gs_script;
 struct gs_scripts;
 struct gs_update;
@@ -85,7 +86,7 @@ int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);
 /* To be called after each change of a cell: follows those that are schemas. 0 or GS_ENOMEM. */
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
 /* To be called for each delta that is applied: counts gains that rules cap. 0 or GS_ENOMEM. */
-int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, struct gs_slice event_type,
+int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
                    const struct gs_delta *delta);
 /* True if they are those of the aggregates: an invariant. */
 bool gs_rules_are_current(const struct gs_core *core);

@@ -53,7 +53,7 @@ int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
     return follow(core, cell, NULL);
 }
 
-int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, struct gs_slice event_type,
+int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta) {
     GS_ASSERT(cell->aggregate != NULL);
     gs_priors_note(core, cell);
@@ -79,7 +79,7 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, struct gs_slice ev
     gs_takeover_notice(core, delta);
     gs_strikes_notice(core, delta);
     gs_keepers_notice(core, cell, delta);
-    if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event_type, delta) != 0 ||
+    if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event, delta) != 0 ||
         gs_homes_notice(core, cell, delta) != 0) {
         return GS_ENOMEM;
     }

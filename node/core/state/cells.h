@@ -149,7 +149,8 @@ void gs_cell_cool(struct gs_cell *cell);
 int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, uint32_t count,
                       struct gs_cell **ret_cells);
 /* Joins a delta into a cell and counts the event; the cell is marked as touched by the open group. */
-int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, struct gs_slice event_type, const struct gs_delta *delta);
+int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                  const struct gs_delta *delta);
 void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell);
 /* A reference to a view of the aggregate as it is now; `cell` NULL: of one that was never written. NULL when out of
  * memory. */

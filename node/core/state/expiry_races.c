@@ -283,7 +283,7 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
         expires && had_expiry && agrees(core, cell, &before) && is_recent(core, event) && supersedes(delta, &before);
     struct gs_tombstone *tombstone = cell->erased || delta->erases ? NULL : find_tombstone(core, cell);
     int error = tombstone != NULL ? collect_late(core, tombstone, head, event, delta) : 0;
-    error = error != 0 ? error : gs_cell_apply(core, cell, event->event_type, delta);
+    error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
     error = error == 0 && tombstone != NULL ? gs_late_grants_after(&tombstone->grants, cell) : error;
     if (error != 0) {
         return error;

@@ -61,7 +61,7 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
     core->clocks.hlc = event->clock;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         struct gs_cell *cell = gs_cell_get(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
-        error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, event->event_type, &event->changes[i].delta);
+        error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, event, &event->changes[i].delta);
         if (error == 0) {
             cell->warm->last_own_seq = event->seq;
         }

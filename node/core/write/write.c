@@ -223,7 +223,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
         result->changes[i].created = cell->expired || !gs_aggregate_exists(cell->aggregate);
         int error = gs_counted_report(core, change, cell->aggregate, &event->changes[i].delta, &command->arena,
                                       &result->changes[i]);
-        error = error != 0 ? error : gs_cell_apply(core, cell, event->event_type, &event->changes[i].delta);
+        error = error != 0 ? error : gs_cell_apply(core, cell, event, &event->changes[i].delta);
         if (error == 0 && change->base != NULL) {
             error = gs_ledger_meet(core, cell, &event->changes[i].delta, true);
         }

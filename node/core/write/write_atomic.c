@@ -129,7 +129,8 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
         copy->version++;
         const struct gs_rules *rules = gs_rules_find(core, write->changes[i].aggregate_type);
         if (error == 0 && rules != NULL && rules->counts_gains) {
-            error = gs_gains_note(&scratch->gains, &rules->schema, copy->entry.key, write->event_type, delta);
+            error = gs_gains_note(&scratch->gains, &rules->schema, copy->entry.key,
+                                  (struct gs_gain_source){write->event_type, write->actor}, delta);
         }
     }
     core->clocks.hlc = prepared.event.clock;

@@ -319,6 +319,12 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = gs_size_limit_admit(core, target->write->limits->of[GS_BUDGET_AGGREGATE_BYTES], change, aggregate,
                                     ret_delta, result);
     }
+    if (error == 0 && rules != NULL && rules->counts_gains) {
+        uint8_t key[GS_CELL_KEY_MAX];
+        error = gs_gains_admit(&core->rules.gains, &rules->schema,
+                               gs_cell_key(change->aggregate_type, change->aggregate_id, key), target->write->actor,
+                               ret_delta, &result->problem);
+    }
     if (error == 0 && rules != NULL) {
         const uint32_t earlier = violations->count;
         error = gs_rules_judge(core, change, aggregate, ret_delta, target->rehearsed, violations);
