@@ -70,7 +70,7 @@ export function showGame(session: Session): void {
     const chat = byId("chat");
     const wasAtEnd = chat.scrollHeight - chat.scrollTop - chat.clientHeight < 8;
     list("chat", (guild?.chat ?? []).map(({ from, text }) =>
-        el("li", { class: from === account.id && "mine" }, el("b", {}, `${guild?.members[from]} `), text)),
+        el("li", { class: from === account.id && "mine" }, el("b", {}, `${guild?.members[from] ?? from} `), text)),
     "No messages yet.");
     if (wasAtEnd) {
         chat.scrollTop = chat.scrollHeight;
