@@ -86,6 +86,8 @@ process_tests = [
   ['standby_provider', files('standby/test_standby_provider.py'), [], 300],
   ['threat_model', files('access/test_threat_model.py'), [], 240],
   ['token_keys', files('access/test_token_keys.py'), [], 120],
+  ['erased-subject', files('history/test_erased_subject.py'), [], 400],
+  ['player-guards', files('access/test_player_guards.py'), [], 120],
   ['erasure', files('history/test_erasure.py'), [], 400],
   ['bans', files('access/test_bans.py'), [], 240],
   ['policy', files('fronts/test_policy.py'), [], 240],

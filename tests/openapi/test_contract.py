@@ -498,6 +498,10 @@ class Everything(unittest.TestCase):
                 self.contract.schema.check({"$ref": "#/components/schemas/Op"}, op)
                 self.assertEqual(self.call(method, path, {**body, "ops": [op]}).json["code"], "region_too_old")
 
+    def test_5_hiding_an_actor_needs_all_regions(self):
+        self.assertEqual(self.call("POST", "/subjects/player:ada/erase", {}).json["code"], "region_too_old")
+        self.assertIs(self.call("POST", "/subjects/player:ada/erase", {"hideActor": False}).json["actorHidden"], False)
+
     def test_5_rollback_retry_after_an_erasure(self):
         path = "/state/player/rolled-back-and-erased"
         rollback = "POST", path + "/rollback", {"toVersion": 0}, {"Idempotency-Key": path}

@@ -283,14 +283,85 @@ static void test_nothing_is_odd_at_first(void **state) {
     gs_oddities_free(world.oddities);
 }
 
+/* Adds to the counter /FIELD of the aggregate hero/ID. */
+static bool count(struct world *world, const char *actor, uint32_t id, uint32_t field, int64_t by) {
+    char texts[2][16];
+    const struct gs_slice name = gs_slice_make(texts[0], (size_t)snprintf(texts[0], sizeof texts[0], "%u", field));
+    const struct gs_change change = {.kind = GS_OP_INCREMENT, .path = {.depth = 1, .names = &name}, .by = by};
+    const struct gs_event_change changed = {
+        .aggregate_type = gs_slice_make("hero", 4),
+        .aggregate_id = gs_slice_make(texts[1], (size_t)snprintf(texts[1], sizeof texts[1], "%u", id)),
+        .delta = {.count = 1, .changes = &change}};
+    const struct gs_event event = {.clock = gs_hlc_from_ms(world->now_ms),
+                                   .event_type = gs_slice_make("state.patch", 11),
+                                   .actor = gs_slice_make(actor, strlen(actor)),
+                                   .change_count = 1,
+                                   .changes = &changed};
+    struct gs_event_names hashes;
+    gs_event_names_hash(secret, &event, &hashes);
+    return gs_oddities_see(world->oddities, &event, &hashes, true);
+}
+
+static void establish(struct world *world, const char *actor_prefix, uint32_t field) {
+    for (uint32_t i = 0; i < PLAYERS; i++) {
+        char actor[32];
+        (void)snprintf(actor, sizeof actor, "%s%u", actor_prefix, i);
+        (void)count(world, actor, i, field, 10);
+    }
+}
+
+static void test_a_player_cannot_fill_the_baselines(void **state) {
+    struct world world = open_world();
+    (void)state;
+    establish(&world, "server", 0);
+    world.now_ms += 2 * 3600 * 1000;
+    for (uint32_t i = 0; i < 5 * GS_ODD_USUALS; i++) {
+        (void)count(&world, "player:bob", i, 100 + i, 1);
+    }
+    establish(&world, "server", 1);
+    establish(&world, "player:", 2);
+    world.now_ms += 3 * GS_ODD_SPEED_MS;
+    for (uint32_t field = 0; field < 3; field++) {
+        assert_false(count(&world, "player:bob", 7, field, 10));
+        assert_true(count(&world, "player:bob", 7, field, 9000000));
+    }
+    gs_oddities_free(world.oddities);
+}
+
+static void test_a_player_cannot_flush_the_anomalies(void **state) {
+    struct world world = open_world();
+    (void)state;
+    for (uint32_t field = 0; field <= GS_ODD_KEPT; field++) {
+        establish(&world, "server", field);
+    }
+    assert_true(count(&world, "player:eve", 1, 0, 50000));
+    for (uint32_t field = 0; field <= GS_ODD_KEPT; field++) {
+        assert_true(count(&world, "player:bob", 2, field, field == 100 ? 9000000 : 50000));
+    }
+    assert_string_equal(gs_oddities_at(world.oddities, GS_ODD_PLAYER_KEPT)->actor, "player:eve");
+    uint32_t worst = 0;
+    for (uint32_t i = 0; i < GS_ODD_PLAYER_KEPT; i++) {
+        worst += gs_oddities_at(world.oddities, i)->seen == 9000000;
+    }
+    assert_int_equal(worst, 1);
+    gs_oddities_free(world.oddities);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_cheat_stays_odd),       cmocka_unit_test(test_cheaters_of_a_year),
-        cmocka_unit_test(test_a_game_that_changes),     cmocka_unit_test(test_speed_over_a_border),
-        cmocka_unit_test(test_scripts_are_not_learned), cmocka_unit_test(test_what_moves_is_not_made),
-        cmocka_unit_test(test_a_rare_thing_is_sold),    cmocka_unit_test(test_sums_in_a_festival),
-        cmocka_unit_test(test_elements_are_counted),    cmocka_unit_test(test_nothing_is_odd_at_first),
+        cmocka_unit_test(test_a_cheat_stays_odd),
+        cmocka_unit_test(test_cheaters_of_a_year),
+        cmocka_unit_test(test_a_game_that_changes),
+        cmocka_unit_test(test_speed_over_a_border),
+        cmocka_unit_test(test_scripts_are_not_learned),
+        cmocka_unit_test(test_what_moves_is_not_made),
+        cmocka_unit_test(test_a_rare_thing_is_sold),
+        cmocka_unit_test(test_sums_in_a_festival),
+        cmocka_unit_test(test_elements_are_counted),
+        cmocka_unit_test(test_nothing_is_odd_at_first),
         cmocka_unit_test(test_a_grant_is_summed_once),
+        cmocka_unit_test(test_a_player_cannot_fill_the_baselines),
+        cmocka_unit_test(test_a_player_cannot_flush_the_anomalies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -178,7 +178,7 @@ export interface Operations {
     getBan: { arguments: { subject: string }; result: Api.Ban };
     /** Ban a subject: `POST /subjects/{subject}/ban`. */
     banSubject: { arguments: { subject: string; body: Api.BanRequest }; result: Api.Ban };
-    /** Erase a subject's event data: `POST /subjects/{subject}/erase`. */
+    /** Erase a subject: `POST /subjects/{subject}/erase`. */
     eraseSubject: { arguments: { subject: string; body?: Api.SubjectErase }; result: Api.SubjectErased };
     /** Export a subject's data: `GET /subjects/{subject}/export`. */
     exportSubject: { arguments: { subject: string; limit?: number | undefined; cursor?: string | undefined };

@@ -235,9 +235,9 @@ export type StateList = { items: State[]; next: string | null; usedNames?: UsedN
 export type StateRead = { aggregates: StateKey[] };
 export type StateShown = State | PastState;
 export type StreamTicket = { ticket: string; expiresAt: Time };
-export type SubjectErase = { cursor?: string };
-export type SubjectErased = { subject: string; events: Count; erased: Count; records: Count; lookedThrough: Count;
-    of: Count; next: string | null };
+export type SubjectErase = { cursor?: string; hideActor?: boolean };
+export type SubjectErased = { subject: string; actorHidden?: boolean; events: Count; erased: Count; records: Count;
+    lookedThrough: Count; of: Count; next: string | null };
 export type SubjectExport = { subject: string; events: FeedEvent[]; audit: AuditEntry[]; next: string | null };
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
     from: string; retries: number; ackSeconds: number; lag: { events: Count; seconds: Count; more?: boolean };
