@@ -345,11 +345,6 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
                : gs_planning_name(planning, version, event, &plan->dependents[plan->dependent_count++]);
 }
 
-static int is_deferred(void *context, const gs_origin *origin, gs_point at) {
-    const uint64_t first = gs_vector_seq(context, origin);
-    return first != 0 && at.seq >= first;
-}
-
 static int replay_concurrent(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
                              void *context) {
     struct picking *picking = context;
@@ -365,7 +360,7 @@ static int replay_concurrent(struct gs_planning *planning, uint64_t version, con
     if (error != 0) {
         return error;
     }
-    if (is_canceled || seen != NULL || gs_delta_visit_claims(delta, is_deferred, &picking->deferred) != 0) {
+    if (is_canceled || seen != NULL || gs_delta_visit_claims(delta, gs_point_reaches_first, &picking->deferred) != 0) {
         return gs_vector_set(&picking->deferred, &(struct gs_head){.origin = delta->origin, .seq = delta->seq});
     }
     return replay(planning, version, event, picking);
@@ -374,7 +369,7 @@ static int replay_concurrent(struct gs_planning *planning, uint64_t version, con
 static int replay_deferred(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
                            void *context) {
     struct picking *picking = context;
-    return is_deferred(&picking->deferred, &planning->record.head.origin, (gs_point){.seq = event->seq})
+    return gs_point_reaches_first(&picking->deferred, &planning->record.head.origin, (gs_point){.seq = event->seq})
                ? replay(planning, version, event, picking)
                : 0;
 }

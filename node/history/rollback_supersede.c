@@ -24,6 +24,11 @@ int gs_seen_add_claims(struct gs_vector *events, const struct gs_delta *delta) {
     return error != 0 ? error : gs_delta_visit_claims(delta, raise_to, events);
 }
 
+int gs_point_reaches_first(void *firsts, const gs_origin *origin, gs_point at) {
+    const uint64_t first = gs_vector_seq(firsts, origin);
+    return first != 0 && at.seq >= first;
+}
+
 bool gs_op_only_removes(enum gs_op_kind kind) {
     return kind == GS_OP_UNSET || kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_MEMBER;
 }

@@ -19,6 +19,10 @@ struct gs_seen {
 /* Raises `events` to cover the delta and everything that it supersedes. 0 or GS_ENOMEM. */
 int gs_seen_add_claims(struct gs_vector *events, const struct gs_delta *delta);
 
+/* A visitor for gs_delta_visit_claims. `firsts` is a gs_vector that names one event for some origins. Returns 1 if the
+ * point belongs to its origin's event or to a later one, and otherwise 0. */
+int gs_point_reaches_first(void *firsts, const gs_origin *origin, gs_point at);
+
 /* True if a change of this kind writes no value. */
 bool gs_op_only_removes(enum gs_op_kind kind);
 

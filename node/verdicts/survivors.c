@@ -72,11 +72,6 @@ static int exclude(struct gs_survivors *survivors, const struct gs_delta *delta)
     return error;
 }
 
-static int is_aware(void *context, const gs_origin *origin, gs_point at) {
-    uint64_t first = gs_vector_seq(context, origin);
-    return first != 0 && at.seq >= first;
-}
-
 static int note_aware(struct gs_survivors *survivors, const struct gs_delta *delta) {
     const struct gs_head first = {.origin = delta->origin, .seq = delta->seq};
     return gs_vector_seq(&survivors->aware, &delta->origin) == 0 ? gs_vector_set(&survivors->aware, &first) : 0;
@@ -84,8 +79,9 @@ static int note_aware(struct gs_survivors *survivors, const struct gs_delta *del
 
 /* A writer that knew of an excluded change did not see what that had replaced, so its event replaces that too. */
 static int include(struct gs_survivors *survivors, const struct gs_delta *delta) {
-    bool aware = survivors->aware.count > 0 && (gs_vector_seq(&survivors->aware, &delta->origin) != 0 ||
-                                                gs_delta_visit_claims(delta, is_aware, &survivors->aware) != 0);
+    bool aware =
+        survivors->aware.count > 0 && (gs_vector_seq(&survivors->aware, &delta->origin) != 0 ||
+                                       gs_delta_visit_claims(delta, gs_point_reaches_first, &survivors->aware) != 0);
     int error = aware ? note_aware(survivors, delta) : 0;
     for (uint32_t i = 0; aware && error == 0 && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
