@@ -4,6 +4,9 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/model/actor.h"
+#include "node/model/violations.h"
+
+#include <globalstate/json.h>
 
 #include <string.h>
 
@@ -23,6 +26,20 @@ bool gs_core_hides_actor(const struct gs_core *core, struct gs_slice actor, gs_h
     const struct gs_actor_id id = gs_actor_id(actor);
     const gs_hlc cutoff = cutoff_of(core, gs_actor_id_text(&id));
     return cutoff != 0 && clock <= cutoff;
+}
+
+bool gs_cell_quotes_erased(const struct gs_core *core, const struct gs_cell *cell) {
+    struct gs_buffer state = {0};
+    struct gs_violation_subject subject;
+    if (!gs_slice_is(gs_cell_type(cell), GS_VIOLATION_TYPE)) {
+        return false;
+    }
+    bool quotes =
+        gs_aggregate_write_value(cell->aggregate, &state) != 0 ||
+        (gs_violation_subject(gs_map_get(gs_slice_make(state.bytes, state.length), "violation"), &subject) &&
+         (gs_erasure_has(core, subject.type, subject.id) || gs_core_hides_actor(core, subject.actor, subject.clock)));
+    gs_buffer_close(&state);
+    return quotes;
 }
 
 static int visit_all(const struct gs_core *core, gs_erased_subject_fn visit, void *context) {

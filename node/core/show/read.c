@@ -4,6 +4,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
+#include "node/core/show/erased_subjects.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/cells.h"
@@ -79,6 +80,9 @@ static const struct gs_aggregate *find_whole(struct gs_core *core, const struct 
     struct gs_cell *cell = gs_cell_find(core, type, id);
     *ret_view = cell != NULL ? gs_cell_tag(core, cell) : gs_cell_view(core, NULL, type, id);
     *ret_group = cell != NULL ? cell->last_group : 0;
+    if (cell != NULL && gs_cell_quotes_erased(core, cell)) {
+        return core->cells.empty;
+    }
     return cell != NULL ? cell->aggregate : NULL;
 }
 

@@ -38,22 +38,6 @@ void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]) {
     gs_document_etag(cell->entry.key, gs_aggregate_context(cell->aggregate), ret_etag);
 }
 
-/* The details of a violation can quote values, so the record is rendered empty once its aggregate or actor is erased.
- */
-static bool quotes_erased(const struct gs_core *core, const struct gs_cell *cell) {
-    struct gs_buffer state = {0};
-    struct gs_violation_subject subject;
-    if (!gs_slice_is(gs_cell_type(cell), GS_VIOLATION_TYPE)) {
-        return false;
-    }
-    bool quotes =
-        gs_aggregate_write_value(cell->aggregate, &state) != 0 ||
-        (gs_violation_subject(gs_map_get(gs_slice_make(state.bytes, state.length), "violation"), &subject) &&
-         (gs_erasure_has(core, subject.type, subject.id) || gs_core_hides_actor(core, subject.actor, subject.clock)));
-    gs_buffer_close(&state);
-    return quotes;
-}
-
 /* The `state` document of the API; `shown` as in gs_document. */
 static int write_document(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *shown,
                           struct gs_buffer *out) {
@@ -66,7 +50,7 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
         .region = core->origins.self->region,
         .home = gs_home_region(core, gs_cell_type(cell), gs_cell_id(cell)),
         .aggregate = cell->aggregate,
-        .shown = cell->expired || quotes_erased(core, cell) ? core->cells.empty : shown,
+        .shown = cell->expired || gs_cell_quotes_erased(core, cell) ? core->cells.empty : shown,
         .is_expired = cell->expired,
         .schema = rules != NULL ? &rules->schema : NULL,
     };

@@ -1,5 +1,7 @@
 #include "node/service/history/feed.h"
 
+#include "node/model/actor.h"
+
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -21,7 +23,7 @@ bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place) 
 
 static bool is_wanted(const struct gs_feed *feed) {
     const struct gs_event *event = &feed->record.events[feed->place.event];
-    return (feed->actor.length == 0 || gs_slice_compare(event->actor, feed->actor) == 0) &&
+    return (feed->actor.length == 0 || gs_actor_has_name(event->actor, feed->actor)) &&
            (feed->known == NULL || gs_causal_token_seq(feed->known, &feed->record.head.origin) < event->seq);
 }
 

@@ -176,6 +176,8 @@ class OneRegion(unittest.TestCase):
         self.assertIn("now hide this actor", self.command(ADA))
         patch(self.node, "room/twice", SAY, bearer=player(SUB))
         self.assertEqual(actors(self.node, "twice"), [SUB, "player:" + ADA_ID, HIDDEN, ADA])
+        exported = call(self.node, "GET", f"/subjects/player:{ADA_ID}/export")["events"]
+        self.assertEqual([event["actor"] for event in exported], [ADA])
         self.command("player:" + ADA_ID)
         self.assertEqual(actors(self.node, "twice"), [SUB, "player:" + ADA_ID, HIDDEN, HIDDEN])
         record = "/state/gs.erased_subject/" + ADA_ID
