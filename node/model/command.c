@@ -49,6 +49,30 @@ static void release_views(struct gs_view *const *views, uint32_t count) {
     }
 }
 
+static size_t count_document(const struct gs_view *view) {
+    return view != NULL ? view->json.length : 0;
+}
+
+static void set_held(struct gs_command *command, size_t bytes) {
+    if ((int64_t)bytes != command->held_bytes) {
+        command->meter->methods->hold(command->meter, (int64_t)bytes - command->held_bytes);
+        command->held_bytes = (int64_t)bytes;
+    }
+}
+
+/* A player's write has one change. Small results are bounded by the number of requests in progress. */
+void gs_command_report_views(struct gs_command *command) {
+    size_t bytes = 0;
+    if (command->kind == GS_COMMAND_READ) {
+        for (uint32_t i = 0; command->result.read.views != NULL && i < command->request.read.count; i++) {
+            bytes += count_document(command->result.read.views[i]);
+        }
+    } else if (command->result.write.items != NULL && command->result.write.items[0].changes != NULL) {
+        bytes = count_document(command->result.write.items[0].changes[0].view);
+    }
+    set_held(command, bytes >= GS_VIEW_LARGE ? bytes : 0);
+}
+
 void gs_command_free(struct gs_command *command) {
     if (command == NULL) {
         return;
@@ -70,6 +94,7 @@ void gs_command_free(struct gs_command *command) {
     default: /* everything is in the arena */
         break;
     }
+    set_held(command, 0);
     gs_arena_close(&command->arena);
     free(command);
 }

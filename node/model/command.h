@@ -59,6 +59,7 @@ struct gs_command {
      * it with GS_EACCESS (node/core/rules/access.h). Borrowed. */
     struct gs_slice player;
     struct gs_meter *meter; /* is charged for a read or a write; borrowed. May be NULL */
+    int64_t held_bytes;     /* of the result's views, as reported to `meter` */
 
     /* Limits on waiting for other regions (node/core/waits), which writes and reads of the newest state may do. */
     uint32_t wait_ms;
@@ -120,6 +121,8 @@ struct gs_command {
 
 /* Returns a command whose other members are zero, or NULL if memory is exhausted. */
 struct gs_command *gs_command_new(enum gs_command_kind kind);
+/* Reports to the command's meter how many bytes of documents the result of a read or a write holds now. */
+void gs_command_report_views(struct gs_command *command);
 /* Also releases the views and buffers that the command's kind holds. NULL is allowed. */
 void gs_command_free(struct gs_command *command);
 /* Returns the error for a command that is abandoned because of `cause`: GS_EUNCERTAIN if some of its writes have been

@@ -28,6 +28,8 @@ struct gs_meter {
         /* Returns 0, or the error with which a read ends that has collected this many bytes. */
         int (*admit_size)(struct gs_meter *meter, uint64_t bytes, struct gs_problem *problem);
         void (*charge)(struct gs_meter *meter, uint64_t busy_us);
+        /* Changes the count of bytes that commands hold as views. gs_command_free also calls it, on any thread. */
+        void (*hold)(struct gs_meter *meter, int64_t bytes);
     } * methods;
 };
 

@@ -1,4 +1,5 @@
-/* Charges the processor time of a command to its meter (node/model/meter.h). A server's command has none. */
+/* Charges the processor time and the views of a command to its meter (node/model/meter.h). A server's command has none.
+ */
 #ifndef GS_NODE_CORE_EXCHANGE_METERING_H
 #define GS_NODE_CORE_EXCHANGE_METERING_H
 
@@ -22,6 +23,7 @@ static inline int gs_metering_run(struct gs_core *core, struct gs_command *comma
     const int error = run(core, command, update);
     if (begun_us != 0) {
         meter->methods->charge(meter, core->config.busy_us() - begun_us);
+        gs_command_report_views(command);
     }
     return error;
 }

@@ -78,7 +78,8 @@ static void check_header(const struct gs_frame_decoder *decoder, const struct ws
         reject(GS_CLOSE_FRAME_TYPE, decoder->binary ? "messages must be binary frames" : "messages must be text frames",
                event);
     } else if (is_data && frame->payload_length > decoder->message_max - decoder->parser->message.length) {
-        reject(GS_CLOSE_TOO_LARGE, "the message is too large: the body of a request can have at most 1 MiB", event);
+        reject(GS_CLOSE_TOO_LARGE,
+               "the message is too large: the body of a request can have at most 1 MiB, or 16 KiB for a player", event);
     }
 }
 

@@ -44,6 +44,7 @@ struct gs_account {
     STAILQ_ENTRY(gs_account) link;
     _Atomic uint64_t full_us[BUCKETS]; /* when each bucket is full again (the generic cell rate algorithm) */
     atomic_size_t unsent;
+    _Atomic int64_t rendered; /* bytes of views that are not yet responses, because they wait for a commit */
     atomic_uint references, queries, pooled;
     atomic_int connections, writes;
     uint8_t subject[];
@@ -270,6 +271,9 @@ static struct gs_account *account_of(struct gs_meter *meter) {
 
 static int admit_command(struct gs_meter *meter, struct gs_problem *problem) {
     struct gs_account *account = account_of(meter);
+    if (exceeds(account, GS_BUDGET_UNSENT_BYTES, (uint64_t)atomic_load(&account->rendered))) {
+        return reject(account, GS_BUDGET_UNSENT_BYTES, GS_ERATE, "with earlier ones, the response", problem);
+    }
     return used_us(account, GS_BUDGET_CPU_MS, gs_mono_us()) > budgets[GS_BUDGET_CPU_MS].burst_us
                ? reject(account, GS_BUDGET_CPU_MS, GS_ERATE, "the request", problem)
                : 0;
@@ -281,6 +285,10 @@ static int admit_result(struct gs_meter *meter, uint64_t bytes, struct gs_proble
 
 static void charge_command(struct gs_meter *meter, uint64_t busy_us) {
     gs_account_charge_time(account_of(meter), busy_us);
+}
+
+static void hold_views(struct gs_meter *meter, int64_t bytes) {
+    atomic_fetch_add(&account_of(meter)->rendered, bytes);
 }
 
 struct gs_meter *gs_account_meter(struct gs_account *account) {
@@ -315,7 +323,7 @@ static void sweep(struct gs_accounts *accounts) {
 }
 
 static struct gs_account *add_account(struct gs_accounts *accounts, struct gs_slice subject) {
-    static const struct gs_meter_methods methods = {admit_command, admit_result, charge_command};
+    static const struct gs_meter_methods methods = {admit_command, admit_result, charge_command, hold_views};
     struct gs_account *account = calloc(1, sizeof *account + subject.length);
     if (account == NULL) {
         return NULL;

@@ -201,6 +201,18 @@ class UnsentBytes(Base):
         self.assertEqual((response["status"], response.get("body")), (204, None))
         self.assertEqual(self.get("?fields=/n").json["state"], {"n": 3})
 
+    def test_states_that_wait_for_a_commit(self):
+        patch(self.node, self.room, text(60000), text(60000, "/more"))
+        socket, responses = self.connect(), []
+
+        def rejections():
+            responses.extend(socket.pipeline(*[("PATCH", "/state/" + self.room, {"ops": [COUNT]})] * 16))
+            return [each["body"] for each in responses if each["status"] != 204]
+        rejected = wait_for("a rejection", rejections)
+        self.assert_exceeds(rejected[0], 429, "unsent_bytes")
+        self.assertEqual(self.get("?fields=/n").json["state"], {"n": 1 + len(responses) - len(rejected)})
+        self.assertEqual(self.write(COUNT).status, 204)
+
     def test_a_large_message_ends_its_query(self):
         socket, connection = self.connect(), self.stream()[1]
         socket.subscribe("q", self.room)
