@@ -80,6 +80,10 @@ static int end_with(struct gs_request *request, const struct gs_view *last, stru
         !gs_erased_has(gs_gateway_erased(request->service->gateway), following->type, following->id)) {
         following->has_last_event = write_view(following, last, (struct gs_slice){0}, &request->response.body) == 0;
     }
+    if (request->budget.account != NULL &&
+        gs_account_admit_size(request->budget.account, request->response.body.length, &fault->problem) != 0) {
+        following->has_last_event = false;
+    }
     return gs_fault_set(fault, GS_EACCESS);
 }
 
