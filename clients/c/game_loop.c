@@ -1,5 +1,5 @@
 /* Wins three battles without blocking a frame, and follows the player's gold.
- * Usage: game_loop http://localhost:8087 ws://localhost:8088/stream */
+ * Usage: game_loop http://localhost:8087 */
 #include <globalstate/client_async.h>
 #include <globalstate/client_patch.h>
 
@@ -24,10 +24,8 @@ static void on_update(void *context, const struct gs_update *update) {
 
 int main(int count, char **arguments) {
     const char *regions[] = {count > 1 ? arguments[1] : "http://localhost:8087", NULL};
-    const char *streams[] = {count > 2 ? arguments[2] : NULL};
     static struct gs_async_options options; /* static, and therefore zeroed */
     options.regions = regions;
-    options.streams = streams;
     options.token = getenv("TOKEN");
     struct gs_async *client = gs_async_new(&options);
     if (client == NULL) {

@@ -140,7 +140,10 @@ func (c *Client) exchange(
 	}
 	if s == nil || (!sent && ctx.Err() == nil) {
 		s = nil
-		a.response, sent, a.err = c.requestOverHTTP(ctx, region.url, r, headers, a.token)
+		a.response, sent, a.err = c.requestOverHTTP(ctx, region, r, headers, a.token)
+		if a.err != nil && sent && ctx.Err() != context.Canceled {
+			region.http.CloseIdleConnections() // They are probably dead too, and each would cost an attempt.
+		}
 	}
 	if a.err != nil {
 		if a.class = notApplied; sent {
@@ -184,14 +187,14 @@ func retryAfterOf(header http.Header) time.Duration {
 
 // requestOverHTTP also reports whether sending may have begun.
 func (c *Client) requestOverHTTP(
-	ctx context.Context, base string, r *request, headers map[string]string, token string,
+	ctx context.Context, region *region, r *request, headers map[string]string, token string,
 ) (_ *Response, sent bool, _ error) {
 	ctx, cancel := c.untilClosed(ctx)
 	defer cancel()
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	request, err := http.NewRequestWithContext(
-		httptrace.WithClientTrace(ctx, trace), r.method, base+r.path, bytes.NewReader(r.body))
+		httptrace.WithClientTrace(ctx, trace), r.method, region.url+r.path, bytes.NewReader(r.body))
 	if err != nil {
 		return nil, false, err
 	}
@@ -210,7 +213,7 @@ func (c *Client) requestOverHTTP(
 		delete(request.Header, keyHeader)
 		request.Header[strings.ToLower(keyHeader)] = key
 	}
-	response, err := c.http.Do(request)
+	response, err := region.http.Do(request)
 	if err != nil {
 		return nil, connected.Load(), err
 	}
@@ -222,7 +225,7 @@ func (c *Client) requestOverHTTP(
 	mediaType, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
 	needsJSON := r.overSocket || mediaType == "application/json"
 	if needsJSON && response.StatusCode < 400 && len(body) > 0 && !json.Valid(body) {
-		return nil, true, errors.New("the response of " + base + " is not JSON")
+		return nil, true, errors.New("the response of " + region.url + " is not JSON")
 	}
 	return &Response{response.StatusCode, response.Header, body}, true, nil
 }

@@ -10,6 +10,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -46,9 +47,9 @@ type Client struct {
 	regions  []*region // nil if the client passes each call to one of shards
 	shards   []*Client // without Config.Shards, the client itself
 	shard    string    // the number of the shard that each request names, or ""
-	http     *http.Client
 	dialer   websocket.Dialer
 	causal   causalTokens
+	replaced replacements
 	lifetime context.Context // ends with Close
 	cancel   context.CancelFunc
 
@@ -69,23 +70,13 @@ func New(config Config) (*Client, error) {
 		return nil, fmt.Errorf("globalstate: Config.Shards must be from 0 to %d, such as 3", maxShards)
 	}
 	c := &Client{config: config}
-	c.http = &http.Client{
-		Transport: &http.Transport{
-			Proxy:               http.ProxyFromEnvironment,
-			TLSClientConfig:     config.TLS.Clone(),
-			TLSHandshakeTimeout: attemptTimeout,
-			MaxIdleConnsPerHost: 64,
-			IdleConnTimeout:     time.Minute,
-		},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
 	c.dialer = websocket.Dialer{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config.TLS, ReadBufferSize: 64 << 10}
 	c.lifetime, c.cancel = context.WithCancel(context.Background())
 	c.shards = []*Client{c}
 	if config.Shards > 0 {
 		c.shards = make([]*Client, config.Shards)
 		for i := range c.shards {
-			shard := &Client{config: config, shards: c.shards, shard: strconv.Itoa(i), http: c.http, dialer: c.dialer}
+			shard := &Client{config: config, shards: c.shards, shard: strconv.Itoa(i), dialer: c.dialer}
 			shard.lifetime, shard.cancel = context.WithCancel(c.lifetime)
 			c.shards[i] = shard
 		}
@@ -96,17 +87,43 @@ func New(config Config) (*Client, error) {
 			if err != nil {
 				return nil, err
 			}
+			region.http = newHTTPClient(config.TLS)
 			shard.regions = append(shard.regions, region)
 		}
 	}
 	return c, nil
 }
 
+// newHTTPClient uses only HTTP/1.1, where a timeout closes the connection. With HTTP/2 it would end only the stream, and
+// every later request would use the same dead connection.
+func newHTTPClient(config *tls.Config) *http.Client {
+	dialer := net.Dialer{KeepAlive: 5 * time.Second} // Nine lost probes end a long wait within a minute.
+	return &http.Client{
+		Transport: &http.Transport{
+			Proxy:               http.ProxyFromEnvironment,
+			DialContext:         dialer.DialContext,
+			TLSClientConfig:     config.Clone(),
+			TLSNextProto:        map[string]func(string, *tls.Conn) http.RoundTripper{},
+			TLSHandshakeTimeout: attemptTimeout,
+			MaxIdleConnsPerHost: 64,
+			IdleConnTimeout:     30 * time.Second,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
 // Close closes all connections. Calls, live queries and workers end with an error that matches ErrClosed. On a result
 // of Shard, Close affects only that shard.
 func (c *Client) Close() {
 	c.cancel()
-	c.http.CloseIdleConnections()
+	for _, r := range c.regions {
+		r.http.CloseIdleConnections()
+	}
+	if c.routes() {
+		for _, shard := range c.shards {
+			shard.Close()
+		}
+	}
 }
 
 // CausalToken returns the newest causal token, or "". Pass it to AddCausalToken of another client, so that the other

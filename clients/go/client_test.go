@@ -56,9 +56,8 @@ func mock(t *testing.T, config Config, handler http.HandlerFunc) *Client {
 }
 
 func TestAddresses(t *testing.T) {
-	equal(t, must(newRegion(Region{URL: "http://[::1]:9/"})).streams, []string{"ws://[::1]:8088/stream"})
-	equal(t, must(newRegion(Region{URL: "https://eu.example"})).streams,
-		[]string{"wss://eu.example/stream", "wss://eu.example:8088/stream"})
+	equal(t, must(newRegion(Region{URL: "http://[::1]:9/"})).stream, "ws://[::1]:9/stream")
+	equal(t, must(newRegion(Region{URL: "https://eu.example/gs"})).stream, "wss://eu.example/gs/stream")
 	for _, regions := range [][]Region{nil, {{URL: "eu.example:8087"}}, {{URL: "http://eu.example", Stream: "eu"}}} {
 		if _, err := New(Config{Regions: regions}); err == nil {
 			t.Errorf("New accepted %v", regions)
@@ -179,8 +178,8 @@ func TestTokenFunctionFails(t *testing.T) {
 
 func TestLiveStatesOverTLS(t *testing.T) {
 	change := func(id string, version int, members string) string {
-		return fmt.Sprintf(`{"change":{"aggregateType":"p","aggregateId":%q,"version":%d,"vectorClock":{"eu":%[2]d},`+
-			`"cursor":"c%[2]d",%s}}`, id, version, members)
+		return fmt.Sprintf(`{"change":{"id":"1","aggregateType":"p","aggregateId":%q,"version":%d,`+
+			`"vectorClock":{"eu":%[2]d},"cursor":"c%[2]d",%s}}`, id, version, members)
 	}
 	client := mock(t, Config{}, func(w http.ResponseWriter, r *http.Request) {
 		conn, err := (&websocket.Upgrader{}).Upgrade(w, r, nil)
@@ -190,12 +189,13 @@ func TestLiveStatesOverTLS(t *testing.T) {
 		defer conn.Close()
 		_, _, _ = conn.ReadMessage()
 		for _, text := range []string{
-			`{"snapshot":{"items":[{"aggregateType":"p","aggregateId":"ada","version":1,"vectorClock":{"eu":1}}]}}`,
+			`{"snapshot":{"id":"1",` +
+				`"items":[{"aggregateType":"p","aggregateId":"ada","version":1,"vectorClock":{"eu":1}}]}}`,
 			change("bob", 2, `"state":{"n":2},"merged":1,"events":[{"eventId":"a"}]`),
 			change("ada", 3, `"deleted":true`),
 			change("ada", 1, `"state":{"n":1}`), // A repeated change must not restore a deleted aggregate.
 			change("bob", 4, `"state":{"n":4},"merged":2,"events":[{"eventId":"a"},{"eventId":"b"}]`),
-			`{"error":{"id":"live","status":403,"code":"forbidden"}}`,
+			`{"error":{"id":"1","status":403,"code":"forbidden"}}`,
 		} {
 			_ = conn.WriteMessage(websocket.TextMessage, []byte(text))
 		}

@@ -2,4 +2,4 @@ module globalstate
 
 go 1.19
 
-require github.com/gorilla/websocket v1.5.0
+require github.com/gorilla/websocket v1.5.3

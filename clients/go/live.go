@@ -8,9 +8,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gorilla/websocket"
-
 	"globalstate/op"
+)
+
+const (
+	maxQueryBytes  = 64 << 10 // The node would close the connection, which other queries share.
+	limitedDelay   = 2 * time.Second
+	limitedRetries = 3 // for a query that the node has not accepted yet
 )
 
 var errQueryTooLarge = errors.New("globalstate: the Query exceeds 64 KiB; select aggregates by type or prefix")
@@ -65,7 +69,7 @@ type ChangeEvent struct {
 }
 
 // Handlers are the optional callbacks of a live query. They run on the goroutine that called Run, and may call the
-// client. While a callback runs, the node merges further changes, so the client does not queue them.
+// client. If callbacks fall about 1 MiB behind, the node merges further changes. Other queries are not delayed.
 type Handlers struct {
 	// Snapshot receives all states: at the start, after a reset, and after reconnecting if there are volatile
 	// aggregates.
@@ -123,7 +127,7 @@ func (l *Live) Cursor() string {
 	return l.cursor
 }
 
-// Run receives changes over a WebSocket of its own, and resumes in any region after a disconnect. It returns when the
+// Run receives changes over a shared WebSocket, and resumes in any region after a disconnect. It returns when the
 // context ends, the client is closed, or the node rejects the query with a *Problem. The error is never nil. Calling
 // Run again resumes the live query.
 func (l *Live) Run(ctx context.Context, handlers Handlers) error {
@@ -136,11 +140,24 @@ func (l *Live) Run(ctx context.Context, handlers Handlers) error {
 		return err
 	}
 	l.client = c
-	for count := 0; c.stopped(ctx) == nil; count++ {
-		region := c.choose()
-		a, received := l.connect(ctx, region, handlers)
+	l.isAccepted = false
+	candidates := c.regions // excludes the regions that have just reported that they serve no WebSocket
+	for count, isFirst := 0, true; c.stopped(ctx) == nil; count, isFirst = count+1, false {
+		c.sleep(ctx, c.replaced.delay())
+		region := chooseAmong(candidates)
+		a, received := l.connect(ctx, region, handlers, isFirst)
 		if c.stopped(ctx) != nil {
 			break
+		}
+		if a.err == errFellBehind {
+			count = -1
+			continue
+		}
+		if !lacksStream(a.err) {
+			candidates = c.regions
+		} else if candidates = without(candidates, region); len(candidates) == 0 {
+			return &Problem{Status: http.StatusNotFound, Code: "unknown_route", Detail: region.stream +
+				" serves no WebSocket; enable STREAM_ADDR, or set Region.Stream for a node before release 0.4"}
 		}
 		if a.class == final {
 			return a.err
@@ -151,67 +168,92 @@ func (l *Live) Run(ctx context.Context, handlers Handlers) error {
 		if handlers.Disconnected != nil {
 			handlers.Disconnected(a.err)
 		}
-		c.sleep(ctx, retryDelay(count, region, c.choose(), a.retryAfter))
+		next := c.choose()
+		if lacksStream(a.err) {
+			next = region // Without a delay, this region and an unreachable one would be tried in a busy loop.
+		}
+		c.sleep(ctx, retryDelay(count, region, next, a.retryAfter))
 	}
 	return c.stopped(ctx)
 }
 
+// lacksStream reports whether a node rejected the handshake because it serves no WebSocket at that address.
+func lacksStream(err error) bool {
+	return errors.Is(err, Code("unknown_route"))
+}
+
 // connect runs the live query on one connection. It also reports whether the query received a message.
-func (l *Live) connect(ctx context.Context, region *region, handlers Handlers) (a attempt, received bool) {
+func (l *Live) connect(
+	ctx context.Context, region *region, handlers Handlers, isFirst bool,
+) (a attempt, received bool) {
 	c, began := l.client, time.Now()
 	ctx, cancel := c.untilClosed(ctx)
 	defer cancel()
-	a.class = notApplied
-	if a.token, a.err = c.accessToken(ctx); a.err != nil {
-		return a, false
+	token, err := c.accessToken(ctx)
+	if err != nil || ctx.Err() != nil {
+		return attempt{err: err, class: notApplied}, false
 	}
-	var s *socket
-	if s, a.retryAfter, a.err = c.dial(ctx, region, a.token); a.err != nil {
+	f := c.openFeed(region, token, len(l.query.Aggregates))
+	defer f.close()
+	select {
+	case <-f.shared.dialed:
+	case <-ctx.Done():
+		return attempt{err: ctx.Err()}, false
+	}
+	if a = f.shared.result; a.err != nil {
 		problem, _ := a.err.(*Problem)
 		switch {
 		case problem != nil && problem.Status == http.StatusUnauthorized && c.hasNewToken(ctx, a.token):
 		case problem != nil && (problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden ||
 			problem.Code == WrongShard || problem.Code == ShardRequired):
 			a.class = final
-		case ctx.Err() == nil:
+		case ctx.Err() == nil && !lacksStream(a.err):
 			region.suspend(began, a.retryAfter)
 		}
 		return a, false
 	}
-	go func() {
-		<-ctx.Done()
-		s.close(ctx.Err(), false)
-	}()
+	if isFirst { // The connection may be older than the token that permits this query.
+		if a.err = f.shared.socket.authorize(ctx, token); a.err != nil {
+			return a, false
+		}
+	}
+	return l.follow(ctx, f, handlers)
+}
 
-	a.err = s.send(ctx, l.subscribeMessage())
-	for a.err == nil && ctx.Err() == nil {
+// follow subscribes, and delivers messages until the feed ends.
+func (l *Live) follow(ctx context.Context, f *feed, handlers Handlers) (_ attempt, received bool) {
+	err := l.subscribe(ctx, f)
+	for limited := 0; err == nil; {
 		var m message
-		m, a.err = s.receive()
-		switch {
-		case websocket.IsCloseError(a.err, websocket.CloseMessageTooBig):
-			return attempt{err: errQueryTooLarge}, false
-		case a.err != nil:
+		switch m, err = f.next(ctx); {
+		case err != nil:
 		case m.Error != nil && m.Error.Field == "/page" && l.pageCursor != "":
 			l.pageCursor = ""
-			a.err = s.send(ctx, l.subscribeMessage())
+			err = l.subscribe(ctx, f)
+		case m.Error != nil && m.Error.Code == "rate_limited" && (l.isAccepted || limited < limitedRetries):
+			limited++
+			l.client.sleep(ctx, jittered(limitedDelay))
+			err = l.subscribe(ctx, f)
 		case m.Error != nil:
 			return attempt{err: m.Error}, received
 		case l.apply(m, handlers) && !received:
-			received = true
-			region.resume()
+			received, l.isAccepted = true, true
+			f.shared.region.resume()
 		}
 	}
-	s.close(a.err, ctx.Err() == nil && !isTokenFailure(a.err))
-	return a, received
+	if err == errQueryTooLarge {
+		return attempt{err: err}, received
+	}
+	return attempt{err: err, class: notApplied}, received
 }
 
-// subscribeMessage returns the message that starts or resumes the live query.
-func (l *Live) subscribeMessage() []byte {
+// subscribe starts or resumes the live query.
+func (l *Live) subscribe(ctx context.Context, f *feed) error {
 	subscribe := struct {
 		Query
 		ID   string `json:"id"`
 		Page string `json:"page,omitempty"`
-	}{l.query, "live", l.pageCursor}
+	}{l.query, f.id, l.pageCursor}
 	subscribe.Since = l.cursor
 	if l.pageCursor != "" || l.hasVolatile {
 		subscribe.Since = ""
@@ -220,5 +262,8 @@ func (l *Live) subscribeMessage() []byte {
 		l.pages = nil
 	}
 	data, _ := json.Marshal(map[string]any{"subscribe": subscribe})
-	return data
+	if len(data) > maxQueryBytes {
+		return errQueryTooLarge
+	}
+	return f.shared.socket.send(ctx, data)
 }

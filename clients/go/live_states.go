@@ -6,12 +6,14 @@ import "strings"
 type tracker struct {
 	pages       []State // of an incomplete snapshot
 	pageCursor  string  // continues that snapshot, or ""
+	isAccepted  bool    // The current Run has received a message.
 	hasVolatile bool    // No cursor can resume volatile aggregates.
 	positions   recent[Key, position]
 	delivered   recent[deliveredEvent, bool]
 }
 
 type snapshotPage struct {
+	ID              string
 	Items           []State
 	More, Resumable bool
 	Cursor          string
@@ -63,8 +65,8 @@ func (l *Live) apply(m message, handlers Handlers) bool {
 	case m.Snapshot != nil:
 		l.applyPage(m.Snapshot, handlers)
 	case m.Change != nil:
-		if l.applyChange(m.Change) && handlers.Change != nil {
-			handlers.Change(*m.Change)
+		if l.applyChange(&m.Change.Change) && handlers.Change != nil {
+			handlers.Change(m.Change.Change)
 		}
 		l.setCursor(m.Change.Cursor)
 	case m.Reset != nil:

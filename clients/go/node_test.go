@@ -179,3 +179,60 @@ func TestConcurrentUse(t *testing.T) {
 		matches(t, <-ended, ErrClosed)
 	})
 }
+
+// A query whose callback blocks loses no change and delays no other query, whether or not it shares its socket.
+func TestSlowLiveQuery(t *testing.T) {
+	onNode(t, func(t *testing.T, client *Client, kind string) {
+		ctx, cancel := context.WithCancel(background)
+		defer cancel()
+		listen := func() <-chan string {
+			ids := make(chan string)
+			go func() {
+				ids <- client.Live(Query{Aggregates: []Selector{{Type: kind, ID: "*"}}}).Run(ctx, Handlers{
+					Snapshot: func([]State, string) { ids <- "snapshot" },
+					Change:   func(c Change) { ids <- c.ID },
+				}).Error()
+			}()
+			equal(t, <-ids, "snapshot")
+			return ids
+		}
+		write := func(i int) string {
+			return must(client.Apply(ctx, kind, fmt.Sprint("a", i), op.Set("/text", strings.Repeat("x", 50000)))).ID
+		}
+		slow, missed := listen(), map[string]bool{}
+		for i := 0; i < 30; i++ {
+			missed[write(i)] = true
+		}
+		fast := listen()
+		for i := 30; i < 35; i++ {
+			id := write(i)
+			missed[id] = true
+			equal(t, <-fast, id)
+		}
+		for len(missed) > 0 {
+			id := <-slow
+			equal(t, missed[id], true)
+			delete(missed, id)
+		}
+	})
+}
+
+func TestLiveQueriesBeyondTheLimitsOfOneSocket(t *testing.T) {
+	onNode(t, func(t *testing.T, client *Client, kind string) {
+		results := make(chan error, 200)
+		start := func(count int, format string) error {
+			var query Query
+			for i := 0; i < count; i++ {
+				query.Aggregates = append(query.Aggregates, Selector{Type: "many", ID: fmt.Sprintf(format, i)})
+			}
+			handlers := Handlers{Snapshot: func([]State, string) { results <- nil }}
+			go func() { results <- client.Live(query).Run(background, handlers) }()
+			return <-results
+		}
+		for i := 0; i < maxSocketQueries+1; i++ {
+			equal(t, start(1, "a%d"), nil)
+		}
+		equal(t, start(maxSocketSelectors, "a%d"), nil)
+		matches(t, start(1, "\x00\xff%d"), InvalidArgument)
+	})
+}

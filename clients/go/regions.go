@@ -3,7 +3,7 @@ package globalstate
 import (
 	"crypto/rand"
 	"fmt"
-	"net"
+	"net/http"
 	"net/url"
 	"strings"
 	"sync"
@@ -14,18 +14,18 @@ import (
 type Region struct {
 	// URL is the HTTP address, such as "https://eu.example".
 	URL string
-	// Stream is the WebSocket address. The default is /stream on port 8088. For https, the client first tries /stream
-	// on the URL's own port.
+	// Stream is the WebSocket address. The default is URL followed by /stream. Only a node before release 0.4 needs
+	// another address.
 	Stream string
 }
 
 type region struct {
 	url        string
-	streams    []string
+	stream     string
+	http       *http.Client
 	catchingUp chan struct{} // a lock, held by the call that sends additional causal tokens
 
 	mutex          sync.Mutex
-	stream         int // the index in streams to try first
 	failures       int
 	failedAt       time.Time
 	suspendedUntil time.Time
@@ -33,6 +33,7 @@ type region struct {
 	opening        chan struct{} // closed when the current attempt to open socket ends
 	openFailures   int
 	reopenAt       time.Time
+	liveSockets    []*liveSocket
 }
 
 func newRegion(address Region) (*region, error) {
@@ -41,19 +42,14 @@ func newRegion(address Region) (*region, error) {
 		return nil, fmt.Errorf(`globalstate: Region.URL must look like "https://eu.example", not %q`, address.URL)
 	}
 	r := &region{url: strings.TrimRight(address.URL, "/"), catchingUp: make(chan struct{}, 1)}
-	port8088 := net.JoinHostPort(parsed.Hostname(), "8088")
-	switch {
-	case address.Stream != "":
+	r.stream = "ws" + r.url[len("http"):] + "/stream"
+	if address.Stream != "" {
 		stream, err := url.Parse(address.Stream)
 		if err != nil || stream.Host == "" || (stream.Scheme != "ws" && stream.Scheme != "wss") {
 			return nil, fmt.Errorf(`globalstate: Region.Stream must look like "wss://eu.example/stream", not %q`,
 				address.Stream)
 		}
-		r.streams = []string{address.Stream}
-	case parsed.Scheme == "https":
-		r.streams = []string{"wss://" + parsed.Host + "/stream", "wss://" + port8088 + "/stream"}
-	default:
-		r.streams = []string{"ws://" + port8088 + "/stream"}
+		r.stream = address.Stream
 	}
 	return r, nil
 }
@@ -96,9 +92,11 @@ func (r *region) suspension() time.Duration {
 }
 
 // choose returns the first region that is not suspended, or else the region whose suspension ends first.
-func (c *Client) choose() *region {
-	best, shortest := c.regions[0], c.regions[0].suspension()
-	for _, r := range c.regions[1:] {
+func (c *Client) choose() *region { return chooseAmong(c.regions) }
+
+func chooseAmong(regions []*region) *region {
+	best, shortest := regions[0], regions[0].suspension()
+	for _, r := range regions[1:] {
 		if remaining := r.suspension(); remaining < shortest {
 			best, shortest = r, remaining
 		}
@@ -118,9 +116,13 @@ func retryDelay(attempt int, failed, next *region, retryAfter time.Duration) tim
 }
 
 func backoff(attempt int) time.Duration {
+	return jittered(doubled(50*time.Millisecond, attempt, 2*time.Second))
+}
+
+func jittered(longest time.Duration) time.Duration {
 	var jitter [1]byte // Go 1.19 gives math/rand the same seed in every process.
 	_, _ = rand.Read(jitter[:])
-	return doubled(50*time.Millisecond, attempt, 2*time.Second) * (256 + time.Duration(jitter[0])) / 512
+	return longest * (256 + time.Duration(jitter[0])) / 512
 }
 
 func doubled(first time.Duration, times int, limit time.Duration) time.Duration {

@@ -47,6 +47,8 @@ func (c *Client) shardForRequest(r *request, key string) (*Client, error) {
 	case len(names) >= 3 && (names[0] == "state" || names[0] == "events" || names[0] == "public"):
 		id, _ := url.PathUnescape(names[2]) // newRequest has validated the path.
 		return c.shards[c.ShardOf(id)], nil
+	case route == "/me":
+		return c.shards[0], nil
 	case post && (route == "/events" || route == "/state/read"):
 		var body idsOfBody
 		_ = json.Unmarshal(r.body, &body) // The node rejects an invalid body.

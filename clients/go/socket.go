@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
@@ -15,8 +16,10 @@ import (
 
 const (
 	pingInterval    = 20 * time.Second
+	ticksPerPing    = 4
 	queuedMessages  = 256 // further senders wait
 	closeTokenEnded = 4001
+	closeReplaced   = 4002
 )
 
 var errTokenRejected = errors.New("the WebSocket did not accept the new access token")
@@ -30,6 +33,9 @@ type socket struct {
 	ended  chan struct{}
 	end    sync.Once
 	err    error // set before ended is closed
+
+	reading     atomic.Bool
+	silentTicks atomic.Int32 // since the current read began or the last pong arrived
 
 	mutex      sync.Mutex
 	token      string
@@ -49,36 +55,41 @@ type message struct {
 		Body    JSON
 	}
 	Snapshot *snapshotPage
-	Change   *Change
-	Reset    *struct{ Reason string }
-	Notice   *struct{ Code string }
-	Error    *Problem
+	Change   *struct {
+		Change
+		Query string `json:"id"`
+	}
+	Reset  *struct{ ID, Reason string }
+	Notice *struct{ Code string }
+	Error  *Problem
+	size   int // in bytes
+}
+
+// query returns the id of the live query that the message refers to, or "".
+func (m message) query() string {
+	var members struct{ ID string }
+	switch {
+	case m.Snapshot != nil:
+		return m.Snapshot.ID
+	case m.Change != nil:
+		return m.Change.Query
+	case m.Reset != nil:
+		return m.Reset.ID
+	case m.Error != nil:
+		_ = m.Error.Document.Decode(&members)
+	}
+	return members.ID
 }
 
 // dial opens a WebSocket. If the node rejects the handshake, the error is a *Problem.
 func (c *Client) dial(ctx context.Context, r *region, token string) (_ *socket, retryAfter time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	r.mutex.Lock()
-	first := r.stream
-	r.mutex.Unlock()
-	for tried := 0; tried < len(r.streams); tried++ {
-		index := (first + tried) % len(r.streams)
-		var conn *websocket.Conn
-		if conn, retryAfter, err = c.handshake(ctx, c.streamURL(r.streams[index]), token); err == nil {
-			return c.newSocket(r, conn, token), 0, nil
-		}
-		if problem, ok := err.(*Problem); ok && problem.Code != "" && problem.Code != NotFound {
-			break // The address is that of a node.
-		}
-		r.mutex.Lock()
-		r.stream = (index + 1) % len(r.streams)
-		r.mutex.Unlock()
-		if ctx.Err() != nil {
-			break
-		}
+	conn, retryAfter, err := c.handshake(ctx, c.streamURL(r.stream), token)
+	if err != nil {
+		return nil, retryAfter, err
 	}
-	return nil, retryAfter, err
+	return c.newSocket(r, conn, token), 0, nil
 }
 
 // handshake runs the dialer in a goroutine, because the dialer ignores cancellation while it waits for the response.
@@ -124,14 +135,13 @@ func (c *Client) newSocket(r *region, conn *websocket.Conn, token string) *socke
 	}
 	close(s.accepted)
 	conn.SetReadLimit(maxResponseBytes)
-	conn.SetPongHandler(func(string) error { return s.extendDeadline() })
+	conn.SetPongHandler(func(string) error {
+		s.silentTicks.Store(0)
+		return nil
+	})
 	go s.write()
 	go s.supervise()
 	return s
-}
-
-func (s *socket) extendDeadline() error {
-	return s.conn.SetReadDeadline(time.Now().Add(2 * pingInterval))
 }
 
 func (s *socket) write() {
@@ -147,13 +157,19 @@ func (s *socket) write() {
 	}
 }
 
+// supervise measures silence in ticks instead of time, because a ticker drops the ticks that a paused process misses.
 func (s *socket) supervise() {
-	ticker := time.NewTicker(pingInterval)
+	ticker := time.NewTicker(pingInterval / ticksPerPing)
 	defer ticker.Stop()
-	for {
+	for ticks := 1; ; ticks++ {
 		select {
-		case <-ticker.C: // If the ping cannot be sent, the read deadline ends the connection.
-			_ = s.conn.WriteControl(websocket.PingMessage, nil, time.Now().Add(time.Second))
+		case <-ticker.C:
+			if s.reading.Load() && s.silentTicks.Add(1) >= 2*ticksPerPing {
+				s.close(errors.New("the WebSocket has stopped sending messages"), true)
+			} else if ticks%ticksPerPing == 0 {
+				// A write that misses its deadline, as during a pause, would break the connection.
+				go s.conn.WriteControl(websocket.PingMessage, nil, time.Time{})
+			}
 		case <-s.client.lifetime.Done():
 			s.close(ErrClosed, false)
 		case <-s.ended:
@@ -168,6 +184,9 @@ func (s *socket) close(cause error, suspends bool) {
 	s.end.Do(func() {
 		if suspends {
 			s.region.suspend(time.Now(), 0)
+		}
+		if websocket.IsCloseError(cause, closeReplaced) {
+			s.client.replaced.record()
 		}
 		s.err = cause
 		close(s.ended)
@@ -203,10 +222,11 @@ func (s *socket) hasEnded() bool {
 // receive returns the next message, after it has handled any message about the access token. After an error, the caller
 // must close the socket.
 func (s *socket) receive() (m message, err error) {
-	var data []byte
-	if err = s.extendDeadline(); err == nil {
-		_, data, err = s.conn.ReadMessage()
-	}
+	s.silentTicks.Store(0)
+	s.reading.Store(true)
+	_, data, err := s.conn.ReadMessage()
+	s.reading.Store(false)
+	m.size = len(data)
 	if err == nil {
 		err = JSON(data).Decode(&m)
 	}
@@ -222,21 +242,15 @@ func (s *socket) receive() (m message, err error) {
 	case m.Notice != nil && m.Notice.Code == "token_accepted" && len(s.renewals) > 0:
 		close(s.renewals[0])
 		s.renewals = s.renewals[1:]
-	case m.Error != nil && len(s.renewals) > 0 && !hasID(m.Error):
+	case m.Error != nil && len(s.renewals) > 0 && m.query() == "" && m.Error.Field != "/unsubscribe":
 		return m, errTokenRejected
 	}
 	return m, nil
 }
 
-// hasID reports whether an error message refers to a live query.
-func hasID(problem *Problem) bool {
-	var members struct{ ID any }
-	return problem.Document.Decode(&members) == nil && members.ID != nil
-}
-
-// isTokenFailure reports whether a connection ended because of its token, which does not suspend the region.
-func isTokenFailure(err error) bool {
-	return err == errTokenRejected || websocket.IsCloseError(err, closeTokenEnded)
+// isRegionFailure is false if a connection ended because of its token or its player's limit.
+func isRegionFailure(err error) bool {
+	return err != errTokenRejected && !websocket.IsCloseError(err, closeTokenEnded, closeReplaced)
 }
 
 // refreshToken ignores failures: the node closes the connection when the old token expires, and the client reconnects.

@@ -32,7 +32,7 @@ func (c *Client) requestSocket(ctx context.Context, r *region) *socket {
 		r.mutex.Unlock()
 		return s
 	}
-	if r.opening == nil && time.Now().After(r.reopenAt) {
+	if r.opening == nil && time.Now().After(r.reopenAt) && c.replaced.delay() <= 0 {
 		r.opening = make(chan struct{})
 		go c.openRequestSocket(r)
 	}
@@ -123,7 +123,7 @@ func (s *socket) dispatch() {
 	for {
 		m, err := s.receive()
 		if err != nil {
-			s.close(err, !isTokenFailure(err))
+			s.close(err, isRegionFailure(err))
 			return
 		}
 		if m.Response != nil {

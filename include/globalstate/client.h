@@ -97,6 +97,12 @@ int gs_client_put_state(struct gs_client *client, const char *type, const char *
 int gs_client_delete_state(struct gs_client *client, const char *type, const char *id, struct gs_reply *ret_reply);
 /* POST /events: an event, one over several aggregates, or a batch. */
 int gs_client_post_events(struct gs_client *client, const char *events, struct gs_reply *ret_reply);
+/* GET /me: the token's `subject`, and its `playerId` if it is a player token. */
+int gs_client_get_me(struct gs_client *client, struct gs_reply *ret_reply);
+
+enum { GS_CLIENT_PLAYER_ID_SIZE = 36 }; /* including the NUL */
+/* Computes the player id for the `sub` claim of a player token, given in UTF-8. Errors: GS_EINVAL, GS_ENOMEM. */
+int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZE]);
 
 /* Any request of the API. All is borrowed until the call returns; of the last reply only `key` may be given back. */
 struct gs_request {

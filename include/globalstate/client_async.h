@@ -29,8 +29,8 @@ typedef void gs_done_callback(void *context, int error, const struct gs_reply *r
 /* Zero-initialize this structure. Only `regions` is required. */
 struct gs_async_options {
     const char *const *regions; /* HTTP URLs, nearest first, ending with NULL */
-    /* One WebSocket URL for each region. NULL, or a NULL element, selects the default: /stream on port 8088, and for
-     * https first /stream on the region's own port. */
+    /* One WebSocket URL for each region. NULL, or a NULL element, selects the region's URL followed by /stream. Only a
+     * node before release 0.4 needs another address. */
     const char *const *streams;
     const char *token;
     /* Called shortly before the token expires, and after a 401. Call gs_async_set_token, now or later. Return true if
@@ -100,6 +100,8 @@ int64_t gs_async_create_state(struct gs_async *client, const char *type, const c
 int64_t gs_async_delete_state(struct gs_async *client, const char *type, const char *id, gs_done_callback *done,
                               void *context);
 int64_t gs_async_post_events(struct gs_async *client, const char *events, gs_done_callback *done, void *context);
+/* GET /me: the token's `subject`, and its `playerId` if it is a player token. See also gs_client_player_id. */
+int64_t gs_async_get_me(struct gs_async *client, gs_done_callback *done, void *context);
 
 /* --- Live queries --- */
 

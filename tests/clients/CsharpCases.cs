@@ -41,7 +41,8 @@ static class Cases
         {
             ["json"] = JsonValues, ["operations"] = Operations, ["context"] = Context, ["renewal"] = Renewal,
             ["routes"] = () => Routes(true), ["http_routes"] = () => Routes(false), ["unreachable"] = Unreachable,
-            ["tls"] = Tls, ["untrusted"] = Untrusted, ["shards"] = Shards,
+            ["tls"] = Tls, ["untrusted"] = Untrusted, ["shards"] = Shards, ["slow"] = SlowQuery,
+            ["many"] = ManyQueries, ["dispose"] = DisposeEndsTheWaitForAToken,
         };
         new GameLoop().Run(cases[args[0]]);
         Console.WriteLine("passed");
@@ -207,6 +208,57 @@ static class Cases
         Equal("change event snapshot token", string.Join(" ", calls.Distinct().OrderBy(name => name)));
     }
 
+    static async Task Start(GlobalStateClient gs, LiveQuery query)
+    {
+        var ready = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        query.OnSnapshot = _ => ready.SetResult(true);
+        await await Task.WhenAny(ready.Task, gs.ListenAsync(query));
+    }
+
+    // A query whose callback blocks loses no change and delays no other query, whether or not it shares its socket.
+    static async Task SlowQuery()
+    {
+        using (GlobalStateClient gs = Connect())
+        {
+            var blocked = new ManualResetEventSlim();
+            var received = new BlockingCollection<string>();
+            var steps = new SemaphoreSlim(0);
+            LiveQuery slow = new LiveQuery().Follow("slow"), fast = new LiveQuery().Follow("slow");
+            slow.OnChange = change => { blocked.Wait(); received.Add(change.Id); };
+            fast.OnChange = _ => steps.Release();
+            await Task.Run(() => Start(gs, slow));
+            for (int i = 0; i < 35; i++)
+            {
+                if (i == 30)
+                    await Start(gs, fast);
+                await gs.PatchStateAsync("slow", "a" + i, Op.Set("/text", new string('x', 50000)));
+                if (i >= 30)
+                    await steps.WaitAsync();
+            }
+            blocked.Set();
+            Equal(35, received.GetConsumingEnumerable().Take(35).Distinct().Count());
+        }
+    }
+
+    static async Task ManyQueries()
+    {
+        using (GlobalStateClient gs = Connect())
+        {
+            Func<int, Task> start = count => Start(
+                gs, Enumerable.Range(0, count).Aggregate(new LiveQuery(), (query, i) => query.Follow("many", "a" + i)));
+            await Task.WhenAll(Enumerable.Repeat(1, 65).Append(1000).Select(start));
+            Equal("too_large", (await Fails<ProblemException>(() => start(5000))).Code);
+        }
+    }
+
+    static async Task DisposeEndsTheWaitForAToken()
+    {
+        GlobalStateClient gs = Connect(true, _ => new TaskCompletionSource<string>().Task);
+        Task call = gs.GetStateAsync("player", "ada", new CallOptions { Timeout = TimeSpan.FromDays(1) });
+        gs.Dispose();
+        await Fails<OperationCanceledException>(() => call);
+    }
+
     // The first token expires within 30 s, so the node sends the notice token_expires at once.
     static async Task Renewal()
     {
@@ -234,7 +286,7 @@ static class Cases
 
     static GlobalStateClient ConnectToProxy(bool webSocket, int seconds) => new GlobalStateClient(new ClientOptions
     {
-        Regions = { new Region(arguments[3], arguments[3].Replace("https", "wss") + "/stream") },
+        Regions = { new Region(arguments[3]) },
         AccessToken = Environment.GetEnvironmentVariable("TOKEN"),
         WebSocketRequests = webSocket,
         Timeout = TimeSpan.FromSeconds(seconds),

@@ -4,6 +4,7 @@
  *     CAUSAL [TOKEN]         → ERROR and the causal token, after setting it if one is given
  *     LISTEN [TYPE [SINCE]]  → each event as it comes, until stdin ends; then the cursor
  *     FOLLOW [ID]            → the result of one poll for the changes of a player, or of all players
+ *     ME                     → the identity of the token
  *     SHARD [I]              → nothing; later requests and FOLLOW use this shard client, or the client itself
  *     TAKE COUNT SINCE       → the cursor after so many events
  *
@@ -108,6 +109,12 @@ int main(int count, char **arguments) {
             printf("%d\n", live != NULL ? gs_live_listen(live, target, 0, show, NULL) : GS_ENOMEM);
             fflush(stdout);
             gs_live_free(live);
+            continue;
+        }
+        if (strcmp(words[0], "ME") == 0) {
+            struct gs_reply reply;
+            printf("%s\n", gs_client_get_me(target, &reply) == 0 ? reply.json : reply.code);
+            fflush(stdout);
             continue;
         }
         if (strcmp(words[0], "SHARD") == 0) {

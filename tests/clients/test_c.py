@@ -69,6 +69,11 @@ class Sharded(unittest.TestCase):
         client.say(line)
         return client.until(lambda _: True)
 
+    def test_me_needs_no_shard(self):
+        region = Region(self, (200, {"subject": "game"}, {}))
+        self.assertEqual(json.loads(self.ask(self.open(region), "ME")), {"subject": "game"})
+        self.assertEqual((region.heard[0][:2], region.sent("Shard")[0]), (("GET", "/me"), "0"))
+
     def test_requests_name_their_shard(self):
         region = Region(self)
         client = self.open(region)

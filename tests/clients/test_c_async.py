@@ -114,7 +114,7 @@ class Projects(WithNode):
                 file.write(text)
 
     def play(self, program):
-        self.run_command(os.path.join(self.folder, program), *self.urls)
+        self.run_command(os.path.join(self.folder, program), self.urls[0])
         self.assertEqual(self.node.state("player/ada"), {"gold": 30, "wins": 3})
 
     def test_cmake(self):

@@ -65,7 +65,7 @@ class Mono(unittest.TestCase):
         with open(source, "w", encoding="utf-8") as file:
             file.write(code)
         example = self.compile("Example.exe", self.library, *LAUNCHER, source)
-        self.assertEqual(run("mono", example, *self.urls, TOKEN=token()), output)
+        self.assertEqual(run("mono", example, self.urls[0], TOKEN=token()), output)
 
     def test_the_launcher_reports_failures_and_aborts_no_thread(self):
         source = os.path.join(self.out, "Exits.cs")
@@ -103,11 +103,20 @@ class Mono(unittest.TestCase):
     def test_live_query_asks_for_a_new_token(self):
         self.case("renewal", SHORT_TOKEN=token(exp=int(time.time()) + 29))
 
+    def test_a_slow_live_query_delays_no_other(self):
+        self.case("slow")
+
+    def test_live_queries_beyond_the_limits_of_one_socket(self):
+        self.case("many")
+
+    def test_dispose_ends_the_wait_for_a_token(self):
+        self.case("dispose")
+
     def test_shard_clients(self):
         self.case("shards")
 
     def test_tls_through_the_shipped_proxy(self):
-        proxy = TlsProxy(self, self.node, GS_PROXY_TLS_MIN="TLSv1.2")  # Mono has no TLS 1.3.
+        proxy = TlsProxy(self, self.node)
         settings = self.enterContext(tempfile.TemporaryDirectory())
         self.case("untrusted", proxy.url, XDG_CONFIG_HOME=settings)
         trusted = os.path.join(settings, ".mono", "new-certs", "Trust")

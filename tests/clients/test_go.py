@@ -47,7 +47,7 @@ def setUpModule():
         "-replace", f"{WEBSOCKET}=/usr/share/gocode/src/{WEBSOCKET}")
     run("go", "mod", "tidy")
     run("go", "mod", "edit", "-require", "driver@v0.0.0", "-require", "globalstate@v0.0.0",
-        "-require", f"{WEBSOCKET}@v1.5.0")
+        "-require", f"{WEBSOCKET}@v1.5.3")
 
 
 def run_with_region(*command):

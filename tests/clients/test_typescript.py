@@ -118,14 +118,15 @@ class Browser(unittest.TestCase):
         """A page works with a player token, then writes and listens, and resumes after its node was killed."""
         site = self.enterContext(chromium.site(os.path.join(GAME, "node_modules", "globalstate", "dist")))
         cluster = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_CORS_ORIGINS=site.url))
-        site.settings = {"regions": addresses(cluster[EU]), "token": token(),
+        site.settings = {"regions": [addresses(cluster[EU])[0]["url"]], "token": token(),
                          "playerToken": token("ada", scope="player")}
         schema = {"access": {"read": ["id"], "write": {"/theme": {"who": ["id"], "ops": ["set"]}}}}
         wait_for("the schema is accepted", lambda: cluster[EU].call("PUT", "/schema/hero", schema).status == 200)
         cluster[EU].call("PUT", "/state/hero/ada", {"name": "Ada"})
         self.enterContext(chromium.browse(site.url))
         self.assertEqual(site.told.get(timeout=120),
-                         {"name": "Ada", "theme": str(2 ** 60 + 1), "conflicts": [], "other": "forbidden"})
+                         {"name": "Ada", "theme": str(2 ** 60 + 1), "conflicts": [], "other": "forbidden",
+                          "id": "pl_fdee430d40bd57deeac186cd9790033d"})
         told = [site.told.get(timeout=60), site.told.get(timeout=20)]
         self.assertIn({"aggregateId": "ada", "state": {"gold": 5}, "merged": 1}, told)
         self.assertIn({"etag": True, "causalToken": True}, told)

@@ -8,14 +8,15 @@ PAGE = """<!doctype html><script type="module">
 const { regions, token, playerToken } = %s;
 const tell = (what) => fetch("/told", { method: "POST", body: JSON.stringify(what) });
 try {
-    const { GlobalState, op } = await import("/index.js");
+    const { GlobalState, op, playerId } = await import("/index.js");
     const player = new GlobalState({ regions, token: playerToken });
     const own = player.subscribe({ aggregates: [{ type: "hero", id: "ada" }] });
     await own.ready;
     await player.patchState("hero", "ada", [op.set("/theme", 2n ** 60n + 1n)]);
     const { state, conflicts } = await player.getState("hero", "ada");
     const other = await player.getState("hero", "bob").catch(({ code }) => code);
-    await tell({ name: own.states.get("hero/ada").state.name, theme: String(state.theme), conflicts, other });
+    await tell({ name: own.states.get("hero/ada").state.name, theme: String(state.theme), conflicts, other,
+        id: playerId("ada") });
     player.close();
     const gs = new GlobalState({ regions, token });
     const players = gs.subscribe({ aggregates: [{ type: "player", id: "*" }] }, {

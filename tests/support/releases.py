@@ -1,4 +1,5 @@
 """The releases in tests/data/released/releases.txt, oldest first."""
+import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
@@ -18,6 +19,15 @@ class Release(NamedTuple):
     def folder(self) -> Path:
         return DATA / self.commit
 
+    def extract(self, folder: Path) -> None:
+        """Copies the release's sources from git history."""
+        archive = subprocess.run(["git", "-c", "safe.directory=*", "-C", str(ROOT), "archive", self.commit],
+                                 stdout=subprocess.PIPE)
+        if archive.returncode != 0:
+            raise AssertionError(f"commit {self.commit} is missing: fetch the history")
+        folder.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["tar", "-x"], cwd=folder, input=archive.stdout, check=True)
+
     def is_at_least(self, version: str) -> bool:
         return parse_version(self.version) >= parse_version(version)
 
@@ -25,3 +35,4 @@ class Release(NamedTuple):
 VERSION = (ROOT / "VERSION").read_text(encoding="utf-8").strip()
 RELEASES = [Release(*line.split()) for line in (DATA / "releases.txt").read_text(encoding="utf-8").splitlines()]
 BY_VERSION = {release.version: release for release in RELEASES}
+PREVIOUS = [release for release in RELEASES if release.version != VERSION][-1]

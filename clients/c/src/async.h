@@ -42,10 +42,12 @@ struct gs_link {
     enum gs_link_state state;
     int64_t id;               /* of the current connection */
     struct gs_message *abort; /* allocated in advance, so that closing cannot fail */
-    bool serves, renewing, other_port;
+    bool serves, renewing;
+    bool is_missing; /* the latest handshake found a node that serves no WebSocket at this address */
     uint64_t token_serial;
     uint64_t busy_since_ms; /* when opening or token renewal began */
     uint64_t received_ms, pinged_ms, received_count;
+    uint32_t unanswered_pings;
 };
 
 /* The data that a client shares with its shard clients. */
@@ -80,6 +82,8 @@ struct gs_async {
     struct gs_link *live; /* carries the live queries, or NULL */
     uint64_t live_due_ms;
     uint32_t live_attempts, query_count;
+    uint32_t replacements; /* how often the node has recently replaced a WebSocket with another of the same player */
+    uint64_t reopens_ms;   /* after a replacement, no WebSocket opens before this time */
 };
 
 /* --- async.c --- */

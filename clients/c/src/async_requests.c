@@ -53,3 +53,7 @@ int64_t gs_async_post_events(struct gs_async *client, const char *events, gs_don
     const struct gs_request request = {.method = "POST", .path = "/events", .body = events};
     return events != NULL ? gs_async_send(client, &request, done, context) : GS_EINVAL;
 }
+
+int64_t gs_async_get_me(struct gs_async *client, gs_done_callback *done, void *context) {
+    return gs_async_send(client, &(struct gs_request){.method = "GET", .path = "/me"}, done, context);
+}

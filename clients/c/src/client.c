@@ -142,7 +142,7 @@ static int try_once(struct gs_client *client, const struct gs_request *request, 
         .timeout_ms = timeout_ms,
     };
     enum gs_sent sent = GS_SENT_NOT;
-    int error = gs_exchange(client->root->curl, &exchange, &client->answer, &sent);
+    int error = gs_exchange(client->root->curl, &client->root->pool, &exchange, &client->answer, &sent);
     if (error == 0 && sent == GS_SENT_ANSWERED && client->retry.reads) {
         error = gs_routing_check_read(&client->policy.routing, &client->answer);
     }

@@ -8,6 +8,7 @@ struct gs_client {
     struct gs_client *root;   /* the client that the application created; a shard client uses its `curl` and `token` */
     struct gs_client *shards; /* an array if policy.routing.routes is true, and otherwise NULL */
     CURL *curl;
+    struct gs_http_pool pool;
     struct gs_policy policy;
     struct gs_text token;
     struct gs_text causal_token;           /* with `shards`, a buffer for the list of their tokens */

@@ -1,10 +1,12 @@
 #include "http.h"
 
+#include "system.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { CONNECT_MS = 3000 };
+enum { CONNECT_MS = 3000, IDLE_MAX_S = 30, KEEPALIVE_IDLE_S = 15, KEEPALIVE_INTERVAL_S = 4 };
 
 void gs_answer_clear(struct gs_answer *answer) {
     gs_text_clear(&answer->body);
@@ -112,7 +114,19 @@ static int on_sending(void *context, char *peer, char *local, int peer_port, int
     return CURL_PREREQFUNC_OK;
 }
 
-int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, struct gs_answer *answer) {
+/* With HTTP/1.1, a timeout closes the connection; with HTTP/2, it would end only the stream. The connections that were
+ * idle when a response was lost are probably dead too, and each would cost an attempt. Keepalive ends a long wait. */
+static void avoid_dead_connections(CURL *curl, const struct gs_http_pool *pool) {
+    uint64_t idle_max_s = (gs_system_ms() - pool->lost_ms) / 1000;
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, idle_max_s < IDLE_MAX_S ? (long)idle_max_s + 1 : (long)IDLE_MAX_S);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_IDLE_S);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_INTERVAL_S);
+}
+
+int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_http_pool *pool,
+                      struct gs_answer *answer) {
     transfer->answer = answer;
     transfer->sent = GS_SENT_NOT;
     for (size_t at = 0; at < transfer->headers.length; at += strlen(transfer->headers.bytes + at) + 1) {
@@ -122,6 +136,7 @@ int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, struct gs_answer
         }
         transfer->list = longer;
     }
+    avoid_dead_connections(curl, pool);
     curl_easy_setopt(curl, CURLOPT_URL, transfer->url.bytes);
     curl_easy_setopt(curl, CURLOPT_NOBODY, strcmp(gs_text_or_empty(&transfer->method), "HEAD") == 0 ? 1L : 0L);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, transfer->method.bytes);
@@ -143,7 +158,7 @@ int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, struct gs_answer
     return 0;
 }
 
-void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, CURLcode code) {
+void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, struct gs_http_pool *pool, CURLcode code) {
     struct gs_answer *answer = transfer->answer;
     if (code == CURLE_OK) {
         transfer->sent = GS_SENT_ANSWERED;
@@ -152,6 +167,9 @@ void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, CURLcode code) {
         answer->error[0] = '\0';
         strncat(answer->error, curl_easy_strerror(code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code),
                 sizeof answer->error - 1);
+    }
+    if (transfer->sent == GS_SENT_MAYBE) {
+        pool->lost_ms = gs_system_ms();
     }
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
 }
@@ -164,14 +182,15 @@ void gs_transfer_close(struct gs_transfer *transfer) {
     free(transfer->headers.bytes);
 }
 
-int gs_exchange(CURL *curl, const struct gs_exchange *exchange, struct gs_answer *answer, enum gs_sent *ret_sent) {
+int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange, struct gs_answer *answer,
+                enum gs_sent *ret_sent) {
     struct gs_transfer transfer = {0};
     int error = gs_transfer_prepare(&transfer, exchange);
     gs_answer_clear(answer);
     curl_easy_reset(curl); /* connections stay */
-    error = error == 0 ? gs_transfer_begin(&transfer, curl, answer) : error;
+    error = error == 0 ? gs_transfer_begin(&transfer, curl, pool, answer) : error;
     if (error == 0) {
-        gs_transfer_end(&transfer, curl, curl_easy_perform(curl));
+        gs_transfer_end(&transfer, curl, pool, curl_easy_perform(curl));
         *ret_sent = transfer.sent;
     }
     gs_transfer_close(&transfer);

@@ -49,13 +49,21 @@ struct gs_transfer {
 
 /* Copies the exchange without calling libcurl. Error: GS_ENOMEM. */
 int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *exchange);
+
+/* The state of the connections that libcurl keeps open for one easy or multi handle. Zero-initialize it. */
+struct gs_http_pool {
+    uint64_t lost_ms; /* when a request last got no response */
+};
+
 /* Sets the options of `curl`. `transfer` and `answer` must stay in place until gs_transfer_end. Error: GS_ENOMEM. */
-int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, struct gs_answer *answer);
+int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_http_pool *pool,
+                      struct gs_answer *answer);
 /* Completes `sent` and the answer from libcurl's result. */
-void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, CURLcode code);
+void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, struct gs_http_pool *pool, CURLcode code);
 void gs_transfer_close(struct gs_transfer *transfer);
 
 /* GS_ENOMEM; else 0, and `ret_sent` says what became of it. */
-int gs_exchange(CURL *curl, const struct gs_exchange *exchange, struct gs_answer *answer, enum gs_sent *ret_sent);
+int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange, struct gs_answer *answer,
+                enum gs_sent *ret_sent);
 
 #endif

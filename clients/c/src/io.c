@@ -30,6 +30,7 @@ struct gs_io {
     struct lane *lanes;
     size_t lane_count, shards;
     struct gs_text ca_file;
+    struct gs_http_pool pool;
 };
 
 /* Returns the list link that points to the message, or to NULL if there is none. */
@@ -68,7 +69,7 @@ static void start(struct gs_io *io, struct gs_message *message) {
     message->transfer.sent = GS_SENT_NOT;
     message->transfer.answer_max = GS_MESSAGE_MAX;
     CURL *curl = message->curl = curl_easy_init();
-    if (curl == NULL || gs_transfer_begin(&message->transfer, curl, &message->answer) != 0) {
+    if (curl == NULL || gs_transfer_begin(&message->transfer, curl, &io->pool, &message->answer) != 0) {
         finish(io, list);
         return;
     }
@@ -84,7 +85,7 @@ static void start(struct gs_io *io, struct gs_message *message) {
         curl_easy_setopt(curl, CURLOPT_POSTFIELDS, NULL);
         curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
         curl_easy_setopt(curl, CURLOPT_HTTPPROXYTUNNEL, 1L);
-        curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+        curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 0L); /* a WebSocket has pings */
     }
     if (curl_multi_add_handle(io->multi, curl) != CURLM_OK) {
         finish(io, list);
@@ -126,7 +127,7 @@ static void run_transfers(struct gs_io *io) {
         curl_easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &pointer);
         struct gs_message *message = (void *)pointer;
         if (message->kind == GS_MESSAGE_HTTP) {
-            gs_transfer_end(&message->transfer, message->curl, done->data.result);
+            gs_transfer_end(&message->transfer, message->curl, &io->pool, done->data.result);
         } else if (done->data.result == CURLE_OK) {
             message->websocket = gs_websocket_new(message, &io->results);
         }

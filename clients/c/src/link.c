@@ -5,7 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OPEN_MS = 5000, CALLS_WAIT_MS = 1000, SILENCE_MS = 20000, TOKEN_ENDED = 4001 };
+enum { OPEN_MS = 5000, CALLS_WAIT_MS = 1000, TOKEN_ENDED = 4001, REPLACED = 4002 };
+enum { REPLACED_MS = 1000, REPLACED_MAX_MS = 30000, REPLACED_MEMORY_MS = 300000 };
+
+/* The time from a ping to the next step, by the number of unanswered pings. Closing takes two unanswered pings, because
+ * the process may have been paused before it could read the reply to the first. */
+enum { UNANSWERED_MAX = 2 };
+static const uint32_t ping_ms[UNANSWERED_MAX + 1] = {20000, 15000, 5000};
 
 int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *text) {
     struct gs_message *message = text->failed ? NULL : gs_message_new(GS_MESSAGE_TEXT, link->id);
@@ -33,19 +39,17 @@ static bool write_handshake(const struct gs_async *client, const struct gs_link 
     bool secure = curl_strnequal(url, "https:", 6) || curl_strnequal(url, "wss:", 4);
     const char *host = strstr(url, "://") != NULL ? strstr(url, "://") + 3 : url;
     const char *path = host + strcspn(host, "/");
-    bool own_port = configured || (secure && !link->other_port);
-    size_t name_length = *host == '[' ? strcspn(host, "]") + (strchr(host, ']') != NULL) : strcspn(host, ":/");
     gs_text_add(&transfer->url, secure ? "https://" : "http://");
     size_t authority = transfer->url.length;
-    gs_text_append(&transfer->url, host, own_port ? (size_t)(path - host) : name_length);
-    gs_text_add(&transfer->url, own_port ? "" : ":8088");
+    gs_text_append(&transfer->url, host, (size_t)(path - host));
     uint8_t random[22];
     if (transfer->url.failed || !gs_system_random(random, sizeof random)) {
         return false;
     }
     struct gs_text *out = &transfer->body;
     gs_text_add(out, "GET ");
-    gs_text_add(out, configured && *path != '\0' ? path : "/stream");
+    gs_text_add(out, path);
+    gs_text_add(out, configured && *path != '\0' ? "" : "/stream");
     if (client->policy.routing.count > 0) {
         gs_text_add(out, configured && strchr(path, '?') != NULL ? "&shard=" : "?shard=");
         gs_text_add(out, client->policy.routing.name);
@@ -78,10 +82,9 @@ static void open_link(struct gs_async *client, struct gs_link *link) {
     link->state = GS_LINK_OPENING;
     link->id = id;
     link->abort = abort;
-    link->serves = link->renewing = false;
+    link->serves = link->renewing = link->is_missing = false;
     link->token_serial = client->loop->token_serial;
-    link->busy_since_ms = link->received_ms = gs_system_ms();
-    link->pinged_ms = 0;
+    link->busy_since_ms = link->received_ms = link->pinged_ms = gs_system_ms();
     gs_async_schedule(client, link->received_ms + OPEN_MS);
 }
 
@@ -105,7 +108,6 @@ void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed) {
     }
     if (failed) {
         gs_region_suspend(&link->health, 0);
-        link->other_port = link->state == GS_LINK_OPENING ? !link->other_port : link->other_port;
     }
     if (failed && link->state == GS_LINK_OPEN) {
         gs_region_suspend(link->region, 0);
@@ -139,7 +141,7 @@ static void send_token(struct gs_async *client, struct gs_link *link) {
 }
 
 uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link) {
-    if (link->state == GS_LINK_CLOSED &&
+    if (link->state == GS_LINK_CLOSED && client->reopens_ms <= gs_system_ms() &&
         (link->health.suspended_until_ms <= gs_system_ms() || link->token_serial != client->loop->token_serial)) {
         open_link(client, link);
     }
@@ -173,19 +175,48 @@ static void handle_opened(struct gs_async *client, struct gs_link *link) {
     send_or_close(client, link, &text);
 }
 
-static bool is_misrouted(const struct gs_answer *answer) {
-    struct gs_json_part code = gs_json_at(gs_json_whole(gs_text_or_empty(&answer->body)), "/code");
-    return gs_json_is_text(code, "wrong_shard") || gs_json_is_text(code, "shard_required");
+static bool has_code(const struct gs_answer *answer, const char *code) {
+    return gs_json_is_text(gs_json_at(gs_json_whole(gs_text_or_empty(&answer->body)), "/code"), code);
+}
+
+/* A successful connection does not reset the delay. A player's clients would otherwise replace each other endlessly. */
+static void delay_reopening(struct gs_async *client) {
+    uint64_t now = gs_system_ms();
+    uint32_t count = now > client->reopens_ms + REPLACED_MEMORY_MS ? 0 : client->replacements;
+    client->reopens_ms =
+        now + gs_policy_jitter_ms(&client->policy, count < 5 ? (uint32_t)REPLACED_MS << count : REPLACED_MAX_MS);
+    client->replacements = count + 1;
+}
+
+/* Ends the live queries if no region serves a WebSocket. */
+static void reject_if_all_missing(struct gs_async *client) {
+    for (size_t i = 0; i < client->policy.region_count; i++) {
+        if (!client->links[i].is_missing) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < client->policy.region_count; i++) {
+        client->links[i].is_missing = false; /* a later query tries every region again */
+    }
+    struct gs_answer answer = {.status = 404};
+    gs_text_add(&answer.body, "{\"status\":404,\"code\":\"unknown_route\",\"detail\":\"no region serves a WebSocket: "
+                              "enable STREAM_ADDR, or set the option streams for a node before release 0.4\"}");
+    gs_queries_reject(client, &answer);
+    gs_answer_close(&answer);
 }
 
 static void handle_closed(struct gs_async *client, struct gs_link *link, const struct gs_answer *answer) {
     bool was_live = client->live == link;
-    bool denied = answer->status == 401 || answer->status == 403 || is_misrouted(answer);
+    bool denied = answer->status == 401 || answer->status == 403 || has_code(answer, "wrong_shard") ||
+                  has_code(answer, "shard_required");
     uint64_t serial = link->token_serial;
-    bool other_port = link->other_port;
-    gs_link_close(client, link, answer->status != TOKEN_ENDED);
-    link->other_port = denied ? other_port : link->other_port;
-    if (answer->status == TOKEN_ENDED) {
+    gs_link_close(client, link, answer->status != TOKEN_ENDED && answer->status != REPLACED);
+    link->is_missing = has_code(answer, "unknown_route");
+    if (link->is_missing && was_live) {
+        reject_if_all_missing(client);
+    } else if (answer->status == REPLACED) {
+        delay_reopening(client);
+    } else if (answer->status == TOKEN_ENDED) {
         gs_async_renew(client, serial);
     } else if (denied && was_live && !(answer->status == 401 && gs_async_renew(client, serial))) {
         gs_queries_reject(client, answer);
@@ -199,7 +230,8 @@ static void handle_closed(struct gs_async *client, struct gs_link *link, const s
 
 static void handle_text(struct gs_async *client, struct gs_link *link, struct gs_json_part kind,
                         struct gs_json_part body) {
-    bool is_general_error = gs_json_is_name(kind, "error") && gs_json_at(body, "/id").at == NULL;
+    bool is_general_error = gs_json_is_name(kind, "error") && gs_json_at(body, "/id").at == NULL &&
+                            !gs_json_is_text(gs_json_at(body, "/field"), "/unsubscribe");
     if (link->state == GS_LINK_PROBING && (gs_json_is_name(kind, "response") || is_general_error)) {
         link->serves = !is_general_error;
         become_ready(client, link);
@@ -225,7 +257,7 @@ bool gs_links_receive(struct gs_async *client, const struct gs_message *message)
     }
     link->received_ms = message->at_ms;
     link->received_count++;
-    link->pinged_ms = 0;
+    link->unanswered_pings = 0;
     if (message->kind == GS_MESSAGE_OPENED) {
         handle_opened(client, link);
     } else if (message->kind == GS_MESSAGE_CLOSED) {
@@ -243,13 +275,14 @@ static uint64_t timer_ms(const struct gs_link *link) {
     if (link->state != GS_LINK_OPEN) {
         return link->state == GS_LINK_CLOSED ? GS_NEVER : link->received_ms + OPEN_MS;
     }
-    return (link->pinged_ms != 0 ? link->pinged_ms : link->received_ms) + SILENCE_MS;
+    return link->pinged_ms + ping_ms[link->unanswered_pings];
 }
 
 void gs_links_step(struct gs_async *client, uint64_t now_ms) {
     for (struct gs_link *link = client->links; link < client->links + client->policy.region_count; link++) {
         send_token(client, link);
-        if (timer_ms(link) <= now_ms && link->state == GS_LINK_OPEN && link->pinged_ms == 0) {
+        if (timer_ms(link) <= now_ms && link->state == GS_LINK_OPEN && link->unanswered_pings < UNANSWERED_MAX) {
+            link->unanswered_pings++;
             link->pinged_ms = gs_system_ms();
             send_or_close(client, link, &(struct gs_text){0});
         } else if (timer_ms(link) <= now_ms) {
@@ -260,6 +293,9 @@ void gs_links_step(struct gs_async *client, uint64_t now_ms) {
     if (client->query_count == 0) {
         client->live = NULL;
         return;
+    }
+    if (client->live_due_ms < client->reopens_ms) {
+        client->live_due_ms = client->reopens_ms;
     }
     if (client->live == NULL && client->live_due_ms <= now_ms) {
         struct gs_link *link = choose_live(client, gs_system_ms());

@@ -66,10 +66,14 @@ void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms) {
     region->suspended_until_ms = gs_system_ms() + (retry_after_ms != 0 ? retry_after_ms : ms);
 }
 
-uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts) {
-    uint32_t half = (attempts < 6 ? (uint32_t)BACKOFF_MS << attempts : BACKOFF_MAX_MS) / 2;
+uint32_t gs_policy_jitter_ms(struct gs_policy *policy, uint32_t longest_ms) {
+    uint32_t half = longest_ms / 2;
     policy->random = policy->random * 6364136223846793005 + 1442695040888963407;
     return half + (uint32_t)(policy->random >> 33) % half;
+}
+
+uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts) {
+    return gs_policy_jitter_ms(policy, attempts < 6 ? (uint32_t)BACKOFF_MS << attempts : BACKOFF_MAX_MS);
 }
 
 static int classify(long status, const char *code) {

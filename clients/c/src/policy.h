@@ -54,6 +54,8 @@ void gs_policy_close(struct gs_policy *policy);
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);
 /* Returns a randomized delay that grows with the number of earlier attempts. */
 uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts);
+/* Returns a random time from half of `longest_ms`, which is at least 2, up to `longest_ms`. */
+uint32_t gs_policy_jitter_ms(struct gs_policy *policy, uint32_t longest_ms);
 /* Returns true if a later request may succeed after this error of a call. */
 bool gs_policy_is_transient(int error, const struct gs_reply *reply);
 

@@ -7,13 +7,16 @@
 
 enum { SUBSCRIBE_MAX = 60000 }; /* the node closes the connection for a message over 64 KiB */
 
+enum { LIMITED_MS = 2000, LIMITED_RETRIES = 3 /* for a query that the node has not accepted yet */ };
+
 struct query {
     struct gs_task task;
     void (*update)(void *context, const struct gs_update *update);
     struct gs_text filter;       /* the members of `subscribe` that never change */
     struct gs_text cursor, page; /* `page` continues an incomplete snapshot */
     int64_t connection;          /* on which the query has subscribed, or 0 */
-    bool has_states, has_volatile;
+    bool has_states, has_volatile, is_accepted;
+    uint32_t limited;
     struct gs_states states, loading;
     struct gs_recent *events;
     struct gs_text type, id, json, clock; /* buffers for the current message */
@@ -271,6 +274,13 @@ static void receive_error(struct query *query, struct gs_json_part body) {
         gs_task_schedule(&query->task, 0);
         return;
     }
+    /* A player exceeds its rate when it starts or resumes many queries at once. */
+    if (gs_json_is_text(gs_json_at(body, "/code"), "rate_limited") &&
+        (query->is_accepted || query->limited++ < LIMITED_RETRIES)) {
+        query->connection = 0;
+        gs_task_schedule(&query->task, gs_system_ms() + gs_policy_jitter_ms(&query->task.client->policy, LIMITED_MS));
+        return;
+    }
     int64_t status = gs_json_integer(gs_json_at(body, "/status"), 0);
     struct gs_answer answer = {.status = status >= 400 ? (long)status : 400};
     int error = gs_text_append(&answer.body, body.at, body.length);
@@ -287,6 +297,7 @@ void gs_query_receive(struct gs_async *client, struct gs_json_part kind, struct 
         return;
     }
     client->live_attempts = 0;
+    query->is_accepted = query->is_accepted || !gs_json_is_name(kind, "error");
     if (gs_json_is_name(kind, "snapshot")) {
         error = receive_snapshot(query, body);
     } else if (gs_json_is_name(kind, "change")) {

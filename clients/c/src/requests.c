@@ -51,3 +51,7 @@ int gs_client_post_events(struct gs_client *client, const char *events, struct g
     const struct gs_request request = {.method = "POST", .path = "/events", .body = events};
     return gs_client_send(client, &request, ret_reply);
 }
+
+int gs_client_get_me(struct gs_client *client, struct gs_reply *ret_reply) {
+    return gs_client_send(client, &(struct gs_request){.method = "GET", .path = "/me"}, ret_reply);
+}

@@ -123,6 +123,9 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     if (routing->count == 0 || !routing->routes) {
         return (int)routing->index;
     }
+    if (has_path(request, "/me")) {
+        return 0;
+    }
     const char *path = request->path;
     bool posts = strcmp(request->method, "POST") == 0, is_state = gs_text_starts_with(path, "/state/");
     if (posts && (has_path(request, "/events") || has_path(request, "/state/read"))) {

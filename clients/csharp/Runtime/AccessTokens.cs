@@ -19,9 +19,10 @@ namespace GlobalState
     }
 
     /// <summary>Supplies the current access token (specification, section 5).</summary>
-    internal sealed class AccessTokens
+    internal sealed class AccessTokens : IDisposable
     {
         private readonly Func<CancellationToken, Task<string>> provider;
+        private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
         private volatile Task<Credential> given;
         private long count;
 
@@ -33,6 +34,9 @@ namespace GlobalState
             if (provider == null)
                 Set(options.AccessToken);
         }
+
+        /// <summary>Ends the waits for the provider, with their timers.</summary>
+        public void Dispose() => lifetime.Cancel();
 
         public void Set(string token) =>
             given = Task.FromResult(new Credential(token, Interlocked.Increment(ref count)));
@@ -55,8 +59,14 @@ namespace GlobalState
                 context.Post(_ => started.SetResult(InvokeAsync(cancel)), null);
                 token = started.Task.Unwrap();
             }
-            if (!await Timing.EndsBy(token, deadline, cancel).ConfigureAwait(false))
-                throw new TimeoutException("The AccessTokenProvider did not return a token in time.");
+            if (!token.IsCompleted)
+            {
+                using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, lifetime.Token))
+                {
+                    if (!await Timing.EndsBy(token, deadline, stop.Token).ConfigureAwait(false))
+                        throw new TimeoutException("The AccessTokenProvider did not return a token in time.");
+                }
+            }
             return new Credential(await token.ConfigureAwait(false), number);
         }
 

@@ -35,8 +35,8 @@ namespace GlobalState
             this.shard = shard;
             string name = routing.Count > 0 ? shard.ToString(CultureInfo.InvariantCulture) : null;
             Links = options.Regions.Select(region => name == null ? region : new Region(region, name))
-                .Select(region => new Link(region, Tokens, Lifetime)).ToArray();
-            http = new HttpTransport(options.Regions, name, routing.Count);
+                .Select(region => new Link(region, Tokens, Replacements, Lifetime)).ToArray();
+            http = new HttpTransport(Links.Select(link => link.Region), name, routing.Count);
             timeout = options.Timeout;
             useSockets = options.WebSocketRequests;
         }
@@ -47,6 +47,8 @@ namespace GlobalState
         public Link[] Links { get; }
 
         public AccessTokens Tokens { get; }
+
+        public Replacements Replacements { get; } = new Replacements();
 
         public CausalTokens Causal { get; } = new CausalTokens();
 

@@ -1,6 +1,9 @@
 using System;
 using System.Collections.Generic;
+using System.Globalization;
 using System.Linq;
+using System.Security.Cryptography;
+using System.Text;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -53,6 +56,17 @@ namespace GlobalState
         }
 
         private IEnumerable<Dispatcher> Dispatchers => own != null ? new[] { own } : shards.Select(shard => shard.own);
+
+        /// <summary>Returns the player id for the sub claim of a player token.</summary>
+        public static string PlayerIdOf(string subject)
+        {
+            byte[] text = Encoding.UTF8.GetBytes(subject ?? throw new ArgumentNullException(nameof(subject)));
+            using (var sha256 = SHA256.Create())
+            {
+                return "pl_" + string.Concat(
+                    sha256.ComputeHash(text).Take(16).Select(b => b.ToString("x2", CultureInfo.InvariantCulture)));
+            }
+        }
 
         /// <summary>
         /// Returns the client that sends all calls to one shard, such as lists, schemas, workers and live queries of a
@@ -138,6 +152,10 @@ namespace GlobalState
         public Task<Json> PostEventsAsync(Json body, CallOptions options = null, CancellationToken cancel = default) =>
             BodyAsync("POST", "/events", body, options, cancel);
 
+        /// <summary>Returns the access token's subject, and its playerId if it is a player token.</summary>
+        public Task<Json> GetMeAsync(CallOptions options = null, CancellationToken cancel = default) =>
+            BodyAsync("GET", "/me", null, options, cancel);
+
         /// <summary>Calls any route, such as PUT /schema/player, with the same retry rules.</summary>
         public Task<Response> SendAsync(string method, string path, Json body = null, CallOptions options = null,
             CancellationToken cancel = default)
@@ -193,6 +211,7 @@ namespace GlobalState
                 return;
             foreach (Dispatcher dispatcher in Dispatchers)
                 dispatcher.Dispose();
+            shards[0].own.Tokens.Dispose();
         }
 
         private static string Path(string type, string id) => "/state" + Call.Segment(type) + Call.Segment(id);

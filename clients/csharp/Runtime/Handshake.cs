@@ -19,38 +19,30 @@ namespace GlobalState
     {
         private const int MaxResponseBytes = 16 * 1024;
 
-        /// <summary>Tries each address for 5 s. Throws ProblemException if the server rejects the handshake.</summary>
-        public static async Task<Wire> OpenAsync(Region region, string token, CancellationToken cancel)
+        /// <summary>Takes at most 5 s. Throws ProblemException if the server rejects the handshake.</summary>
+        public static async Task<Wire> OpenAsync(Link link, string token, CancellationToken cancel)
         {
-            Exception first = null;
-            for (int i = 0; ; i++)
+            Uri uri = link.Region.Stream;
+            TcpClient tcp = uri.HostNameType == UriHostNameType.IPv4 || !Socket.OSSupportsIPv6
+                ? new TcpClient(AddressFamily.InterNetwork)
+                : new TcpClient(AddressFamily.InterNetworkV6) { Client = { DualMode = true } };
+            try
             {
-                Uri uri = region.Streams[i];
-                TcpClient tcp = null;
-                try
-                {
-                    tcp = uri.HostNameType == UriHostNameType.IPv4 || !Socket.OSSupportsIPv6
-                        ? new TcpClient(AddressFamily.InterNetwork)
-                        : new TcpClient(AddressFamily.InterNetworkV6) { Client = { DualMode = true } };
-                    TcpClient connecting = tcp;
-                    Task<Stream> opening = Task.Run(() => UpgradeAsync(connecting, uri, token), cancel);
-                    if (!await Timing.EndsBy(opening, Timing.Now + Attempt.TimeoutMs, cancel).ConfigureAwait(false))
-                        throw new TimeoutException($"{uri} did not respond.");
-                    return new Wire(tcp, await opening.ConfigureAwait(false));
-                }
-                catch (Exception error)
-                {
-                    tcp?.Dispose();
-                    if (region.Streams.Length == 1 || IsDenial(error) || IsMisrouted(error) ||
-                        cancel.IsCancellationRequested)
-                        throw;
-                    // The second address is usually closed, and its error must not hide a rejected certificate.
-                    if (i + 1 == region.Streams.Length)
-                        throw new AggregateException($"No stream address of {region} works.", first, error);
-                    first = error;
-                }
+                Task<Stream> opening = Task.Run(() => UpgradeAsync(tcp, uri, token), cancel);
+                if (!await Timing.EndsBy(opening, Timing.Now + Attempt.TimeoutMs, cancel).ConfigureAwait(false))
+                    throw new TimeoutException($"{uri} did not respond.");
+                return new Wire(tcp, await opening.ConfigureAwait(false), link.Replacements);
+            }
+            catch (Exception)
+            {
+                tcp.Dispose();
+                throw;
             }
         }
+
+        /// <summary>True if the address belongs to a node that serves no WebSocket there.</summary>
+        public static bool IsMissing(Exception error) =>
+            error is ProblemException problem && problem.Code == "unknown_route";
 
         public static bool IsDenial(Exception error) =>
             error is ProblemException problem && (problem.Status == 401 || problem.Status == 403);

@@ -15,21 +15,15 @@ namespace GlobalState
     internal sealed class HttpTransport : IDisposable
     {
         private const int MaxConnections = 256;
-        private readonly HttpClient http;
+        private const int OverdueMs = 1000; // An attempt that is canceled after this time may be on a dead connection.
+        private readonly Dictionary<Region, HttpPool> pools = new Dictionary<Region, HttpPool>();
 
         /// <summary>`shard` is the value of the Shard header, or null without shards.</summary>
         public HttpTransport(IEnumerable<Region> regions, string shard, int shards)
         {
-            http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false, UseCookies = false })
-            {
-                Timeout = Timeout.InfiniteTimeSpan,
-                MaxResponseContentBufferSize = Wire.MaxMessageBytes,
-            };
-            http.DefaultRequestHeaders.ExpectContinue = false;
-            if (shard != null)
-                http.DefaultRequestHeaders.Add("Shard", shard);
             foreach (Region region in regions)
             {
+                pools[region] = new HttpPool(shard);
                 // Mono's default is two connections, which two waiting requests would occupy.
                 ServicePoint point = ServicePointManager.FindServicePoint(new Uri(region.Origin));
                 point.ConnectionLimit = Math.Max(point.ConnectionLimit, MaxConnections * Math.Max(shards, 1));
@@ -37,16 +31,25 @@ namespace GlobalState
             }
         }
 
-        public void Dispose() => http.Dispose();
+        public void Dispose()
+        {
+            foreach (HttpPool pool in pools.Values)
+                pool.Dispose();
+        }
 
         public async Task<Attempt> SendAsync(
             Region region, Call call, string token, string causal, long deadline, CancellationToken cancel)
         {
+            HttpClient http = pools[region].Acquire();
+            if (http == null)
+                return new Attempt(Outcome.NotApplied, new OperationCanceledException(), false);
+            long overdue = Timing.Now + call.WaitMs + OverdueMs;
+            bool failed = false;
             using (var abort = new CancellationTokenSource())
             {
                 WatchedContent content = call.Method == "GET" || call.Method == "HEAD" ? null
                     : new WatchedContent(call.Body);
-                Task<Response> exchange = ExchangeAsync(region, call, token, causal, content, abort.Token);
+                Task<Response> exchange = ExchangeAsync(http, region, call, token, causal, content, abort.Token);
                 bool ended = await Timing.EndsBy(exchange, deadline, cancel).ConfigureAwait(false);
                 try
                 {
@@ -57,15 +60,20 @@ namespace GlobalState
                 }
                 catch (Exception error)
                 {
+                    failed = !cancel.IsCancellationRequested || Timing.Now > overdue;
                     // Without a body, the headers alone are a complete request, and they may be on their way.
                     bool unsent = content != null && content.Withhold() && (ended || call.Body != null);
                     return new Attempt(
                         unsent ? Outcome.NotApplied : Outcome.Uncertain, error, !cancel.IsCancellationRequested);
                 }
+                finally
+                {
+                    pools[region].Release(http, failed);
+                }
             }
         }
 
-        private async Task<Response> ExchangeAsync(
+        private static async Task<Response> ExchangeAsync(HttpClient http,
             Region region, Call call, string token, string causal, HttpContent content, CancellationToken abort)
         {
             using (var request = new HttpRequestMessage(new HttpMethod(call.Method), region.Origin + call.Target))

@@ -1,29 +1,34 @@
 using System;
+using System.Collections.Generic;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace GlobalState
 {
-    /// <summary>One client's view of a region: its suspensions, and its WebSocket for requests.</summary>
+    /// <summary>One client's view of a region: its suspensions, and its WebSockets.</summary>
     internal sealed class Link
     {
         private const int OpeningWaitMs = 1000;
         private const int UnsupportedMs = 5 * 60 * 1000; // The node may have been upgraded after this time.
         private readonly object gate = new object();
         private readonly Suspension reopening = new Suspension();
+        private readonly List<LiveSocket> liveSockets = new List<LiveSocket>();
         private readonly AccessTokens tokens;
         private readonly CancellationToken lifetime;
         private Task<RequestSocket> opening;
         private long waitUntil;
 
-        public Link(Region region, AccessTokens tokens, CancellationToken lifetime)
+        public Link(Region region, AccessTokens tokens, Replacements replacements, CancellationToken lifetime)
         {
             Region = region;
+            Replacements = replacements;
             this.tokens = tokens;
             this.lifetime = lifetime;
         }
 
         public Region Region { get; }
+
+        public Replacements Replacements { get; }
 
         public Suspension Calls { get; } = new Suspension();
 
@@ -53,7 +58,7 @@ namespace GlobalState
             {
                 if (opening == null || (opening.IsCompleted && opening.Result?.IsClosed != false))
                 {
-                    if (reopening.IsActive)
+                    if (reopening.IsActive || Replacements.DelayMs > 0)
                         return null;
                     waitUntil = Timing.Now + OpeningWaitMs;
                     opening = OpenAsync(credential, context);
@@ -73,11 +78,29 @@ namespace GlobalState
             return ended && await authorized.ConfigureAwait(false) ? socket : null;
         }
 
-        /// <summary>Closes the WebSocket, also one that is still being opened.</summary>
+        /// <summary>Adds the feed to a WebSocket that has capacity for it, or else starts to open one.</summary>
+        public LiveSocket Join(Feed feed, Credential credential)
+        {
+            lock (gate)
+            {
+                lifetime.ThrowIfCancellationRequested();
+                liveSockets.RemoveAll(socket => socket.IsClosed);
+                foreach (LiveSocket socket in liveSockets)
+                {
+                    if (socket.TryAdd(feed))
+                        return socket;
+                }
+                liveSockets.Add(new LiveSocket(this, tokens, credential, feed, lifetime));
+                return liveSockets[liveSockets.Count - 1];
+            }
+        }
+
+        /// <summary>Closes the WebSockets, also those that are still being opened.</summary>
         public void Close()
         {
             lock (gate)
             {
+                liveSockets.ForEach(socket => socket.Dispose());
                 // An open socket's timer must have stopped when the client's Dispose returns.
                 opening?.ContinueWith(opened => opened.Result?.Dispose(), CancellationToken.None,
                     TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -89,7 +112,7 @@ namespace GlobalState
             Wire wire;
             try
             {
-                wire = await Handshake.OpenAsync(Region, credential.Token, lifetime).ConfigureAwait(false);
+                wire = await Handshake.OpenAsync(this, credential.Token, lifetime).ConfigureAwait(false);
             }
             catch (Exception)
             {

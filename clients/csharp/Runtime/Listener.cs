@@ -1,24 +1,25 @@
 using System;
-using System.Collections.Concurrent;
+using System.Collections.Generic;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace GlobalState
 {
     /// <summary>
-    /// Keeps one live query connected (specification, section 7). The query has its own WebSocket, so that a slow
-    /// callback applies backpressure to the node without delaying requests. Every await that precedes a callback
-    /// resumes on the caller's synchronization context.
+    /// Keeps one live query connected (specification, section 7). Every await that precedes a callback resumes on the
+    /// caller's synchronization context.
     /// </summary>
     internal sealed class Listener
     {
-        private const int SilenceMs = 20000;
-        private const int MaxQueuedMessages = 256;
+        private const int LimitedMs = 2000;
+        private const int LimitedRetries = 3; // This limit applies until the node has accepted the query.
         private readonly Dispatcher dispatcher;
         private readonly LiveQuery query;
         private readonly CancellationToken cancel;
         private readonly SynchronizationContext context = SynchronizationContext.Current;
-        private int retries;
+        private readonly HashSet<Link> missing = new HashSet<Link>(); // These regions serve no WebSocket.
+        private int retries, limited;
+        private bool hasJoined, isAccepted;
 
         public Listener(Dispatcher dispatcher, LiveQuery query, CancellationToken cancel)
         {
@@ -31,9 +32,17 @@ namespace GlobalState
         {
             while (true)
             {
+                await Task.Delay(dispatcher.Replacements.DelayMs, cancel).ConfigureAwait(true);
                 Link link = Choose();
                 Exception cause = await ConnectAsync(link).ConfigureAwait(true);
                 cancel.ThrowIfCancellationRequested();
+                if (!Handshake.IsMissing(cause))
+                    missing.Remove(link);
+                else if (missing.Add(link) && missing.Count == dispatcher.Links.Length)
+                    throw Routing.Problem(404, "unknown_route", $"{link.Region.Stream} serves no WebSocket: enable " +
+                        "STREAM_ADDR, or give the Region a stream address for a node before release 0.4");
+                if (cause == null)
+                    continue;
                 query.OnDisconnect?.Invoke(cause);
                 Link next = Choose();
                 if (next == link || next.LiveQueries.IsActive)
@@ -58,124 +67,60 @@ namespace GlobalState
             }
         }
 
-        // Returns why the connection ended or failed. Throws if the live query must end.
+        // Returns why the connection ended or failed, or null if the query fell behind. Throws if the query must end.
         private async Task<Exception> ConnectAsync(Link link)
         {
-            Credential credential = null;
-            Wire wire;
+            Credential credential;
             try
             {
                 credential = await TokenAsync().ConfigureAwait(true);
-                wire = await Handshake.OpenAsync(link.Region, credential.Token, cancel).ConfigureAwait(true);
             }
-            catch (ProblemException denial) when (credential != null && Handshake.IsDenial(denial))
+            catch (Exception error)
             {
-                if (denial.Status == 403 || await TokenOrNullAsync().ConfigureAwait(true) == (credential.Token ?? ""))
-                    throw;
-                return denial;
-            }
-            catch (Exception error) when (credential == null || !Handshake.IsMisrouted(error))
-            {
-                if (credential != null && !cancel.IsCancellationRequested)
-                    link.LiveQueries.Begin();
                 return error;
             }
-            using (wire)
-            using (var inbox = new Inbox(wire))
-                return await ListenAsync(link, wire, inbox, credential.Token).ConfigureAwait(true);
+            var feed = new Feed(query.Selectors.Items.Count, context);
+            LiveSocket socket = link.Join(feed, credential);
+            try
+            {
+                if (!hasJoined) // The connection may be older than the token that permits this query.
+                    socket.Authorize(credential);
+                hasJoined = true;
+                using (cancel.Register(() => socket.Remove(feed)))
+                    await ListenAsync(link, socket, feed).ConfigureAwait(true);
+            }
+            finally
+            {
+                socket.Remove(feed);
+            }
+            bool isDenied = socket.Denied != null && feed.Failure is ProblemException denial && (denial.Status == 403 ||
+                await TokenOrNullAsync().ConfigureAwait(true) == (socket.Denied.Token ?? ""));
+            return isDenied || Handshake.IsMisrouted(feed.Failure) ? throw feed.Failure : feed.Failure;
         }
 
-        private async Task<Exception> ListenAsync(Link link, Wire wire, Inbox inbox, string token)
+        private async Task ListenAsync(Link link, LiveSocket socket, Feed feed)
         {
-            bool pinged = false, renewing = false;
-            wire.Send(query.Subscribe());
-            while (true)
+            socket.Send(feed, query.Subscribe(feed.Id));
+            Json message;
+            while ((message = await socket.ReceiveAsync(feed).ConfigureAwait(true)) != null)
             {
-                if (!await inbox.WaitAsync(SilenceMs, cancel).ConfigureAwait(true))
+                cancel.ThrowIfCancellationRequested();
+                retries = 0;
+                if (!socket.IsClosed)
+                    link.LiveQueries.Clear();
+                Json error = message["error"];
+                if (error.IsNull)
                 {
-                    if (pinged)
-                        break;
-                    pinged = true;
-                    wire.Send("{\"unsubscribe\":\"-\"}");
+                    isAccepted = true;
+                    query.Receive(message);
                     continue;
                 }
-                cancel.ThrowIfCancellationRequested();
-                Json message = inbox.Take();
-                if (message == null && wire.HasTokenEnded)
-                    return wire.Failure;
-                if (message == null)
-                    break;
-                pinged = false;
-                retries = 0;
-                link.LiveQueries.Clear();
-                Json error = message["error"];
-                string notice = message["notice"]["code"].Text;
-                if (notice == "token_expires")
-                {
-                    string current = await TokenOrNullAsync().ConfigureAwait(true) ?? token;
-                    renewing = current != token;
-                    if (renewing)
-                        wire.Send(Json.Map().With("token", token = current).ToString());
-                }
-                else if (notice == "token_accepted")
-                    renewing = false;
-                else if (error.IsNull)
-                    query.Receive(message);
-                else if (error["id"].IsNull && renewing)
-                    return Problem(error);
-                else if (error["id"].Text == LiveQuery.Id)
-                    wire.Send(query.RestartsSnapshot(error) ? query.Subscribe() : throw Problem(error));
-            }
-            link.LiveQueries.Begin();
-            return wire.Failure ?? new TimeoutException($"{link.Region} has stopped sending messages.");
-        }
-
-        private static ProblemException Problem(Json error) =>
-            new ProblemException((int)error["status"].Int64OrZero(), error);
-
-        /// <summary>Reads ahead on the thread pool, so that a game loop gets many messages in one frame.</summary>
-        private sealed class Inbox : IDisposable
-        {
-            private readonly ConcurrentQueue<Json> messages = new ConcurrentQueue<Json>();
-            private readonly SemaphoreSlim filled = new SemaphoreSlim(0);
-            private readonly SemaphoreSlim free = new SemaphoreSlim(MaxQueuedMessages);
-            private readonly Task reading;
-            private volatile bool closed;
-
-            public Inbox(Wire wire) => reading = Task.Run(() => ReadAsync(wire));
-
-            public Task<bool> WaitAsync(int ms, CancellationToken cancel) => filled.WaitAsync(ms, cancel);
-
-            /// <summary>Call after a successful wait. Returns null if the connection has ended.</summary>
-            public Json Take()
-            {
-                messages.TryDequeue(out Json message);
-                free.Release();
-                return message;
-            }
-
-            public void Dispose()
-            {
-                closed = true;
-                free.Release();
-                reading.ContinueWith(_ =>
-                {
-                    filled.Dispose();
-                    free.Dispose();
-                }, TaskScheduler.Default);
-            }
-
-            private async Task ReadAsync(Wire wire)
-            {
-                Json message;
-                do
-                {
-                    await free.WaitAsync().ConfigureAwait(false);
-                    message = await wire.ReceiveAsync().ConfigureAwait(false);
-                    messages.Enqueue(message);
-                    filled.Release();
-                }
-                while (message != null && !closed);
+                // A player exceeds its rate when it starts or resumes many queries at once.
+                if (error["code"].Text == "rate_limited" && (isAccepted || limited++ < LimitedRetries))
+                    await Task.Delay(Timing.Jittered(LimitedMs), cancel).ConfigureAwait(true);
+                else if (!query.RestartsSnapshot(error))
+                    throw new ProblemException((int)error["status"].Int64OrZero(), error);
+                socket.Send(feed, query.Subscribe(feed.Id));
             }
         }
     }

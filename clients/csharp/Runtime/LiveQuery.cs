@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
+using System.Text;
 
 namespace GlobalState
 {
@@ -32,7 +33,7 @@ namespace GlobalState
     /// </summary>
     public sealed class LiveQuery
     {
-        internal const string Id = "q";
+        private const int MaxBytes = 64 * 1024; // The node would close the connection, which other queries share.
         private static readonly string[] ContentNames = { "state", "changes", "none", "versions" };
         private readonly Json selectors = Json.List();
         private readonly Dictionary<string, State> states = new Dictionary<string, State>();
@@ -88,9 +89,9 @@ namespace GlobalState
         }
 
         /// <summary>Returns the message that starts or resumes the live query (specification, rule 7.3).</summary>
-        internal string Subscribe()
+        internal string Subscribe(string id)
         {
-            Json request = Json.Map().With("id", Id).With("aggregates", selectors)
+            Json request = Json.Map().With("id", id).With("aggregates", selectors)
                 .With("content", ContentNames[(int)Content])
                 .WithOptional("fields", Paths(Fields)).WithOptional("show", Paths(Show));
             if (pageCursor != null)
@@ -102,7 +103,9 @@ namespace GlobalState
                 pages.Clear();
                 request.WithOptional("since", hasVolatile ? null : Cursor);
             }
-            return Json.Map().With("subscribe", request).ToString();
+            string message = Json.Map().With("subscribe", request).ToString();
+            return Encoding.UTF8.GetByteCount(message) <= MaxBytes ? message : throw Routing.Problem(
+                422, "too_large", "the live query exceeds 64 KiB: select aggregates by type or prefix");
         }
 
         /// <summary>Returns true if the problem only means that the snapshot must start again.</summary>
@@ -115,15 +118,15 @@ namespace GlobalState
 
         internal void Receive(Json message)
         {
-            if (message["change"]["id"].Text == Id)
+            if (!message["change"].IsNull)
             {
                 ReceiveChange(new Change(message["change"]));
             }
-            else if (message["snapshot"]["id"].Text == Id)
+            else if (!message["snapshot"].IsNull)
             {
                 ReceivePage(message["snapshot"]);
             }
-            else if (message["reset"]["id"].Text == Id)
+            else if (!message["reset"].IsNull)
             {
                 pages.Clear();
                 pageCursor = Cursor = null;

@@ -9,30 +9,26 @@ namespace GlobalState
     public sealed class Region
     {
         /// <summary>
-        /// The default stream address is /stream on port 8088. For https, the client first tries the port of the URL.
+        /// The default stream address is the URL followed by /stream. Only a node before release 0.4 needs another.
         /// </summary>
         public Region(string url, string stream = null)
         {
             Uri http = Parse(url, "http", nameof(url));
             Origin = http.AbsoluteUri.TrimEnd('/');
-            string host = (http.Scheme == "https" ? "wss://" : "ws://") + http.Host;
-            var usual = new Uri(host + ":8088/stream");
-            Streams = stream != null ? new[] { Parse(stream, "ws", nameof(stream)) }
-                : http.Scheme == "https" ? new[] { new Uri($"{host}:{http.Port}/stream"), usual }
-                : new[] { usual };
+            Stream = Parse(stream ?? "ws" + Origin.Remove(0, "http".Length) + "/stream", "ws", nameof(stream));
         }
 
-        /// <summary>Copies a region, and adds the parameter shard to its stream addresses.</summary>
+        /// <summary>Copies a region, and adds the parameter shard to its stream address.</summary>
         internal Region(Region router, string shard)
         {
             Origin = router.Origin;
-            Streams = Array.ConvertAll(router.Streams, uri =>
-                new Uri(uri.GetLeftPart(UriPartial.Query) + (uri.Query.Length > 0 ? "&" : "?") + "shard=" + shard));
+            Uri uri = router.Stream;
+            Stream = new Uri(uri.GetLeftPart(UriPartial.Query) + (uri.Query.Length > 0 ? "&" : "?") + "shard=" + shard);
         }
 
         internal string Origin { get; }
 
-        internal Uri[] Streams { get; }
+        internal Uri Stream { get; }
 
         public override string ToString() => Origin;
 

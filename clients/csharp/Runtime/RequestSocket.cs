@@ -114,10 +114,10 @@ namespace GlobalState
                     onTokenExpires();
                 else if (notice == "token_accepted")
                     ConfirmToken();
-                else if (!message["error"].IsNull && message["error"]["id"].IsNull)
+                else if (Wire.IsGeneral(message["error"]))
                     Reject(message["error"]);
             }
-            Close(wire.Failure, !wire.HasTokenEnded);
+            Close(wire.Failure, wire.IsRegionFailure);
         }
 
         private void Complete(Json message)

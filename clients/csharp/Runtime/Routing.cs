@@ -47,6 +47,8 @@ namespace GlobalState
         public int? OfCall(Call call, Json body)
         {
             string[] target = call.Target.Split('?', 2), parts = target[0].Split('/');
+            if (target[0] == "/me")
+                return 0;
             if (call.Method == "POST" && (target[0] == "/events" || target[0] == "/state/read"))
                 return OfId(IdsIn(body ?? Json.Null).FirstOrDefault(id => id != null) ?? "");
             if (parts.Length > 3 && (parts[1] == "state" || parts[1] == "events" || parts[1] == "public"))

@@ -16,9 +16,10 @@ namespace GlobalState
         public static int Until(long deadline) => (int)Math.Max(0, Math.Min(deadline - Now, int.MaxValue));
 
         /// <summary>Returns the delay before a retry. The first retry has the number 0.</summary>
-        public static int Backoff(int retry)
+        public static int Backoff(int retry) => Jittered(Math.Min(50 << Math.Min(retry, 6), 2000));
+
+        public static int Jittered(int longest)
         {
-            int longest = Math.Min(50 << Math.Min(retry, 6), 2000);
             lock (Jitter)
                 return Jitter.Next(longest / 2, longest + 1);
         }
@@ -43,6 +44,29 @@ namespace GlobalState
         public static void Abandon(Task task) => task.ContinueWith(ended => ended.Exception, CancellationToken.None,
             TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
+    }
+
+    /// <summary>
+    /// Delays new WebSockets after the node has closed one in favor of another of the same player. A successful
+    /// connection does not reset the delay, because the player's clients would otherwise replace each other endlessly.
+    /// </summary>
+    internal sealed class Replacements
+    {
+        private const int MemoryMs = 5 * 60 * 1000;
+        private readonly object gate = new object();
+        private long end;
+        private int count;
+
+        public int DelayMs => Timing.Until(Interlocked.Read(ref end));
+
+        public void Record()
+        {
+            lock (gate)
+            {
+                count = Timing.Now - end > MemoryMs ? 0 : Math.Min(count, 5);
+                Interlocked.Exchange(ref end, Timing.Now + Timing.Jittered(Math.Min(1000 << count++, 30000)));
+            }
+        }
     }
 
     /// <summary>The time for which an address is avoided after failures (specification, rule 1.2).</summary>

@@ -2,18 +2,21 @@
 // it does not keep a Node process running unless a request or live query is in progress.
 import { parseJson } from "./json.js";
 import type { Outcome, Reply } from "./outcome.js";
-import { Problem } from "./problem.js";
+import { Problem, problem } from "./problem.js";
 import type { Region } from "./regions.js";
 import type { Message } from "./subscribed.js";
-import { within } from "./timing.js";
+import { background, type Timer, within } from "./timing.js";
 import type { Call, TokenSource } from "./transport.js";
 
 const CONNECT_MS = 5000;
-const SILENCE_MS = 20_000;
+const PING_MS = 20_000;
+const LAST_PING_MS = 5000; // the part of PING_MS for which a second ping may remain unanswered
+const PAUSED_MS = 1000; // a timer that is this late shows that the program was paused
 const IDLE_MS = 30_000;
 const IDLE_BLOCKING_EXIT_MS = 500; // for Node's own WebSocket, which keeps the process running while it is open
 const TOKEN_POLL_MS = 2000;
 const TOKEN_ENDED = 4001;
+const REPLACED = 4002;
 const PROBE = '{"request":{"id":0,"method":"POST","path":"/state/read","body":{"aggregates":[]}}}';
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- each implementation has its own event types */
@@ -30,7 +33,6 @@ export type WebSocketType = new (url: string) => {
 
 /** The optional members are those of the package `ws`. */
 type Socket = InstanceType<WebSocketType> & { terminate?(): void; _socket?: { ref?(): void; unref?(): void } | null };
-type Timer = ReturnType<typeof setTimeout>;
 
 interface Incoming extends Message {
     response?: { id: number; status: number; headers?: Record<string, string>; body?: unknown };
@@ -41,6 +43,10 @@ export interface End {
     cause: Error;
     /** The node rejected the ticket request, or the token function failed. */
     rejected: boolean;
+    /** The node serves no WebSocket at this address. */
+    missing?: boolean;
+    /** The node closed the connection in favor of another of the same player. */
+    replaced?: boolean;
     /** A message had arrived. */
     heard: boolean;
     /** The connection served requests, and the node rejected no token. */
@@ -59,15 +65,11 @@ interface Settings {
     WebSocket: WebSocketType;
     token: TokenSource;
     ticket(token: string | undefined, signal: AbortSignal): Promise<Outcome>;
+    isMissing(token: string | undefined, signal: AbortSignal): Promise<boolean>;
     /** Whether to find out if the node serves requests. */
     requests: boolean;
     shard: number | undefined;
     ended(end: End): void;
-}
-
-function background(timer: Timer): Timer {
-    (timer as { unref?(): void }).unref?.();
-    return timer;
 }
 
 export class Connection {
@@ -113,11 +115,15 @@ export class Connection {
         const messages = this.#messages;
         const head = JSON.stringify({ id, method: call.method, path: call.target, headers });
         try {
-            const reply = await within(new Promise<Reply>((resolve, reject) => {
+            const due = Date.now() + ms;
+            const response = new Promise<Reply>((resolve, reject) => {
                 this.#pending.set(id, { resolve, reject });
                 const request = call.body === undefined ? head : `${head.slice(0, -1)},"body":${call.body}}`;
                 this.#socket?.send(`{"request":${request}}`);
-            }), ms, call.signal);
+            });
+            // After a pause, timers can run before the messages that have arrived meanwhile.
+            const reply = await within(response, ms, call.signal) ??
+                (Date.now() > due + PAUSED_MS ? await within(response, PAUSED_MS, call.signal) : undefined);
             if (reply === undefined) {
                 if (messages === this.#messages) {
                     this.#fail("does not respond");
@@ -162,7 +168,11 @@ export class Connection {
             const { rejection } = outcome;
             const outdated = rejection instanceof Problem && rejection.status === 401 &&
                 await this.settings.token() !== token;
-            this.#end(rejection, { rejected: !outdated });
+            if (rejection instanceof Problem && rejection.code === "unknown_route") {
+                this.#endAsMissing();
+            } else {
+                this.#end(rejection, { rejected: !outdated });
+            }
         } else if (!this.hasEnded) {
             const { ticket } = outcome.reply.body as { ticket: string };
             const { WebSocket, shard } = this.settings;
@@ -171,24 +181,55 @@ export class Connection {
             this.#timers.deadline = setTimeout(() => this.#fail("does not respond"), CONNECT_MS);
             socket.onopen = () => this.#opened(socket);
             socket.onmessage = ({ data }: { data: unknown }) => this.#receive(String(data));
-            socket.onerror = ({ message }: { message?: string }) => this.#fail(`failed (${message ?? "no details"})`);
+            socket.onerror = ({ message }: { message?: string }) =>
+                void this.#lose(socket, `failed (${message ?? "no details"})`);
             socket.onclose = ({ code, reason }: { code: number; reason: string }) => {
                 const why = `closed the connection (${code} ${reason})`;
-                return code === TOKEN_ENDED ? this.#end(this.#error(why)) : this.#fail(why);
+                if (code === TOKEN_ENDED || code === REPLACED) {
+                    this.#end(this.#error(why), { replaced: code === REPLACED });
+                } else {
+                    void this.#lose(socket, why);
+                }
             };
         }
     }
 
-    #opened(socket: Socket): void {
-        let pingedAfter = -1; // the number of messages that had arrived before the last ping
-        this.#timers.pulse = background(setInterval(() => {
-            if (pingedAfter === this.#messages) {
-                this.#fail("has stopped sending messages");
-            } else {
-                pingedAfter = this.#messages;
-                this.send({ unsubscribe: "-" }); // the node replies with an error
+    async #lose(socket: Socket, why: string): Promise<void> {
+        socket.onerror = socket.onclose = () => {};
+        const asks = this.#awaited.has("open") && this.#listener !== undefined && this.region.hasDefaultStream;
+        if (asks && await this.settings.isMissing(this.#token, this.#closing.signal)) {
+            this.#endAsMissing();
+        } else {
+            this.#fail(why);
+        }
+    }
+
+    #endAsMissing(): void {
+        const advice = "enable STREAM_ADDR, or give the region as { url, stream } for a node before release 0.4";
+        const cause = problem(404, "unknown_route", `${this.region.stream} serves no WebSocket; ${advice}`);
+        this.#end(cause, { missing: true });
+    }
+
+    /** Closing takes two unanswered pings, because a tab may fall asleep before it reads the reply to the first. */
+    #pulse(): void {
+        const messages = this.#messages;
+        const ping = (): void => this.send({ unsubscribe: "-" }); // the node replies with an error
+        this.#pulseAfter(PING_MS - LAST_PING_MS, () => {
+            this.#pulseAfter(LAST_PING_MS, () =>
+                (messages === this.#messages ? this.#fail("has stopped sending messages") : this.#pulse()));
+            if (messages === this.#messages) {
+                ping();
             }
-        }, SILENCE_MS));
+        });
+        ping();
+    }
+
+    #pulseAfter(ms: number, step: () => void): void {
+        this.#timers.pulse = background(setTimeout(step, ms));
+    }
+
+    #opened(socket: Socket): void {
+        this.#pulseAfter(PING_MS, () => this.#pulse());
         this.#awaited.delete("open");
         this.#listener?.opened();
         this.#holdProcess();
@@ -263,7 +304,7 @@ export class Connection {
             this.#advance();
         } else if (notice?.code === "token_expires") {
             void this.#replaceExpiring(this.#token);
-        } else if (error === undefined || error.id !== undefined) {
+        } else if (error === undefined || error.id !== undefined || error.field === "/unsubscribe") {
             this.#listener?.message(message);
         } else if (this.#renewing) { // later messages would run with the old token
             this.#end(this.#error(`rejected the new token (${error.code})`), { served: false });
@@ -309,9 +350,6 @@ export class Connection {
         const cause = this.#error(why);
         if (this.#served || this.#listener !== undefined) {
             this.region.failed();
-        }
-        if (this.#awaited.has("open")) {
-            this.region.streamRefused();
         }
         this.#end(cause);
         this.#socket?.terminate?.(); // a closing handshake with an unresponsive node takes 30 seconds

@@ -23,6 +23,7 @@ export type * from "./api.js";
 export type * as Api from "./generated/schemas.js";
 export { parseJson, stringifyJson } from "./json.js";
 export { type Condition, op } from "./ops.js";
+export { playerId } from "./player_id.js";
 export { NoAnswer, Problem } from "./problem.js";
 export type {
     Arguments, CallOptions, Handlers, Methods, OperationId, Operations, RegionAddress, RequestOptions, Subscription,
@@ -208,6 +209,12 @@ export class GlobalState {
     /** Returns a page of the events of an aggregate. */
     async getHistory(type: string, id: string, options: Rest<"getHistory"> = {}): Promise<History> {
         return (await this.#invoke("getHistory", options, { type, id })).body as History;
+    }
+
+    /** Returns the access token's subject, and its player id if it is a player token. */
+    async getMe(options: Pick<CallOptions, "signal" | "timeout" | "via"> = {}):
+    Promise<{ subject: string; playerId?: string }> {
+        return (await this.#calls.request("GET", "/me", options)).body as { subject: string; playerId?: string };
     }
 
     /** Like the methods of `api`, but also returns the status and the headers. */

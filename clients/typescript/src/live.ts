@@ -4,8 +4,10 @@ import type { Connection, End, WebSocketType } from "./connection.js";
 import { Problem } from "./problem.js";
 import type { Regions } from "./regions.js";
 import { type Handlers, type Message, Subscribed, type Subscription } from "./subscribed.js";
-import { pauseAfter, sleep } from "./timing.js";
+import { background, jittered, pauseAfter, sleep, within } from "./timing.js";
 import type { Transport } from "./transport.js";
+
+const LIMITED_MS = 2000;
 
 export class Live {
     readonly #subscribed = new Map<string, Subscribed<unknown>>();
@@ -47,19 +49,27 @@ export class Live {
 
     async #run(WebSocket: WebSocketType): Promise<void> {
         this.#running = true;
+        let candidates = this.regions.all; // without the regions that have just reported that they serve no WebSocket
         for (let attempt = 0; this.#subscribed.size > 0; attempt++) {
-            const region = this.regions.choose();
+            if (this.transport.replacedMs > 0) {
+                await within(new Promise<void>((resolve) => (this.#detach = resolve)), this.transport.replacedMs);
+                continue;
+            }
+            const region = this.regions.choose(candidates);
             const end = await this.#follow(this.transport.connect(region, WebSocket));
             if (end === undefined) {
                 continue;
             }
+            const others = candidates.filter((other) => other !== region);
+            const ends = end.rejected || (end.missing && others.length === 0);
+            candidates = end.missing && !ends ? others : this.regions.all;
             for (const subscribed of [...this.#subscribed.values()]) {
-                subscribed[end.rejected ? "fail" : "lost"](end.cause);
+                subscribed[ends ? "fail" : "lost"](end.cause);
             }
             if (this.#subscribed.size > 0) {
                 attempt = end.heard ? 0 : attempt;
                 const next = this.regions.choose();
-                await sleep(next !== region && next.restsUntil <= Date.now() ? 0 : pauseAfter(attempt));
+                await sleep(!end.missing && next !== region && next.restsUntil <= Date.now() ? 0 : pauseAfter(attempt));
             }
         }
         this.#running = false;
@@ -86,15 +96,27 @@ export class Live {
     }
 
     #hear(message: Message): void {
-        const body = message.snapshot ?? message.change ?? message.reset ?? message.error;
-        const subscribed = this.#subscribed.get(body?.id ?? "");
-        if (message.error !== undefined && subscribed?.dropsPages(message.error)) {
+        const id = (message.snapshot ?? message.change ?? message.reset ?? message.error)?.id ?? "";
+        const subscribed = this.#subscribed.get(id);
+        if (subscribed === undefined) {
+            return;
+        }
+        if (message.error?.code === "rate_limited" && subscribed.limitedRetries-- > 0) {
+            // A player exceeds its rate when it starts or resumes many queries at once.
+            const connection = this.#connection;
+            background(setTimeout(() => {
+                if (connection === this.#connection && this.#subscribed.has(id)) {
+                    connection?.send(subscribed.request());
+                }
+            }, jittered(LIMITED_MS)));
+        } else if (message.error !== undefined && subscribed.dropsPages(message.error)) {
             this.#connection?.send(subscribed.request());
-        } else if (subscribed !== undefined && message.error !== undefined) {
+        } else if (message.error !== undefined) {
             const { id: _, ...problem } = message.error;
             subscribed.fail(new Problem(problem as ProblemDocument));
         } else {
-            subscribed?.hear(message);
+            subscribed.limitedRetries = Infinity;
+            subscribed.hear(message);
         }
     }
 }

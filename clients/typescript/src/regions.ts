@@ -2,48 +2,27 @@
 
 const REST_MS = 250; // of a region that has failed once; doubled each time
 const REST_MAX_MS = 30_000;
-const HTTP_PORT = 8087;
-const STREAM_PORT = 8088;
 
 export interface RegionAddress {
     /** Where it takes requests: `https://eu.example`. */
     url: string;
-    /** Where it serves live changes. The default is `/stream` at an `https` URL's own port, else at port 8088. */
+    /** The WebSocket address. The default is `url` followed by `/stream`. Only a node before 0.4 needs another. */
     stream?: string;
 }
 
 export class Region {
     readonly url: string;
-    readonly #streams: [string, ...string[]];
-    readonly #ownStreams: string[];
-    #streamsRefused = 0;
+    readonly stream: string;
+    readonly hasDefaultStream: boolean;
     #failures = 0;
     #restsUntil = 0;
 
     constructor(address: string | RegionAddress) {
         const { url, stream } = typeof address === "string" ? { url: address, stream: undefined } : address;
         this.url = url.replace(/\/+$/, "");
-        const live = new URL("/stream", url.replace(/^http/, "ws"));
-        const proxied = live.href;
-        live.port = String(STREAM_PORT);
-        this.#streams = stream !== undefined ? [stream] : live.protocol === "wss:" ? [proxied, live.href] : [live.href];
-        const { port, pathname } = new URL(url);
-        const usual = port === "" || port === String(HTTP_PORT);
-        this.#ownStreams = stream !== undefined ? [stream] : pathname !== "/" ? [] : usual ? this.#streams : [proxied];
-    }
-
-    /** False if `stream` is a default that may belong to another node on the same host, and so must not get writes. */
-    get hasOwnStream(): boolean {
-        return this.#ownStreams.includes(this.stream);
-    }
-
-    get stream(): string {
-        return this.#streams[this.#streamsRefused % this.#streams.length] ?? this.#streams[0];
-    }
-
-    /** No WebSocket could be opened at `stream`: the next attempt uses the other default, if there is one. */
-    streamRefused(): void {
-        this.#streamsRefused++;
+        new URL(url); // throws a TypeError if the address is invalid
+        this.stream = stream ?? `${this.url.replace(/^http/i, "ws")}/stream`;
+        this.hasDefaultStream = stream === undefined;
     }
 
     get restsUntil(): number {
@@ -84,10 +63,10 @@ export class Regions {
     }
 
     /** The first that does not rest, or the one whose rest ends first. */
-    choose(): Region {
+    choose(among = this.all): Region {
         const now = Date.now();
-        return this.all.find((region) => region.restsUntil <= now)
-            ?? this.all.reduce((best, region) => (region.restsUntil < best.restsUntil ? region : best));
+        return among.find((region) => region.restsUntil <= now)
+            ?? among.reduce((best, region) => (region.restsUntil < best.restsUntil ? region : best));
     }
 
     /** Returns the region with this index or URL. */

@@ -3,7 +3,7 @@
 import type { Reply } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
-import { pauseAfter, sleep, within } from "./timing.js";
+import { pauseAfter, sleep, throwIfAborted, within } from "./timing.js";
 import type { Call, Transport } from "./transport.js";
 
 const UNCERTAIN_KEYS_MAX = 1024;
@@ -65,7 +65,7 @@ export class Retries {
         let token = await currentToken();
         let region = choose();
         for (let attempt = 0; ; attempt++) {
-            call.signal?.throwIfAborted();
+            throwIfAborted(call.signal);
             const outcome = await this.transport.attempt(region, call, token, end);
             if ("reply" in outcome) {
                 return outcome.reply;
@@ -85,7 +85,7 @@ export class Retries {
             if (outcome.unsure && !call.reads) {
                 unsure.add(region);
             }
-            call.signal?.throwIfAborted();
+            throwIfAborted(call.signal);
             if (outcome.error instanceof Problem && problem?.code !== "not_yet_stored") {
                 problem = outcome.error;
             }

@@ -93,6 +93,9 @@ export class Shards {
         if (id !== undefined) {
             return this.indexOf(decodeURIComponent(id));
         }
+        if (path === "/me") {
+            return 0;
+        }
         if (method === "POST" && (path === "/events" || path === "/state/read")) {
             return this.indexOf(firstId(body));
         }

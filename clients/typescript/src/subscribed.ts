@@ -78,6 +78,8 @@ export class Subscribed<T> implements Subscription<T> {
     readonly states = new Map<string, State<T>>();
     readonly ready: Promise<void>;
     cursor: string | undefined;
+    /** The remaining retries after `rate_limited`. They are unlimited once the node has accepted the query. */
+    limitedRetries = 3;
     readonly #holds: boolean; // the states
     readonly #clocks = new Memory<Known>(); // of aggregates that it does not hold
     readonly #events = new Memory<true>();

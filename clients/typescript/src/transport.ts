@@ -4,12 +4,14 @@ import { parseJson } from "./json.js";
 import { classify, type Outcome, type Reply, wasSent } from "./outcome.js";
 import { problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
-import { within } from "./timing.js";
+import { abortReason, jittered, throwIfAborted, within } from "./timing.js";
 
 const ATTEMPT_MS = 5000; // in addition to the call's wait
 const OPENING_MS = 1000; // how long a call waits for a WebSocket
 const REOPEN_MS = 250; // after a WebSocket that served no requests; doubled each time
 const REOPEN_MAX_MS = 30_000;
+const REPLACED_MS = 1000; // doubled for each replacement
+const REPLACED_MEMORY_MS = 300_000;
 
 export type TokenSource = () => string | undefined | Promise<string | undefined>;
 
@@ -39,6 +41,7 @@ export interface Call {
 const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
 const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
 const TICKET: Call = { ...READ, target: "/stream/ticket" };
+const STREAM: Call = { ...READ, method: "GET", target: "/stream" };
 
 /** The transport's state for one region. */
 class Link {
@@ -53,6 +56,8 @@ class Link {
 
 export class Transport {
     readonly #links = new Map<Region, Link>();
+    #replacements = 0;
+    #replacedUntil = 0;
 
     constructor(
         private readonly regions: Regions,
@@ -62,6 +67,11 @@ export class Transport {
         private streamsRequests: boolean,
         private readonly shard: { index: number; count: number } | undefined,
     ) {}
+
+    /** Positive while no WebSocket may open, because the node has replaced one with another of the same player. */
+    get replacedMs(): number {
+        return this.#replacedUntil - Date.now();
+    }
 
     /** Closes the WebSockets. Later calls use HTTP. */
     close(): void {
@@ -78,9 +88,13 @@ export class Transport {
             WebSocket,
             token: this.token,
             ticket: (token, signal) => this.attempt(region, { ...TICKET, signal }, token, Date.now() + ATTEMPT_MS),
-            requests: this.streamsRequests && region.hasOwnStream,
+            isMissing: (token, signal) => this.#lacksStream(region, token, signal),
+            requests: this.streamsRequests,
             shard: this.shard?.index,
-            ended: ({ served, idleMs }) => {
+            ended: ({ served, idleMs, replaced }) => {
+                if (replaced) {
+                    this.#delayReopening();
+                }
                 link.connection = undefined;
                 link.idleMs = idleMs;
                 link.failures = served ? 0 : link.failures + 1;
@@ -108,8 +122,22 @@ export class Transport {
                 await within(prepared, ms, call.signal);
             }
         }
-        call.signal?.throwIfAborted();
+        throwIfAborted(call.signal);
         return this.#exchange(region, call, token, carried, end, connection?.serves(token) ? connection : undefined);
+    }
+
+    /** A successful connection does not reset the delay, or a player's clients would replace each other endlessly. */
+    #delayReopening(): void {
+        this.#replacements = -this.replacedMs > REPLACED_MEMORY_MS ? 0 : this.#replacements + 1;
+        this.#replacedUntil = Date.now() + jittered(Math.min(REOPEN_MAX_MS, REPLACED_MS * 2 ** this.#replacements));
+    }
+
+    /** A WebSocket does not report the status of its handshake, so a plain request asks if the route exists. A node
+     * that serves it also returns 404, but with a `field`, or before release 0.4 without a `requestId`. */
+    async #lacksStream(region: Region, token: string | undefined, signal: AbortSignal): Promise<boolean> {
+        const reply = await this.#fetch(region, { ...STREAM, signal }, {}, token, ATTEMPT_MS).catch(() => undefined);
+        const { code, field, requestId } = (reply?.body ?? {}) as Record<string, unknown>;
+        return code === "unknown_route" && field === undefined && requestId !== undefined;
     }
 
     #link(region: Region): Link {
@@ -127,14 +155,15 @@ export class Transport {
 
     /** Opens no WebSocket during the backoff after a failure, or for calls so rare that it would be closed as idle. */
     #connectionFor(region: Region): Connection | undefined {
-        if (!this.streamsRequests || this.WebSocket === undefined || !region.hasOwnStream) {
+        if (!this.streamsRequests || this.WebSocket === undefined) {
             return undefined;
         }
         const link = this.#link(region);
         const now = Date.now();
         const rare = link.idleMs > 0 && now - link.lastCallAt >= link.idleMs;
         link.lastCallAt = now;
-        return link.connection ?? (rare || now < link.reopensAt ? undefined : this.connect(region, this.WebSocket));
+        const waits = now < link.reopensAt || this.replacedMs > 0;
+        return link.connection ?? (rare || waits ? undefined : this.connect(region, this.WebSocket));
     }
 
     async #exchange(region: Region, call: Call, token: string | undefined, carried: string | undefined, end: number,
@@ -173,7 +202,7 @@ export class Transport {
     async #fetch(region: Region, call: Call, headers: Record<string, string>, token: string | undefined, ms: number):
     Promise<Reply> {
         const abort = new AbortController();
-        const stop = (): void => abort.abort(call.signal?.reason);
+        const stop = (): void => abort.abort(abortReason(call.signal));
         const timer = setTimeout(() => abort.abort(new Error(`${region.url} does not respond`)), ms);
         call.signal?.addEventListener("abort", stop, { once: true });
         try {

@@ -4,7 +4,7 @@ import type { Methods } from "./calls.js";
 import type { SubscriptionSettings } from "./generated/schemas.js";
 import { isTemporary } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
-import { pauseAfter, sleep } from "./timing.js";
+import { abortReason, pauseAfter, sleep } from "./timing.js";
 
 const POLL_MS = 25_000;
 const LAST_DONE_MS = 2000; // the timeout of the acknowledgment when the worker is stopping
@@ -42,7 +42,7 @@ Promise<void> {
                 const body = { lease, failed: await handle(events as WorkEvent[], handler, options) };
                 const limits = signal?.aborted ? { timeout: LAST_DONE_MS } : { signal };
                 await api.finishEvents({ subscription, via, body, ...limits }).catch(async (error: unknown) => {
-                    if (error !== signal?.reason) {
+                    if (error !== abortReason(signal)) {
                         throw error;
                     }
                     await api.finishEvents({ subscription, via, body, timeout: LAST_DONE_MS });

@@ -35,7 +35,7 @@ static int check_request(const struct gs_http_exchange *exchange, struct gs_prob
     }
     if (strcmp(head->method, "GET") != 0 || !lists_token(head, "Upgrade", "websocket") ||
         !lists_token(head, "Connection", "upgrade")) {
-        return gs_problem_set(problem, GS_EROUTE, NULL,
+        return gs_problem_set(problem, GS_EROUTE, "Upgrade", /* the field shows clients that streams are on */
                               "/stream serves only WebSocket connections: send GET with the headers Upgrade and "
                               "Connection, which a proxy must forward");
     }

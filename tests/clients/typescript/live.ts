@@ -67,12 +67,12 @@ const state = (aggregateId: string, vectorClock: object, gold: number): object =
 const change = (id: string, clock: object, gold: number, cursor: string, events: string[], merged = events.length): object =>
     ({ ...state(id, clock, gold), cursor, merged, events: events.map((eventId) => ({ eventId })) });
 
-test("an https region without streams at its own port is tried at port 8088", async () => {
-    Connection.refuses = (url) => !url.includes(":8088");
-    const { live, connection } = await follow();
+test("a failed handshake is retried at the same address", async () => {
+    const urls: string[] = [];
+    Connection.refuses = (url) => urls.push(url) < 3;
+    const { live } = await follow();
     Connection.refuses = () => false;
-    assert.equal(connection.url, "wss://eu.example:8088/stream?ticket=t-1");
-    assert.equal((await connection.end()).url, connection.url);
+    assert.deepEqual(urls, Array(3).fill("wss://eu.example/stream?ticket=t-1"));
     live.close();
 });
 

@@ -14,13 +14,14 @@ const gain = [op.increment("/gold", 1)];
 function mock(t: TestContext, behavior: Behavior | "unreachable" = () => false,
     region: string | RegionAddress = "http://eu:8087") {
     t.mock.method(Date, "now", () => 1e12); // no deadline passes, however slow the machine is
-    const node = { log: [] as string[], keys: new Set<unknown>(), token: "t1" };
+    const node = { log: [] as string[], keys: new Set<unknown>(), token: "t1", url: "" };
     class WebSocket {
         onopen: ((event: object) => void) | null = null;
         onmessage: ((event: object) => void) | null = null;
         onclose: ((event: object) => void) | null = null;
         onerror: ((event: object) => void) | null = null;
-        constructor() {
+        constructor(url: string) {
+            node.url = url;
             queueMicrotask(() => behavior === "unreachable" ? this.onerror?.({}) : this.onopen?.({}));
         }
         send(data: string): void {
@@ -114,8 +115,29 @@ test("an error without a close ends the attempt to connect, and does not suspend
     assert.match(cause.message, /failed/);
 });
 
-test("a default stream address that may belong to another node gets no requests", async (t) => {
-    const { gs, node } = mock(t, undefined, "http://eu:9087");
+test("the default stream address keeps the port and the path of the URL", async (t) => {
+    const { gs, node } = mock(t, undefined, "http://eu:9087/gs/");
     await gs.patchState("player", "ada", gain);
-    assert.deepEqual(node.log, ["eu PATCH Bearer t1"]);
+    assert.deepEqual([node.url, node.log.at(-1)], ["ws://eu:9087/gs/stream?ticket=x", "ws PATCH"]);
+});
+
+test("calls and live queries work with the AbortSignal of React Native", async (t) => {
+    for (const name of ["throwIfAborted", "reason"]) {
+        const member = Object.getOwnPropertyDescriptor(AbortSignal.prototype, name) as PropertyDescriptor;
+        t.after(() => Object.defineProperty(AbortSignal.prototype, name, member));
+        assert.ok(Reflect.deleteProperty(AbortSignal.prototype, name));
+    }
+    const stop = new AbortController();
+    const { gs } = mock(t, ({ subscribe, request }, socket) => {
+        if (request?.method === "PATCH") {
+            stop.abort();
+            return true;
+        }
+        return subscribe !== undefined && socket.reply({ snapshot: { ...subscribe, items: [], more: false } });
+    });
+    const options = { signal: stop.signal };
+    await gs.subscribe({ aggregates: [] }).ready;
+    assert.equal((await gs.getState("player", "ada", options))?.version, 1);
+    await assert.rejects(gs.patchState("player", "ada", gain, options), { name: "AbortError" });
+    await assert.rejects(gs.getState("player", "ada", options), { name: "AbortError" });
 });

@@ -288,6 +288,8 @@ class Proxy:
         self.request_rules, self.message_rules = request_rules, message_rules
         self.http_port, self.stream_port = free_port(), free_port()
         self.listeners, self.wires, self.streams = [], [], []
+        self.stream_rejection = None  # the response to GET /stream at the HTTP port
+        self.rejects_only_handshakes = False
 
     @property
     def address(self):
@@ -334,7 +336,14 @@ class Proxy:
 
     def serve_http(self, wire):
         while True:
-            _, (method, path, _), headers = wire.read_head()
+            head, (method, path, _), headers = wire.read_head()
+            if path.split("?")[0] == "/stream" and ("upgrade" in headers or not self.rejects_only_handshakes):
+                if self.stream_rejection:
+                    HttpRequest(self, wire, method, path, headers, None).respond(self.stream_rejection)
+                    continue
+                wire.rest = head + wire.rest
+                self.serve_stream(wire)
+                return
             if headers.pop("expect", None):
                 wire.send(b"HTTP/1.1 100 Continue\r\n\r\n")
             body = wire.take(int(headers.get("content-length", 0)))

@@ -5,6 +5,7 @@ usage: test_clients.py GLOBALSTATE DRIVER [CASE...]     for example: ... go WebS
 On a loaded machine an attempt can time out, and a client then retries or fails over. The cases therefore allow
 additional attempts, and faults apply to whichever region a request reaches."""
 import contextlib
+import hashlib
 import itertools
 import sys
 import tempfile
@@ -15,6 +16,7 @@ import unittest
 import defects
 from support.builders import increment
 from support.cluster import REGIONS, Cluster
+from dead_connection_cases import DeadConnections
 from driver import WAIT_SECONDS, Driver, build
 from support.forwarder import Network
 from support.http_client import token
@@ -22,6 +24,7 @@ from maintenance_cases import BehindProxy, BehindRouter, MaintenanceCase  # noqa
 from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request, lose_response, problem,
                    relay, reply, truncate_response, withhold_response)
 from shard_cases import HttpShards, ShardCase, WebSocketShards  # noqa: F401
+from support.players import player, put_schema
 from support.shard_cluster import RegionProxy, addresses_of
 from support.waits import wait_for
 
@@ -68,10 +71,13 @@ class Case(unittest.TestCase):
         for proxy in self.proxies:
             self.addCleanup(proxy.close)
 
+    def address(self, proxy):
+        return proxy.address
+
     def client(self, proxies=None, timeout_ms=WAIT_SECONDS * 1000):
         driver = Driver(self.program)
         self.addCleanup(driver.close)
-        driver.start("open", regions=[proxy.address for proxy in proxies or self.proxies], token=token(),
+        driver.start("open", regions=[self.address(proxy) for proxy in proxies or self.proxies], token=token(),
                      timeoutMs=timeout_ms, webSocket=self.web_socket).ok()
         return driver
 
@@ -447,9 +453,7 @@ class WebSocketCalls(Calls, Case):
         self.assertEqual({take.transport for take in self.sent(is_take) if take.body.get("waitMs")}, {"http"})
 
 
-class LiveQueries(Case):
-    """Section 7."""
-
+class LiveCase(Case):
     def listen(self, driver, content="changes"):
         listener = driver.start("listen", type=self.type, content=content)
         listener.expect("snapshot", lambda: listener.of_kind("snapshot"))
@@ -472,6 +476,10 @@ class LiveQueries(Case):
 
     def streams(self):
         return [stream for proxy in self.proxies for stream in proxy.streams if stream.subscribes]
+
+
+class LiveQueries(LiveCase):
+    """Section 7."""
 
     def test_resume_after_lost_changes(self):
         listener = self.listen(self.connect())
@@ -583,6 +591,125 @@ class LiveQueries(Case):
                          ({"ada": str(STEAM_ID)}, str(STEAM_ID + 2)), "a 64-bit integer must stay exact")
 
 
+class OneAddress(LiveCase):
+    """Rules 1.1 and 7.7. The client has only the URL of each region."""
+
+    def address(self, proxy):
+        return {"url": proxy.address["url"]}
+
+    def open_without_streams(self, proxies):
+        """These regions respond as a node before 0.4 does."""
+        for proxy in self.proxies:
+            proxy.open_http()
+        for proxy in proxies:
+            proxy.stream_rejection = problem(404, "unknown_route")
+            proxy.stream_rejection.body["requestId"] = "1"
+        return self.client()
+
+    def test_web_socket_is_at_the_url(self):
+        self.assert_delivered(self.listen(self.connect()), [self.write()])
+
+    def test_no_region_serves_web_sockets(self):
+        driver = self.open_without_streams(self.proxies)
+        self.assertEqual(self.increment(driver).value(), 1)
+        self.assert_outcome(driver.start("listen", type=self.type, content="state"), "rejected", status=404,
+                            code="unknown_route")
+        self.proxies[1].stream_rejection = None
+        self.listen(driver)
+
+    def test_node_with_streams_off(self):
+        cluster = self.enterContext(Cluster(ShardCase.node_program, regions=REGIONS[:1], start=False))
+        node = cluster[REGIONS[0]]
+        node.extra["STREAM_ADDR"] = "off"
+        cluster.start()
+        self.address = lambda _: {"url": f"http://127.0.0.1:{node.http_port}"}
+        driver = self.client([self.near])
+        self.increment(driver).ok()
+        self.assertEqual(node.state(f"{self.type}/ada"), {"n": 1})
+        self.assert_outcome(driver.start("listen", type=self.type, content="state"), "rejected", code="unknown_route")
+
+    def test_only_the_last_region_serves_web_sockets(self):
+        self.assert_delivered(self.listen(self.open_without_streams(self.proxies[:2])), [self.write()])
+
+    def test_404_of_a_proxy_is_temporary(self):
+        """A plain GET /stream still reaches the node, whose own 404 must not end the live query either."""
+        self.near.stream_rejection = Response(404, {"content-type": "text/plain"}, b"no backend")
+        self.near.rejects_only_handshakes = True
+        self.near.open_http()
+        listener = self.client([self.near]).start("listen", type=self.type, content="state")
+        wait_for("several attempts", lambda: len(self.near.wires) > 4 or listener.outcome, WAIT_SECONDS)
+        self.near.stream_rejection = None
+        listener.expect("snapshot", lambda: listener.of_kind("snapshot"))
+
+
+class Players(LiveCase):
+    """Section 12."""
+
+    @staticmethod
+    def player_id(subject):
+        return "pl_" + hashlib.sha256(subject.encode()).hexdigest()[:32]
+
+    def test_player_id(self):
+        driver = self.client()
+        for subject in ["auth0|5f7c8ec7", "Zo\u00eb \u5f20 \U0001f3b2", *("x" * length for length in range(130))]:
+            self.assertEqual(driver.start("playerId", subject=subject).ok()["playerId"], self.player_id(subject))
+
+    def test_live_queries_share_a_connection(self):
+        def values(listener):
+            return {*(change["value"] for change in listener.of_kind("change")),
+                    *listener.of_kind("snapshot")[-1]["values"].values()}
+        put_schema(self.near.node, self.type, {"access": {"read": ["*"]}})
+        self.near.open()
+        driver = self.client([self.near])
+        driver.start("token", token=player(self.type)).ok()
+        listeners = [driver.start("listen", type=self.type, content="state", aggregates=[f"a{number}"])
+                     for number in range(50)]
+        for listener in listeners:
+            listener.expect("snapshot", lambda: listener.of_kind("snapshot"))
+        for stream in self.streams():
+            stream.cut()
+        listeners.pop().cancel()
+        for number in range(len(listeners)):
+            self.write(f"a{number}", number + 1)
+        for number, listener in enumerate(listeners):  # A player that resumes receives a new snapshot.
+            listener.expect("new value", lambda: values(listener))
+            self.assertEqual(values(listener), {str(number + 1)})
+        self.assertLess(len(self.streams()), 8)
+
+    def test_new_query_uses_the_new_token(self):
+        driver, renewed = self.connect(proxies=[self.near]), token(jti="renewed")
+        first = self.listen(driver)
+        driver.start("token", token=renewed).ok()
+        self.get(driver).ok()
+        self.listen(driver)
+        wait_for("the new token", lambda: self.streams()[-1].token == renewed, WAIT_SECONDS)
+        self.assert_delivered(first, [self.write()])
+
+    def test_growing_backoff_after_replacement(self):
+        driver, ids = self.connect(proxies=[self.near]), []
+        listener = self.listen(driver)
+        for shortest_delay in (0.49, 0.99):
+            begun = time.monotonic()
+            self.streams()[-1].close(4002, "replaced")
+            ids.append(self.write())
+            listener.expect("change", lambda: len(listener.of_kind("change")) == len(ids))
+            self.assertGreater(time.monotonic() - begun, shortest_delay)
+        self.assert_delivered(listener, ids)
+
+    def test_rate_limit_ends_only_a_new_query(self):
+        def limit(stream, message):
+            stream.to_client({"error": {"id": message["subscribe"]["id"], **problem(429, "rate_limited").body}})
+        driver = self.connect()
+        listener = self.listen(driver)
+        rule = self.message_faults.once(lambda message: "since" in message.get("subscribe", {}), *[limit] * 4)
+        self.message_faults.always(lambda message: message.get("subscribe", {}).get("content") == "none", limit)
+        for stream in self.streams():
+            stream.cut()
+        self.assert_outcome(driver.start("listen", type=self.type, content="none"), "rejected", code="rate_limited")
+        self.assert_delivered(listener, [self.write()])
+        self.assertEqual(rule.hits, 4)
+
+
 class Defects(unittest.TestCase):
     """The suite detects each deliberate defect, and for the right reason."""
 
@@ -612,6 +739,10 @@ class Defects(unittest.TestCase):
             self.assert_detected(defects.IntegersAsDoubles, case, "must stay exact")
 
 
+def flattened(suite):
+    return [case for part in suite for case in flattened(part)] if isinstance(suite, unittest.TestSuite) else [suite]
+
+
 def main(program, name, *cases):
     with tempfile.TemporaryDirectory(prefix="gs-driver-") as directory:
         Case.program = ShardCase.program = MaintenanceCase.program = build(name, directory)
@@ -623,8 +754,13 @@ def main(program, name, *cases):
                 haproxy = stack.enter_context(RegionProxy([addresses_of(node)], is_patient=True))
                 haproxy.wait_serves(0)
                 node.haproxy_port = haproxy.port
-            run = unittest.main(__name__, argv=[sys.argv[0], *cases], exit=False, verbosity=2)
-    return 0 if run.result.wasSuccessful() else 1
+            loader, module = unittest.defaultTestLoader, sys.modules[__name__]
+            tests = flattened(loader.loadTestsFromNames(cases, module) if cases else loader.loadTestsFromModule(module))
+            if waiting := [test for test in tests if isinstance(test, DeadConnections)]:
+                DeadConnections.start(waiting, stack, program, Case.program)
+            tests.sort(key=lambda test: test in waiting)
+            result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(tests))
+    return 0 if result.wasSuccessful() else 1
 
 
 if __name__ == "__main__":

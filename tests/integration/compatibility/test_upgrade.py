@@ -19,23 +19,17 @@ from released import write_others, write_players
 from support import builders, standbys
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.postgres import Postgres
-from support.releases import RELEASES, ROOT, VERSION
+from support.releases import PREVIOUS, ROOT, VERSION
 from support.waits import wait_for
 from support.writers import Writer, Writers
 
 PROGRAM, FOLDER = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
-PREVIOUS = [release for release in RELEASES if release.version != VERSION][-1]
 
 
 def build_previous():
     source = Path(FOLDER, PREVIOUS.commit)
     if not (source / "build/build.ninja").exists():
-        archive = subprocess.run(["git", "-c", "safe.directory=*", "-C", ROOT, "archive", PREVIOUS.commit],
-                                 stdout=subprocess.PIPE)
-        if archive.returncode != 0:
-            raise AssertionError(f"commit {PREVIOUS.commit} is missing: fetch the history, or set PREVIOUS_GLOBALSTATE")
-        source.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-x"], cwd=source, input=archive.stdout, check=True)
+        PREVIOUS.extract(source)
         subprocess.run(["meson", "setup", "-Dtests=false", "-Dbuildtype=plain", "build"], cwd=source, check=True)
     subprocess.run(["ninja", "-j2", "-C", "build", "node/cli/globalstate"], cwd=source, check=True)
     return source / "build/node/cli/globalstate"

@@ -90,6 +90,8 @@ static void print_result(const struct command *command, int error, const struct 
             printf(",\"aggregate\":\"%s\"", text_of(reply->json, "/aggregateId"));
         } else if (is(command->line, "/do", "read")) {
             print_values(reply->json);
+        } else if (is(command->line, "/do", "me")) {
+            printf(",\"me\":%.*s", (int)strcspn(reply->json, "\n"), reply->json);
         }
     } else if (error == GS_EUNCERTAIN) {
         printf("\"uncertain\",\"key\":\"%s\"", reply->key);
@@ -137,6 +139,7 @@ static void open_client(const char *line) {
     const char *websocket = gs_json_find(line, "/webSocket", &length);
     const struct gs_async_options options = {.regions = urls[0],
                                              .streams = urls[1],
+                                             .ca_file = getenv("SSL_CERT_FILE"),
                                              .token = text_of(line, "/token"),
                                              .timeout_ms = (uint32_t)gs_json_find_integer(line, "/timeoutMs", 0),
                                              .http_only = websocket != NULL && *websocket == 'f',
@@ -338,6 +341,12 @@ static bool run_immediate(const char *line) {
         printf("{\"id\":%" PRId64 ",\"outcome\":\"ok\",\"shard\":%" PRIu32 "}\n", gs_json_find_integer(line, "/id", 0),
                gs_async_shard_of(client, text_of(line, "/aggregate")));
         return true;
+    } else if (is(line, "/do", "playerId")) {
+        char id[GS_CLIENT_PLAYER_ID_SIZE];
+        check(gs_client_player_id(text_of(line, "/subject"), id));
+        printf("{\"id\":%" PRId64 ",\"outcome\":\"ok\",\"playerId\":\"%s\"}\n", gs_json_find_integer(line, "/id", 0),
+               id);
+        return true;
     } else if (!is(line, "/do", "causal")) {
         return false;
     } else if (text_of(line, "/token") != NULL) {
@@ -360,6 +369,8 @@ static void start(const char *line) {
         gs_done_callback *done = is(line, "/do", "get") ? on_done : on_read_for_copy;
         command->task = check(
             gs_async_get_state(client_of(line), text_of(line, "/type"), text_of(line, "/aggregate"), done, command));
+    } else if (is(line, "/do", "me")) {
+        command->task = check(gs_async_get_me(client, on_done, command));
     } else if (is(line, "/do", "listen")) {
         command->task = check(watch(command));
     } else if (is(line, "/do", "create")) {

@@ -89,6 +89,12 @@ static class Driver
             case "event":
                 await target.PostEventsAsync(EventBody(command));
                 break;
+            case "playerId":
+                result["playerId"] = GlobalStateClient.PlayerIdOf(command["subject"].AsString());
+                break;
+            case "me":
+                result["me"] = await target.GetMeAsync();
+                break;
             case "shardOf":
                 result["shard"] = target.ShardOf(id);
                 break;

@@ -4,7 +4,7 @@ go 1.19
 
 require globalstate v0.0.0
 
-require github.com/gorilla/websocket v1.5.0 // indirect
+require github.com/gorilla/websocket v1.5.3 // indirect
 
 replace globalstate => ../../../../../clients/go
 

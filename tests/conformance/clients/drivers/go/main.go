@@ -31,7 +31,7 @@ type command struct {
 	Count, Concurrency, Shards     int
 	Aggregates                     gs.JSON // a number for load, and otherwise ids
 	Shard                          *int
-	Prefix                         string
+	Prefix, Subject                string
 	Batch                          bool
 }
 
@@ -165,6 +165,11 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		return read(ctx, c)
 	case "event":
 		return nil, writeEvent(ctx, c)
+	case "playerId":
+		return members{"playerId": gs.PlayerID(c.Subject)}, nil
+	case "me":
+		me, err := client.Me(ctx)
+		return members{"me": me}, err
 	case "shardOf":
 		return members{"shard": client.ShardOf(c.Aggregate)}, nil
 	case "token":

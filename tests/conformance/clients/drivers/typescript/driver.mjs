@@ -1,6 +1,6 @@
 // Runs the commands of the conformance suite on the TypeScript client.
 import { createInterface } from "node:readline";
-import { GlobalState, NoAnswer, op, Problem } from "globalstate";
+import { GlobalState, NoAnswer, op, playerId, Problem } from "globalstate";
 import WebSocket from "ws";
 
 let gs;
@@ -45,6 +45,8 @@ const commands = {
         await gs.postEvents(batch ? { events } : { eventType: "test", changes });
     },
     shardOf: ({ aggregate }) => ({ shard: gs.shardOf(aggregate) }),
+    playerId: ({ subject }) => ({ playerId: playerId(subject) }),
+    me: async () => ({ me: await gs.getMe() }),
     token(command) {
         token = command.token;
     },
