@@ -184,6 +184,16 @@ class OneRegion(unittest.TestCase):
         self.assertEqual(self.node.call("DELETE", record).status, 400)
         self.assertEqual(self.node.call("POST", record + "/rollback", {"toVersion": 0}).status, 400)
 
+    def test_a_start_restores_the_erasures(self):
+        """Nothing reads the erasure's record here, because a read would publish it again."""
+        patch(self.node, "room/start", SAY)
+        patch(self.node, "room/start", SAY, bearer=player("bob"))
+        succeed(erase(self.node, "player:bob"))
+        for end in (self.node.kill, self.node.stop):
+            end()
+            self.node.start()
+            self.assertEqual(actors(self.node, "start"), ["tester", HIDDEN])
+
     def test_other_subjects_are_hidden_only_on_request(self):
         patch(self.node, "room/staff", SAY, bearer=token("moderator"))
         self.assertIn("still show this actor", self.command("moderator"))
