@@ -1,4 +1,5 @@
 /* `globalstate ban SUBJECT` and `globalstate unban SUBJECT`: asks a running region, which tells the others. */
+#include "gossip/actor.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
@@ -52,6 +53,12 @@ static void print_done(const struct request *request, const struct gs_shards *sh
     } else if (bans) {
         gs_print("%s is banned %s%s\n", request->subject, request->until != NULL ? "until " : "until the ban is lifted",
                  request->until != NULL ? request->until : "");
+        if (!gs_actor_is_player(gs_slice_make(request->subject, strlen(request->subject)))) {
+            (void)fflush(stdout);
+            gs_print_to(stderr,
+                        "note: this ban does not block player tokens; to ban a player, use " GS_PLAYER_PREFIX "%s\n",
+                        request->subject);
+        }
     } else {
         gs_print("%s is no longer banned\n", request->subject);
     }

@@ -17,6 +17,7 @@ int gs_cli_confirm_disk(int argc, char **argv);
 int gs_cli_drain(int argc, char **argv);
 int gs_cli_retire(int argc, char **argv);
 int gs_cli_home(int argc, char **argv);
+int gs_cli_player_id(int argc, char **argv);
 int gs_cli_ban(int argc, char **argv);
 int gs_cli_unban(int argc, char **argv);
 int gs_cli_schema(int argc, char **argv);

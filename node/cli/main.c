@@ -34,6 +34,7 @@ static const struct {
     {"export-state", gs_cli_export_state, "export all aggregates of a type in a format that import reads"},
     {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
+    {"player-id", gs_cli_player_id, "print the player id of a token's sub claim"},
     {"ban", gs_cli_ban, "reject a subject's requests in every region"},
     {"unban", gs_cli_unban, "lift a ban in every region"},
     {"export", gs_cli_export, "export all data that a region has recorded about an aggregate or a subject"},

@@ -56,6 +56,7 @@ globalstate_exe = executable(
     'sync.c',
     'sync_check.c',
     'sync_show.c',
+    'player_id.c',
     'token.c',
     'token_keys.c',
     'token_revoke.c',

@@ -28,6 +28,7 @@ dashboard_page = files(
   'page/outline.js',
   'page/pages.js',
   'page/pair.js',
+  'page/players.js',
   'page/problems.js',
   'page/proof.js',
   'page/regions.js',

@@ -8,7 +8,7 @@ static struct gs_slice without_prefix(struct gs_slice player) {
     return gs_slice_make(player.bytes + PREFIX_LENGTH, player.length - PREFIX_LENGTH);
 }
 
-static bool names_player_id(struct gs_slice name) {
+bool gs_actor_names_player_id(struct gs_slice name) {
     return gs_actor_is_player(name) && gs_is_player_id(without_prefix(name));
 }
 
@@ -25,7 +25,7 @@ struct gs_actor_id gs_actor_id(struct gs_slice actor) {
 }
 
 struct gs_actor_id gs_actor_id_from_name(struct gs_slice name) {
-    if (!names_player_id(name)) {
+    if (!gs_actor_names_player_id(name)) {
         return gs_actor_id(name);
     }
     struct gs_actor_id id;
@@ -33,8 +33,15 @@ struct gs_actor_id gs_actor_id_from_name(struct gs_slice name) {
     return id;
 }
 
+struct gs_slice gs_actor_name_by_id(struct gs_slice player_id, char ret_name[GS_ACTOR_NAME_BY_ID_LENGTH]) {
+    _Static_assert(GS_ACTOR_NAME_BY_ID_LENGTH == PREFIX_LENGTH + GS_PLAYER_ID_LENGTH, "the name fits exactly");
+    memcpy(ret_name, GS_PLAYER_PREFIX, PREFIX_LENGTH);
+    memcpy(ret_name + PREFIX_LENGTH, player_id.bytes, GS_PLAYER_ID_LENGTH);
+    return gs_slice_make(ret_name, GS_ACTOR_NAME_BY_ID_LENGTH);
+}
+
 bool gs_actor_has_name(struct gs_slice actor, struct gs_slice name) {
-    if (!gs_actor_is_player(actor) || !names_player_id(name)) {
+    if (!gs_actor_is_player(actor) || !gs_actor_names_player_id(name)) {
         return gs_slice_compare(actor, name) == 0;
     }
     const struct gs_actor_id id = gs_actor_id(actor);

@@ -23,6 +23,13 @@ struct gs_actor_id gs_actor_id_from_name(struct gs_slice name);
 /* True if an operator's `name` denotes the actor. */
 bool gs_actor_has_name(struct gs_slice actor, struct gs_slice name);
 
+enum { GS_ACTOR_NAME_BY_ID_LENGTH = 42 };
+
+/* True if `name` has the form player:PLAYER_ID. */
+bool gs_actor_names_player_id(struct gs_slice name);
+/* That name for a valid player id, in `ret_name`, which is not terminated. */
+struct gs_slice gs_actor_name_by_id(struct gs_slice player_id, char ret_name[GS_ACTOR_NAME_BY_ID_LENGTH]);
+
 /* Borrows from `id`. */
 static inline struct gs_slice gs_actor_id_text(const struct gs_actor_id *id) {
     return gs_slice_make(id->text, sizeof id->text);

@@ -5,6 +5,7 @@ msgpack = dependency('msgpack-c', 'msgpack') # its name differs between Debian r
 service_route_sources = files(
   'admin/analytics.c',
   'admin/audit_list.c',
+  'access/me.c',
   'admin/bans.c',
   'admin/cluster.c',
   'history/conflicts.c',
@@ -63,6 +64,7 @@ service_route_sources = files(
 service_route_documents = files(
   'admin/analytics.yaml',
   'admin/audit.yaml',
+  'access/me.yaml',
   'admin/bans.yaml',
   'admin/cluster.yaml',
   'history/conflicts.yaml',

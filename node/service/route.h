@@ -38,6 +38,9 @@ enum gs_pattern_policy {
     GS_PATTERNS_PUBLIC        /* it needs no token */
 };
 
+/* As the `scopes` of a route: every valid token is admitted. It is none of the bits of enum gs_scope. */
+enum { GS_SCOPE_ANY = 1 << 30 };
+
 struct gs_route {
     uint32_t methods; /* of enum gs_method */
     const char *path; /* "{}" stands for any one segment */

@@ -99,6 +99,9 @@ static int check_access(struct gs_request *request, const struct gs_route *route
             error = gs_player_admit(request, fault);
             return error != 0 ? error : gs_account_admit(request->budget.account, fault);
         }
+        if (route->scopes == GS_SCOPE_ANY) {
+            return 0;
+        }
         error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "the token does not have the scope %s",
                                gs_scope_name(route->scopes));
     }

@@ -4,6 +4,7 @@ import random
 from typing import Any, Callable, Optional
 
 from generate import COLLECTIONS, Draws, Steps, declare, rename
+from own_keys import own_key_steps
 from scenario import Scenario
 from session import Step
 from vocabulary import FIELDS, GAIN, RULES, RULES_SINCE_0_4, WORDS, Op, Vocabulary, op
@@ -291,6 +292,8 @@ class Recipes(Draws):
         yield self.step("player_read", on=self.key, player=WORDS[0])
         for _ in range(3):
             yield self.as_player(self.key)
+        if self.release >= (0, 4) and self.rng.random() < 0.5:
+            yield from own_key_steps(self)
 
     def make_gain(self) -> Steps:
         if self.last_fault == "join" and self.rng.random() < 0.5:  # exactly what is left, or one more

@@ -1,6 +1,7 @@
 // The scenarios of an operator on a live cluster, and the order in which all scenarios run.
 import assert from "node:assert/strict";
 import { MARKUP, axe, browser, confirm, eventually, fail, go, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit, withSlowNode } from "./harness.mjs";
+import { players } from "./players.mjs";
 import { presentation } from "./presentation.mjs";
 import { support } from "./support.mjs";
 
@@ -364,7 +365,7 @@ async function run(...groups) {
   for (const group of groups) if (only.length === 0 || only.includes(group.name)) await group().catch(fail);
 }
 
-await run(support, presentation, operator);
+await run(support, players, presentation, operator);
 await tell("end writes"); // The other groups do not use the three regions.
 await run(large, longList, byTheStream, inTrouble, standby);
 await browser.close();

@@ -94,7 +94,7 @@ class Rules(unittest.TestCase):
     def test_every_route(self):
         with Cluster(PROGRAM, regions=["eu-west"]) as cluster:
             paths = cluster["eu-west"].call("GET", "/openapi.json").json["paths"]
-        anywhere = {"/health", "/health/live", "/health/ready", "/", "/dashboard/{file}"}
+        anywhere = {"/health", "/health/live", "/health/ready", "/me", "/", "/dashboard/{file}"}
         self.assertGreater(sum("{id}" in template for template in paths), 10)
         for template, item in paths.items():
             path = re.sub(r"\{\w+\}", self.ids[2], template.replace("{id}", self.ids[5]))

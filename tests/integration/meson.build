@@ -163,6 +163,7 @@ process_tests = [
   ['ladders', files('types/test_ladders.py'), [], 180],
   ['season_cache', files('types/test_season_cache.py'), [], 120],
   ['losing_access', files('access/test_losing_access.py'), [], 240],
+  ['player_ids', files('access/test_player_ids.py'), [], 240],
   ['many_readers', files('access/test_many_readers.py'), [], 120],
   ['player_budgets', files('access/test_player_budgets.py'), [], 300],
   ['successor_state', files('standby/test_successor_state.py'), [], 600],

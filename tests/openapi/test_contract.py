@@ -23,7 +23,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
-             "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk"}
+             "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
@@ -128,6 +128,7 @@ class Everything(unittest.TestCase):
 
     def test_2_refusals_that_all_have(self):
         self.call("POST", "/subjects/rogue/ban", {"reason": "bot"})
+        self.assertEqual(self.call("POST", f"/subjects/player:pl_{0:032}/ban", {"reason": "bot"}).status, 409)
         for operation in self.contract.operations:
             method, path = operation.method.upper(), self.path(operation)
             example = operation.examples()[0]
@@ -139,7 +140,8 @@ class Everything(unittest.TestCase):
                     self.assertEqual(self.call(method, path, example, bearer="junk").status, 401)
                     ahead = {"Causal-Token": "AQAAAAAAAAAAAAAAAAAAAAAF", "Causal-Wait": "0"}
                     self.assertEqual(self.call(method, path, example, ahead).status, 409)
-                    self.assertEqual(self.call(method, path, example, bearer=token("s", "")).status, 403)
+                    self.assertEqual(self.call(method, path, example, bearer=token("s", "")).status,
+                                     200 if operation.scope == "any" else 403)
                     self.assertEqual(self.call(method, path, example, bearer=token("rogue")).status, 403)
                 if operation.body is not None:
                     self.assertEqual(self.call(method, path).status == 411, operation.raw["requestBody"]["required"])
@@ -756,6 +758,13 @@ class Everything(unittest.TestCase):
         self.assertEqual(served, {"", "audit", "bans", "cluster", "dashboard", "erasures", "forks", "health", "metrics",
                                   "openapi.json", "peers", "quarantine", "rules", "schema", "subjects", "sync",
                                   "violations"})
+
+    def test_8_identity_without_authentication(self):
+        with Server(PROGRAM, "auth=off") as server:
+            self.assertEqual(server.call("GET", "/me").json, {"subject": "anonymous"})
+            answer = server.call("GET", "/me", headers={"Host": "other.example"})
+            self.contract.check("GET", "/me", answer)
+            self.assertEqual(answer.status, 403)
 
     def test_8_a_shard_rejects_requests_of_other_shards(self):
         with Server(PROGRAM, "secret=" + SECRET, "shard=1/3") as server:

@@ -113,6 +113,7 @@ CASES = {
     "listParkedEvents": reads(OK, OWN + "/parked") + reads(403, QUEUE + "/parked"),
     "retryParkedEvents": [(OWN + "/parked/retry", {}, OK), (QUEUE + "/parked/retry", {}, 403)],
     "deleteSubscription": reads(OK, OWN) + reads(403, QUEUE),
+    "getMe": reads(OK, "/me"),
     "postStreamTicket": reads(OK, "/stream/ticket"),
     "getCluster": reads(OK, "/cluster"),
     "getClusterDigest": reads(OK, "/cluster/digest"),

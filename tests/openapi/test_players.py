@@ -22,6 +22,7 @@ ALLOWED = {
     "getEntries": (ENTRIES, "?path=/friends", None),
     "readStates": ({"fields", "outline"}, "", {"aggregates": [{"type": "player", "id": "ada"}]}),
     "patchState": ({"fields", "replayOnly"}, "", {"ops": [op("set", "/name", value="Ada")]}),
+    "getMe": (set(), "", None),
     "postStreamTicket": (set(), "", None),
 }
 

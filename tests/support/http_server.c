@@ -89,8 +89,9 @@ static void describe_routes(void) {
     printf("{\"routes\":[");
     for (size_t i = 0; i < gs_route_count; i++) {
         const struct gs_route *route = &gs_routes[i];
+        const char *scope = route->scopes == GS_SCOPE_ANY ? "any" : gs_scope_name(route->scopes);
         printf("%s{\"methods\":%u,\"path\":\"%s\",\"scope\":\"%s\",\"body\":%s,\"parameters\":\"", i > 0 ? "," : "",
-               (unsigned)route->methods, route->path, route->scopes != 0 ? gs_scope_name(route->scopes) : "",
+               (unsigned)route->methods, route->path, route->scopes != 0 ? scope : "",
                route->takes_body ? "true" : "false");
         for (size_t k = 0; k < route->parameter_count; k++) {
             printf("%s%s", k > 0 ? " " : "", route->parameters[k].name);

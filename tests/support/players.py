@@ -1,4 +1,5 @@
 """What the tests of player tokens share."""
+import hashlib
 import json
 
 from support.http_client import token
@@ -7,6 +8,10 @@ from support.websocket import WebSocket
 
 def player(sub, **claims):
     return token(sub, "player", **claims)
+
+
+def player_id(sub):
+    return "pl_" + hashlib.sha256(sub.encode()).hexdigest()[:32]
 
 
 def succeed(response):

@@ -5,6 +5,10 @@
 #include "node/core/volatile/volatile.h"
 #include "node/model/command.h"
 
+#include <globalstate/fields.h>
+#include <globalstate/json.h>
+#include <globalstate/traits.h>
+
 #include <stdio.h>
 
 /* One player and the present state of one aggregate. */
@@ -63,14 +67,66 @@ int gs_access_admit_read(const struct gs_core *core, struct gs_command *command)
     return 0;
 }
 
+/* `ret_names` receives the names of the result. The path must be shorter than the limit. */
+static struct gs_path append_name(const struct gs_path *path, struct gs_slice name,
+                                  struct gs_slice ret_names[GS_PATH_DEPTH_MAX]) {
+    GS_ASSERT(path->depth < GS_PATH_DEPTH_MAX);
+    for (uint32_t i = 0; i < path->depth; i++) {
+        ret_names[i] = path->names[i];
+    }
+    ret_names[path->depth] = name;
+    return (struct gs_path){.depth = path->depth + 1, .names = ret_names};
+}
+
+/* The type of the field that precedes a `{me}`: as stored, or else as declared, or else 0. */
+static int find_parent_type(const struct subject *subject, const struct gs_path *parent) {
+    const int stored = subject->aggregate != NULL ? gs_aggregate_field(subject->aggregate, parent, NULL) : 0;
+    const struct gs_schema_field *declared = gs_schema_find(&subject->rules->schema, parent);
+    if (stored != 0 || declared != NULL) {
+        return stored != 0 ? stored : (int)declared->type;
+    }
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_path own = append_name(parent, gs_player_id(subject->player), names);
+    return parent->depth == 0 || gs_schema_find(&subject->rules->schema, &own) != NULL ? GS_TYPE_MAP : 0;
+}
+
+/* The one member of a set or leaderboard that a client's operation changes; empty for any other operation. */
+static struct gs_slice member_of(const struct gs_op *op) {
+    if (gs_op_names_member((int)op->kind)) {
+        return op->member;
+    }
+    if ((op->kind != GS_OP_ADD && op->kind != GS_OP_REMOVE) || gs_value_kind(op->value) != GS_KIND_STR) {
+        return (struct gs_slice){0};
+    }
+    struct gs_reader reader;
+    gs_reader_init(&reader, op->value.bytes, op->value.length);
+    return gs_read_str(&reader, SIZE_MAX);
+}
+
+/* Matches `{me}` at `index`: a key in the operation's stored path, or its member if that path ends there. */
+static bool matches_me(const struct subject *subject, const struct gs_op *op, const struct gs_path *stored,
+                       uint32_t index) {
+    const bool is_key = index < stored->depth;
+    if (gs_slice_compare(is_key ? stored->names[index] : member_of(op), gs_player_id(subject->player)) != 0) {
+        return false;
+    }
+    const int type = find_parent_type(subject, &(struct gs_path){.depth = index, .names = stored->names});
+    return type == 0 || (is_key ? type == GS_TYPE_MAP : gs_access_type_has_members(type));
+}
+
 /* Stored names are compared, so every name of a renamed field has the same permissions. */
-static bool is_at_or_below(const struct subject *subject, const struct gs_path *path, const struct gs_path *above) {
+static bool is_at_or_below(const struct subject *subject, const struct gs_op *op, const struct gs_path *above) {
     struct gs_slice names[2][GS_PATH_DEPTH_MAX];
-    const struct gs_path stored = gs_access_resolve(&subject->rules->schema, subject->aggregate, path, names[0]);
+    const struct gs_path stored = gs_access_resolve(&subject->rules->schema, subject->aggregate, &op->path, names[0]);
     const struct gs_path top = gs_access_resolve(&subject->rules->schema, subject->aggregate, above, names[1]);
-    bool matches = stored.depth >= top.depth;
+    bool matches = stored.depth + 1 >= top.depth;
     for (uint32_t i = 0; i < top.depth && matches; i++) {
-        matches = gs_slice_is(top.names[i], "*") || gs_slice_compare(top.names[i], stored.names[i]) == 0;
+        if (gs_slice_is(top.names[i], GS_ACCESS_ME)) {
+            matches = matches_me(subject, op, &stored, i);
+        } else {
+            matches = i < stored.depth &&
+                      (gs_slice_is(top.names[i], "*") || gs_slice_compare(top.names[i], stored.names[i]) == 0);
+        }
     }
     return matches;
 }
@@ -88,15 +144,80 @@ static uint64_t find_admitting(const struct subject *subject) {
     return bits;
 }
 
-static bool may_apply(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
+/* True if the list is "*", or names a set, a map or an array. Also true when out of memory. */
+static bool is_group(const struct subject *subject, const struct gs_access_list *who) {
+    bool found = who->anybody;
+    for (uint32_t i = 0; i < who->field_count && !found; i++) {
+        struct gs_slice names[GS_PATH_DEPTH_MAX];
+        const struct gs_path path =
+            gs_access_resolve(&subject->rules->schema, subject->aggregate, &who->fields[i], names);
+        const int type = gs_aggregate_field(subject->aggregate, &path, NULL);
+        found = type == GS_TYPE_MAP || type == GS_TYPE_SET || type == GS_TYPE_SET_RW;
+        if (type == GS_TYPE_REGISTER) {
+            struct gs_buffer value = {0};
+            (void)gs_aggregate_field(subject->aggregate, &path, &value);
+            found = value.failed != 0 || gs_value_kind(gs_slice_make(value.bytes, value.length)) == GS_KIND_ARRAY;
+            gs_buffer_close(&value);
+        }
+    }
+    return found;
+}
+
+/* True if a `set` replaces a map with something that lacks one of its keys, or is no map. The map is not scanned. */
+static bool removes_keys(const struct subject *subject, const struct gs_op *op) {
+    struct gs_slice names[2][GS_PATH_DEPTH_MAX];
+    const struct gs_path map = gs_access_resolve(&subject->rules->schema, subject->aggregate, &op->path, names[0]);
+    if (map.depth == GS_PATH_DEPTH_MAX || gs_aggregate_field(subject->aggregate, &map, NULL) != GS_TYPE_MAP) {
+        return false;
+    }
+    if (gs_value_kind(op->value) != GS_KIND_MAP) {
+        return true;
+    }
+    struct gs_reader reader;
+    uint32_t kept = 0;
+    gs_reader_init(&reader, op->value.bytes, op->value.length);
+    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
+        const struct gs_path key = append_name(&map, gs_read_str(&reader, SIZE_MAX), names[1]);
+        kept += gs_aggregate_field(subject->aggregate, &key, NULL) != 0 ? 1 : 0;
+        (void)gs_skip_value(&reader);
+    }
+    return kept < gs_aggregate_count_entries(subject->aggregate, &map);
+}
+
+/* The keys of a map that a rule opens to a group may belong to other players. */
+static bool needs_unset(const struct subject *subject, const struct gs_access_write *write, const struct gs_op *op) {
+    const struct gs_path *path = &write->path;
+    return op->kind == GS_OP_SET && subject->aggregate != NULL && op->path.depth == path->depth && path->depth > 0 &&
+           !gs_slice_is(path->names[path->depth - 1], "*") && !gs_access_path_has_me(path) &&
+           removes_keys(subject, op) && is_group(subject, &write->who);
+}
+
+/* Those of the `admitting` rules that list the operation and cover its path. */
+static uint64_t find_covering(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
+    uint64_t bits = 0;
     for (uint32_t i = 0; i < GS_ACCESS_PATHS_MAX && admitting >> i != 0; i++) {
         const struct gs_access_write *write = &subject->rules->access.writes[i];
         if ((admitting >> i & 1) != 0 && gs_access_has_op(write->ops, gs_op_name((int)op->kind)) &&
-            is_at_or_below(subject, &op->path, &write->path)) {
+            is_at_or_below(subject, op, &write->path)) {
+            bits |= UINT64_C(1) << i;
+        }
+    }
+    return bits;
+}
+
+static bool may_apply(const struct subject *subject, uint64_t admitting, const struct gs_op *op) {
+    const uint64_t covering = find_covering(subject, admitting, op);
+    if (covering == 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < subject->rules->access.write_count; i++) {
+        if ((covering >> i & 1) != 0 && !needs_unset(subject, &subject->rules->access.writes[i], op)) {
             return true;
         }
     }
-    return false;
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_op unset_any = {.kind = GS_OP_UNSET, .path = append_name(&op->path, gs_slice_make("*", 1), names)};
+    return find_covering(subject, admitting, &unset_any) != 0;
 }
 
 /* The problem does not say whether the aggregate exists, or which rule has failed. */

@@ -56,6 +56,8 @@ bool gs_access_has_op(struct gs_slice ops, const char *name);
 bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind);
 /* True if a name in the path is GS_ACCESS_ME. */
 bool gs_access_path_has_me(const struct gs_path *path);
+/* True if GS_ACCESS_ME names a member after a field of this type. */
+bool gs_access_type_has_members(int type);
 
 /* The path under which `aggregate` stores the field of a rule. The result borrows from `names`. */
 struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs_aggregate *aggregate,

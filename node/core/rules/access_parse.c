@@ -273,6 +273,10 @@ bool gs_access_path_has_me(const struct gs_path *path) {
     return found;
 }
 
+bool gs_access_type_has_members(int type) {
+    return type == GS_TYPE_SET || type == GS_TYPE_SET_RW || type == GS_TYPE_LEADERBOARD;
+}
+
 bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {
     bool found = false;
     for (uint32_t i = 0; i < access->write_count && !found; i++) {

@@ -190,6 +190,10 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         require_level(&rules, limits_sizes(&rules.schema.fields[i]) ? GS_FORM_SIZES : GS_FORM_BASE, "/fields");
     }
     require_level(&rules, rules.access.has_max_bytes ? GS_FORM_PLAYER_IDS : GS_FORM_BASE, "/access/maxBytes");
+    for (uint32_t i = 0; i < rules.access.write_count; i++) {
+        const bool has_me = gs_access_path_has_me(&rules.access.writes[i].path);
+        require_level(&rules, has_me ? GS_FORM_PLAYER_IDS : GS_FORM_BASE, "/access");
+    }
     if (rules.public_s > 0) {
         gs_access_default_to_public(&rules.access);
     }

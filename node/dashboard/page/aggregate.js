@@ -12,6 +12,7 @@ import { homeOf } from "./home.js";
 import { follow, liveMark } from "./live.js";
 import { largeOf, read, readNow } from "./outline.js";
 import { readPair } from "./pair.js";
+import { playersOf } from "./players.js";
 import { poolsOf, rights } from "./rights.js";
 import { edit, grant, remove } from "./support.js";
 import { momentOf, timeline } from "./timeline.js";
@@ -144,7 +145,7 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
     regions: one && other ? [one, other] : null, pair: null, path: null, rows: ROWS, live: null, internal: false,
     note: may("events:read") ? "" : "The history requires a token with the scope events:read." };
   const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw), bans = bansOf(id, signal, draw);
-  const pools = poolsOf(path, () => look.now, signal, draw);
+  const pools = poolsOf(path, () => look.now, signal, draw), players = playersOf(type, id, signal);
   let asked = 0, queue = Promise.resolve(), outcome = "";
 
   /** One at a time, and of those that wait the last: a slider asks faster than a node answers. @param {number | null} version @param {number | null} [moment] */
@@ -187,13 +188,15 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
   function toolbar(events) {
     const writable = isWritable(look), typeOf = (/** @type {string} */ field) => typeIn(look, events, field);
     const counters = writable ? rows(look.now.state, (field) => ["", "map"].includes(typeOf(field))).map((row) => row.path).filter((field) => typeOf(field).endsWith("counter")) : [];
+    const player = players.now?.only ?? null, actor = player && players.actor(player);
     return h("div", { class: "buttons aside", role: "group", "aria-label": "Actions" },
       may("audit:read") && h("a", { class: "quiet", href: `#/audit/${encodeURIComponent(`/state/${type}/${id}`)}` }, "Audit log"),
+      may("audit:read") && actor && h("a", { class: "quiet", "data-key": "requests", href: `#/audit//${encodeURIComponent(actor)}` }, "Player's requests"),
       counters.length > 0 && h("button", { "data-key": "grant", onclick: () => report(grant(look, counters), "The grant was applied.") }, "Grant …"),
       bans.button(),
       writable && h("button", { "data-key": "delete", onclick: () => report(remove(look), "The aggregate was deleted.") }, "Delete …"),
-      mayErase(look) && [h("button", { "data-key": "export", onclick: () => report(download(look), "The export was downloaded.") }, "Export …"),
-        h("button", { "data-key": "erase", onclick: () => report(erase(look), "The aggregate was erased.") }, "Erase …")]);
+      mayErase(look) && players.now && [h("button", { "data-key": "export", onclick: () => report(download(look, actor), "The export was downloaded.") }, "Export …"),
+        h("button", { "data-key": "erase", onclick: () => report(erase(look, player), "The aggregate was erased.") }, "Erase …")]);
   }
   /** @param {string} selector */
   const focus = (selector) => /** @type {HTMLElement | null} */ (root.querySelector(selector))?.focus();
@@ -232,7 +235,8 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
     else if (look.version === null) await travel(null);
     if (live === null) home.watch(); // "3 s ago" goes on, too
     if (live === null) pools.watch();
-    await Promise.all([learnTypes(look, path, signal), pools.look(), bans.refresh(look.events)]);
+    await Promise.all([learnTypes(look, path, signal), pools.look(),
+      players.refresh(look.now.state, look.events).then((found) => found && bans.refresh(look.events, found))]);
     draw();
   });
 }

@@ -12,14 +12,15 @@ const BAN_READ = "GET /subjects/{}/ban";
 
 /**
  * One page of entries of several kinds. The node filters by one kind at a time, but all kinds share one numbering, and
- * a cursor is an entry's number.
+ * a cursor is an entry's number. A page can be short, so the result ends where the first of the searches has stopped.
  * @param {string} kinds @param {URLSearchParams} query @param {AbortSignal} signal
  */
 async function read(kinds, query, signal) {
   const pages = await Promise.all(kinds.split(" ").map((kind) => get(`/audit?${query}${kind && `&kind=${kind}`}`, signal)));
-  const all = pages.flatMap((page) => page.entries).sort((a, b) => b.number - a.number), entries = all.slice(0, PAGE);
-  const more = all.length > PAGE || pages.some((page) => page.next);
-  return { entries: entries.filter((one) => kinds !== CHANGES || one.action !== BAN_READ), next: more ? String(entries.at(-1).number) : null };
+  const reached = Math.max(...pages.map((page) => Number(page.next)));
+  const all = pages.flatMap((page) => page.entries).filter((one) => one.number >= reached).sort((a, b) => b.number - a.number);
+  const entries = all.slice(0, PAGE), next = all.length > PAGE ? entries.at(-1).number : reached;
+  return { entries: entries.filter((one) => kinds !== CHANGES || one.action !== BAN_READ), next: next > 0 ? String(next) : null };
 }
 
 /** @param {any} one */
@@ -30,14 +31,14 @@ const row = (one) => h("tr", { "data-key": one.number },
   h("td", null, h("span", { class: `state ${one.status < 400 ? "ok" : "away"}` }, one.status < 400 ? "succeeded" : one.code ?? String(one.status))),
   h("td", { class: "wrap" }, one.reason && h("bdi", null, one.reason)));
 
-/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  the path to filter by, if any */
-export async function audit(root, signal, [path = ""]) {
-  const wanted = { subject: "", target: path, since: "", until: "" };
+/** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  the path and the subject to filter by, if any */
+export async function audit(root, signal, [path = "", subject = ""]) {
+  const wanted = { subject, target: path, since: "", until: "" };
   /** @type {any[]} */
   let entries = [];
   /** @type {string | null} */
   let next = null;
-  let kinds = CHANGES, asked = 0;
+  let kinds = subject ? "" : CHANGES, asked = 0;
   /** @param {boolean} more */
   async function load(more) {
     const mine = ++asked, query = new URLSearchParams({ limit: String(PAGE) });
@@ -53,7 +54,7 @@ export async function audit(root, signal, [path = ""]) {
   function draw() {
     show(root, h("header", { class: "top" }, h("h1", null, "Audit log"), h("p", { class: "quiet" }, "Requests to this region, newest first")),
       h("div", { class: "search" },
-        h("label", null, "Subject", h("input", { type: "search", oninput: typed("subject"), autocomplete: "off" })),
+        h("label", null, "Subject", h("input", { type: "search", value: subject, oninput: typed("subject"), autocomplete: "off" })),
         h("label", null, "Path prefix", h("input", { type: "search", value: path, oninput: typed("target"), placeholder: "/state/player/ada", autocomplete: "off" })),
         h("label", null, "From", h("input", { type: "datetime-local", onchange: typed("since", moment) })),
         h("label", null, "To", h("input", { type: "datetime-local", onchange: typed("until", moment) }))),
@@ -62,7 +63,7 @@ export async function audit(root, signal, [path = ""]) {
       h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Entries" }, h("table", { class: "lines" },
         h("thead", null, h("tr", null, ["Time", "Subject", "Action", "Path", "Result", "Reason"].map((name) => h("th", { scope: "col" }, name)))),
         h("tbody", null, entries.map(row)))),
-      entries.length === 0 && h("p", { class: "quiet" }, "No entries match."),
+      entries.length === 0 && h("p", { class: "quiet" }, next ? "No entries match so far. Load more to search older entries." : "No entries match."),
       next && h("button", { onclick: () => load(true) }, "Load more"));
   }
   await load(false);

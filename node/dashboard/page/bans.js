@@ -14,12 +14,14 @@ const pathOf = (subject) => `/subjects/${encodeURIComponent(subject)}/ban`;
 /** A node without authentication enforces no bans, and a token cannot ban its own subject. @param {string} subject */
 export const mayBan = (subject) => mayAdminister() && !open.value && subject !== claims().sub;
 
-/** @param {string[]} subjects  to choose from; the first is preselected */
-export const ban = (subjects) => ask({
-  title: subjects.length === 1 ? `Ban ${subjects[0]}?` : "Ban a subject?", button: "Ban", danger: true,
+/** @param {string[]} subjects  to suggest @param {string} [proposed]  the initial value, which staff can edit */
+export const ban = (subjects, proposed = subjects[0]) => ask({
+  title: "Ban a subject?", button: "Ban", danger: true,
   text: [h("p", null, "Every region rejects all requests whose token has this subject. Existing data is not changed. The reason is also stored with the ban, where tokens with the scope state:read or events:read can read it."),
     reachOf("bans"),
-    h("label", null, "Token subject", h("select", { name: "subject" }, subjects.map((subject) => h("option", { value: subject }, subject)))),
+    h("label", null, "Token subject", h("input", { name: "subject", value: proposed, list: "subjects", required: true, autocomplete: "off", spellcheck: "false" })),
+    h("datalist", { id: "subjects" }, subjects.map((subject) => h("option", { value: subject }))),
+    h("p", { class: "quiet" }, "The subject of a player token is player:PLAYER_ID or player:SUB. Clear the field to see all suggestions."),
     h("p", { class: "warn" }, "A ban of a player does not stop a game server from writing for that player. A ban of a game server blocks all of that server's requests."),
     h("label", null, "Until (leave empty for a permanent ban)", h("input", { type: "datetime-local", name: "until" }))],
   act: ({ reason, form, options }) => callAll("POST", pathOf(String(form.get("subject"))), { reason, until: moment(String(form.get("until"))) || null }, options),
@@ -32,15 +34,17 @@ const unban = (subject) => ask({
 });
 
 /**
- * The subjects that concern an aggregate are its ID and the subjects that wrote to it most recently.
+ * The subjects that concern an aggregate are its players, or else its ID, and the subjects that wrote to it most recently.
  * @param {string} id @param {AbortSignal} signal @param {() => void} draw
  */
 export function bansOf(id, signal, draw) {
   /** @type {string[]} */
   let subjects = [];
+  /** @type {string[]} */
+  let suggested = [];
   /** @type {{subject: string, reason: string, until: string | null, bannedBy: string, bannedAt: string}[]} */
   let bans = [];
-  let readAt = 0, asked = 0;
+  let readAt = 0, asked = 0, proposed = "";
 
   async function read() {
     const mine = ++asked;
@@ -49,7 +53,8 @@ export function bansOf(id, signal, draw) {
       if (!(error instanceof Refused)) throw error;
       return error.status === 404 ? null : bans.find((one) => one.subject === subject);
     })));
-    if (mine === asked) bans = found.filter(Boolean);
+    // Both subjects of one player can return the same ban.
+    if (mine === asked) bans = [...new Map(found.filter(Boolean).map((one) => [one.subject, one])).values()];
   }
   /** @param {boolean} done */
   const changed = async (done) => {
@@ -57,18 +62,21 @@ export function bansOf(id, signal, draw) {
     draw();
   };
   return {
-    /** @param {import("./fields.js").Event[]} events  newest first */
-    async refresh(events) {
+    /** @param {import("./fields.js").Event[]} events  newest first @param {import("./players.js").Players} players */
+    async refresh(events, players) {
       const writers = events.filter((event) => !event.eventType.startsWith("gs.")).map((event) => event.actor);
-      const next = [...new Set([id, ...writers])].filter(mayBan).slice(0, SUBJECTS);
+      // A writer may be a game server, and a group has many players, so the dialog proposes neither.
+      proposed = players.only ?? (players.all.length > 0 ? "" : id);
+      const named = players.all.length > 0 ? players.all : [`player:${id}`];
+      suggested = [...new Set([proposed, ...named, ...writers])].filter((subject) => subject && subject !== "(erased)" && mayBan(subject));
+      const next = suggested.slice(0, SUBJECTS);
       const stale = next.some((subject) => !subjects.includes(subject)) || Date.now() - readAt > REFRESH_MS;
       subjects = next;
       if (stale) await read();
     },
     button() {
-      const others = subjects.filter((subject) => !bans.some((one) => one.subject === subject));
-      // A writer may be a game server, so it is never what the dialog preselects.
-      return others[0] === id && h("button", { "data-key": "ban", onclick: () => ban(others).then(changed) }, "Ban …");
+      const others = suggested.filter((subject) => !bans.some((one) => one.subject === subject));
+      return others.length > 0 && h("button", { "data-key": "ban", onclick: () => ban(others, others.includes(proposed) ? proposed : "").then(changed) }, "Ban …");
     },
     show: () => bans.map((one) => h("section", { class: "banned row", "aria-label": `Ban of ${one.subject}`, "data-key": `ban ${one.subject}` },
       h("p", null, h("strong", null, `${one.subject} is banned${one.until ? ` until ${time(one.until)}` : ""}.`), ` Banned by ${one.bannedBy} at ${time(one.bannedAt)}. Reason: `, h("bdi", null, one.reason)),

@@ -8,8 +8,8 @@
 #include "node/auth/auth.h"
 #include "node/service/access/audit_erased.h"
 
-/* As gs_audit_query_redacted, and blocks as long. For a token with patterns, one call scans at most 10,000 entries, so
- * a page may be short or empty although `*ret_next` is not 0. */
+/* As gs_audit_query_redacted, and blocks as long. For a token with patterns or the subject player:PLAYER_ID, one call
+ * scans at most 10,000 entries, so a page may be short or empty although `*ret_next` is not 0. */
 int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
                            const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next);
 

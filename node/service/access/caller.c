@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/model/actor.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/service/access/account.h"
 #include "node/service/context.h"
@@ -207,12 +208,21 @@ struct gs_slice gs_request_token(const struct gs_request *request) {
     return token_of(request->credentials);
 }
 
+/* A player can have two bans. The one that ends later counts. */
+static uint64_t find_ban_end(struct gs_bans *bans, const struct gs_principal *principal) {
+    char name[GS_ACTOR_NAME_BY_ID_LENGTH];
+    const uint64_t by_subject = gs_bans_until(bans, principal->subject);
+    const uint64_t by_id =
+        principal->player ? gs_bans_until(bans, gs_actor_name_by_id(gs_player_id(&principal->player_names), name)) : 0;
+    return by_subject > by_id ? by_subject : by_id;
+}
+
 /* The end of the subject's ban, which may have passed, or 0. The result is cached until the bans change. */
 static uint64_t banned_until(const struct gs_service *service, struct gs_credentials *credentials) {
     struct gs_bans *bans = gs_gateway_bans(service->gateway);
     unsigned generation = gs_bans_generation(bans);
     if (credentials->bans_seen != generation) {
-        credentials->banned_until_ms = gs_bans_until(bans, credentials->principal.subject);
+        credentials->banned_until_ms = find_ban_end(bans, &credentials->principal);
         credentials->bans_seen = generation;
     }
     return credentials->banned_until_ms;

@@ -7,8 +7,11 @@
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 
+#include "gossip/actor.h"
 #include "node/base/clock.h"
+#include "node/core/peers/forms.h"
 #include "node/history/past.h"
+#include "node/model/actor.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/store/removal_clock.h"
 
@@ -88,10 +91,12 @@ static int decide(struct gs_request *request, const struct gs_ban *ban, struct g
     char id[GS_BAN_ID_SIZE];
     struct gs_buffer value = {0};
     gs_ban_write(ban, &value);
+    const bool needs_ids = ban->banned && gs_actor_names_player_id(ban->subject);
     const struct gs_admin_decision decision = {.type = GS_BAN_TYPE,
                                                .id = gs_ban_id(ban->subject, id),
                                                .event_type = ban->banned ? "gs.ban" : "gs.unban",
                                                .member = GS_BAN_MEMBER,
+                                               .feature_level = needs_ids ? GS_FORM_PLAYER_IDS : GS_FORM_BASE,
                                                .value = gs_slice_make(value.bytes, value.length)};
     int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
     gs_buffer_close(&value);
@@ -130,7 +135,14 @@ static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ba
     if (error != 0) {
         return error;
     }
-    error = gs_bans_find(gs_gateway_bans(request->service->gateway), subject, gs_removal_clock_ms(), arena, ret_ban);
+    struct gs_bans *bans = gs_gateway_bans(request->service->gateway);
+    error = gs_bans_find(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
+    if (error == GS_ENOTFOUND && gs_actor_is_player(subject)) {
+        char name[GS_ACTOR_NAME_BY_ID_LENGTH];
+        const struct gs_actor_id id = gs_actor_id_from_name(subject);
+        error =
+            gs_bans_find(bans, gs_actor_name_by_id(gs_actor_id_text(&id), name), gs_removal_clock_ms(), arena, ret_ban);
+    }
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(&fault->problem, error, NULL, "the subject is not banned");
     }

@@ -24,6 +24,7 @@
     x-scope: admin
     x-aggregates: unrestricted
     summary: Get a subject's ban
+    description: If `player:SUB` has no ban, this returns the ban of that player's `player:PLAYER_ID`.
     responses:
       "200":
         description: The subject is banned. The body has the time and the reason of the ban.
@@ -41,6 +42,9 @@
       `banned`. The subject's earlier writes remain. A new ban replaces an existing ban of the same subject. A caller
       cannot ban its own subject. A region accepts at most 100,000 active bans.
 
+      To ban a player, use the subject `player:SUB` or `player:PLAYER_ID`. These are separate bans, and either one
+      blocks the player. The second form returns `region_too_old` until all regions support it.
+
       If one region bans a subject while another region concurrently lifts the ban, the later action takes effect in all
       regions. The other action is recorded in the conflict ledger.
     requestBody:
@@ -53,7 +57,7 @@
       "200":
         description: The ban is active in this region and is being replicated to the other regions.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
-    x-problems: [too_large, region_retired, draining]
+    x-problems: [too_large, region_too_old, region_retired, draining]
   delete:
     operationId: unbanSubject
     x-lane: worker
@@ -61,6 +65,7 @@
     x-scope: admin
     x-aggregates: unrestricted
     summary: Lift a ban
+    description: Lifts the ban that a GET of this path returns.
     requestBody:
       required: false
       content:

@@ -9,6 +9,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/core/state/ledger.h"
+#include "node/model/actor.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 #include "node/service/request/view.h"
@@ -32,7 +33,7 @@ struct page {
 };
 
 static bool is_by(const struct page *page, const struct gs_event *event) {
-    return (page->actor.length == 0 || gs_slice_compare(page->actor, event->actor) == 0) &&
+    return (page->actor.length == 0 || gs_actor_has_name(event->actor, page->actor)) &&
            (page->event_type.length == 0 || gs_slice_compare(page->event_type, event->event_type) == 0);
 }
 

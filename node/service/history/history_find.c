@@ -3,6 +3,7 @@
  * In the order in which this region applied them, newest first unless ?order=asc. The finder leads from one record that
  * may have such events to the next; the cursor is the next event to look at. A page is bounded in records, too: one
  * that has found nothing need not be the last. */
+#include "node/model/actor.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"
 #include "node/service/request/query.h"
@@ -37,7 +38,7 @@ static bool covers(const void *context, struct gs_slice type, struct gs_slice id
 static bool is_wanted(const struct gs_finder_question *question, const struct gs_event *event) {
     uint64_t ms = gs_hlc_ms(event->clock);
     return ms >= question->from_ms && ms <= question->to_ms &&
-           (question->actor.length == 0 || gs_slice_compare(question->actor, event->actor) == 0) &&
+           (question->actor.length == 0 || gs_actor_has_name(event->actor, question->actor)) &&
            (question->event_type.length == 0 || gs_slice_compare(question->event_type, event->event_type) == 0);
 }
 

@@ -13,6 +13,7 @@
 #include "node/service/request/query.h"
 
 #include "node/history/finding.h"
+#include "node/model/actor.h"
 
 #include <globalstate/json_document.h>
 
@@ -89,7 +90,7 @@ static int look_ahead(struct page *page, uint64_t position, struct gs_fault *fau
 }
 
 static bool is_named(const struct gs_finder_question *wanted, const struct gs_event *event) {
-    return (wanted->actor.length == 0 || gs_slice_compare(wanted->actor, event->actor) == 0) &&
+    return (wanted->actor.length == 0 || gs_actor_has_name(event->actor, wanted->actor)) &&
            (wanted->event_type.length == 0 || gs_slice_compare(wanted->event_type, event->event_type) == 0);
 }
 

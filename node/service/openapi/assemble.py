@@ -137,6 +137,8 @@ class Assembler:
             if "x-players" in operation:
                 operation["x-players"] = [*operation["x-players"], "shard"]
                 needs += " A player token can also call it, as far as the `access` rules of the schemas allow."
+            if scope == "any":
+                needs = "Accepts any valid token, including a player token."
             operation["description"] = (operation.get("description", "").rstrip() + "\n\n" + needs).strip()
 
     def head_of(self, get):

@@ -267,12 +267,13 @@ SchemaSet:
         enforce schemas. `access_rule_ineffective` describes an access rule that may admit nobody; its `region` is the
         region that responds. `access_removal_unsafe` likewise describes a rule whose field players can write, so that a
         concurrent write can undo the removal of a player.
+        `access_rule_shared_map` describes a rule that lets several players set a whole map.
       items:
         type: object
         additionalProperties: false
         required: [code, region, detail]
         properties:
-          code: {type: string, enum: [region_too_old, access_rule_ineffective, access_removal_unsafe]}
+          code: {type: string, enum: [region_too_old, access_rule_ineffective, access_removal_unsafe, access_rule_shared_map]}
           region: {$ref: "#/components/schemas/Region"}
           detail: {type: string}
     contradictions:

@@ -8,6 +8,7 @@
 
 #include "node/core/rules/rules.h"
 #include "node/history/past.h"
+#include "node/model/actor.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -34,10 +35,12 @@ static bool fits_region(const struct gs_request *request, struct gs_slice verdic
 }
 
 static bool fits(const struct gs_request *request, struct gs_slice verdict) {
-    static const char *const members[][2] = {{"type", "aggregateType"}, {"id", "aggregateId"}, {"actor", "actor"}};
+    static const char *const members[][2] = {{"type", "aggregateType"}, {"id", "aggregateId"}};
+    const struct gs_slice actor = gs_query_text(request, "actor");
     struct gs_slice type = gs_map_text(verdict, "aggregateType");
     bool shown = gs_principal_covers(request->principal, type, gs_map_text(verdict, "aggregateId")) &&
-                 fits_region(request, verdict);
+                 fits_region(request, verdict) &&
+                 (actor.length == 0 || gs_actor_has_name(gs_map_text(verdict, "actor"), actor));
     for (size_t i = 0; i < sizeof members / sizeof members[0] && shown; i++) {
         struct gs_slice wanted = gs_query_text(request, members[i][0]);
         shown = wanted.length == 0 || gs_slice_compare(wanted, gs_map_text(verdict, members[i][1])) == 0;

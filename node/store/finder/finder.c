@@ -1,6 +1,7 @@
 #include "node/store/finder/finder.h"
 
 #include "node/base/table.h"
+#include "node/model/actor.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -450,7 +451,10 @@ static int add_name(struct gs_finder *finder, enum kind kind, struct gs_slice na
 
 /* Who names nothing wants what changed something: a quiet region's log is full of acknowledgements. */
 static int find_names(struct gs_finder *finder, const struct gs_finder_question *question, struct names *ret_names) {
-    int error = question->actor.length > 0 ? add_name(finder, ACTOR, question->actor, ret_names) : 0;
+    /* The index has actors only under their `sub`, so a player id does not narrow the candidates. */
+    int error = question->actor.length > 0 && !gs_actor_names_player_id(question->actor)
+                    ? add_name(finder, ACTOR, question->actor, ret_names)
+                    : 0;
     if (error == 0 && question->event_type.length > 0) {
         error = add_name(finder, EVENT_TYPE, question->event_type, ret_names);
     }

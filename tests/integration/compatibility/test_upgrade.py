@@ -222,6 +222,22 @@ class Upgrade(unittest.TestCase):
         self.compare(cluster)
         self.assertEqual(old.state("inbox/a"), {"mail": [0, 2, 3, 4]})
 
+    def test_player_ids_between_versions(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        new, old = cluster
+        new.upgrade()
+        cluster.wait_linked()
+
+        def codes(key, name):
+            access = {"write": {"/votes/" + key: {"who": ["*"], "ops": ["set"]}}}
+            return [new.call("PUT", "/schema/poll", {"access": access}).json.get("code"),
+                    new.call("POST", f"/subjects/player:{name}/ban", {"reason": "bot"}).json.get("code")]
+
+        wait_for("the released forms", lambda: codes("*", "ada") == [None, None])
+        self.assertEqual(codes("{me}", f"pl_{0:032}"), ["region_too_old"] * 2)
+        old.upgrade()
+        wait_for("the feature level", lambda: codes("{me}", f"pl_{0:032}") == [None, None])
+
     def test_features_and_snapshots_between_versions(self):
         cluster = self.start(regions=REGIONS[:2])
         cluster[REGIONS[0]].upgrade()

@@ -146,6 +146,7 @@ class Guard(Case):
         self.check(wrong(2), "GET", "/state/player/" + TWO, headers={"Shard": "1"})
         self.check(wrong(2), "POST", "/events", event(TWO), {"Shard": "0"})
         self.succeed(self.node.call("POST", "/stream/ticket?shard=1", bearer=token("ada", "player")))
+        self.assertIn("playerId", self.node.call("GET", "/me", bearer=token("ada", "player")).json)
 
     def test_bodies(self):
         self.succeed(self.node.call("POST", "/events", trade(OWN, OWN_TOO, OWN + "::bag")))

@@ -65,6 +65,8 @@ export interface Operations {
     findHistory: { arguments: { actor?: string | undefined; eventType?: string | undefined; type?: string | undefined;
         from?: string | undefined; to?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
         | undefined; cursor?: string | undefined }; result: Api.FoundEvents };
+    /** Get the token's subject and player ID: `GET /me`. */
+    getMe: { arguments: object; result: Api.Me };
     /** Get Prometheus metrics: `GET /metrics`. */
     getMetrics: { arguments: object; result: string };
     /** Get this OpenAPI document: `GET /openapi.json`. */
@@ -242,6 +244,7 @@ export const ROUTES = {
     getHealthReady: ["GET", "/health/ready", ["standby"], [], false],
     findHistory: ["GET", "/history", ["actor", "eventType", "type", "from", "to", "order", "limit", "cursor"], [],
         false],
+    getMe: ["GET", "/me", [], [], false],
     getMetrics: ["GET", "/metrics", [], [], false],
     getOpenApi: ["GET", "/openapi.json", [], ["If-None-Match"], false],
     getPeers: ["GET", "/peers", [], [], false],

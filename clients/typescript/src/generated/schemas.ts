@@ -112,6 +112,7 @@ export type LedgerValue = { value: unknown; type?: string; valueBytes?: Count; r
     timestamp?: Time; vectorClock: { [key: string]: Count } | null };
 export type Level = { status: "ok" | "starting" | "clock_wrong" | "draining" | "down" | "standby" | "shutting_down";
     role?: "active" | "standby"; region: Region; shard?: Shard; version: string; problems?: HealthProblem[] };
+export type Me = { subject: string; playerId?: string };
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId: Name; ops?: Ops; expectedVersion?: Count };
 export type NewChangeWithPrefix = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
@@ -208,8 +209,8 @@ export type SchemaField = { type: FieldType; value?: "string" | "integer" | "num
     transitions?: { [key: string]: string[] } };
 export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; checked: Count; complete: boolean;
     contradicting: Count; warnings?: Array<{ code: "region_too_old" | "access_rule_ineffective"
-    | "access_removal_unsafe"; region: Region; detail: string }>; contradictions: Array<{ aggregateId: Name;
-    violations: Violation[] }> };
+    | "access_removal_unsafe" | "access_rule_shared_map"; region: Region; detail: string }>; contradictions: Array<{
+    aggregateId: Name; violations: Violation[] }> };
 export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
 export type Shard = { index: number; count: number };
 export type Signature = "valid" | "invalid" | "unknown_key";

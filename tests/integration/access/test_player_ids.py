@@ -1,0 +1,233 @@
+"""Player ids in access rules, live queries, bans and searches, and `{me}` in the paths of write rules.
+
+usage: test_player_ids.py GLOBALSTATE
+"""
+import subprocess
+import sys
+import tempfile
+import unittest
+from urllib.parse import quote
+
+from support.builders import op
+from support.cluster import Cluster
+from support.http_client import token
+from support.players import listen, patch, player, player_id, put_schema, receive_until, succeed
+from support.websocket import Closed
+
+PROGRAM = sys.argv.pop(1)
+ADA, BOB = "auth0|adä", "bob"
+ME, OTHER = player_id(ADA), player_id(BOB)
+OPS = ["set", "unset", "increment", "add", "remove", "max", "min", "enable", "disable", "score", "insert", "append",
+       "update", "delete", "observe"]
+
+
+def rules(*paths, who=("*",), ops=OPS):
+    return {"read": ["*"], "write": {path: {"who": who, "ops": ops} for path in paths}}
+
+
+def run(*words):
+    return subprocess.run([PROGRAM, *words], capture_output=True, text=True)
+
+
+class PlayerIds(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Cluster(PROGRAM, regions=["eu-west"], GS_RATE_PLAYER="0"))["eu-west"]
+
+    def setUp(self):
+        self.type = self.id().rsplit(".", 1)[1]
+        self.name = self.type + "/a"
+
+    def declare(self, access, **types):
+        """Returns the warnings. In a field's name, two underscores stand for `/*`."""
+        fields = {"/" + name.replace("__", "/*"): {"type": kind} for name, kind in types.items()}
+        return put_schema(self.node, self.type, {"fields": fields, "access": access}).json.get("warnings", [])
+
+    def create(self, access, **types):
+        self.declare(access, **types)
+        patch(self.node, self.name, op("set", "/title", value="a"))
+
+    def expect(self, status, *ops, sub=ADA):
+        for one in ops:
+            response = self.node.patch(self.name, one, bearer=player(sub))
+            self.assertEqual(response.status, status, (one, response))
+
+    def get(self, sub, path):
+        return self.node.call("GET", path, bearer=player(sub))
+
+    def test_me_and_the_command(self):
+        self.assertEqual(run("player-id", "abc").stdout, "pl_ba7816bf8f01cfea414140de5dae2223\n")  # FIPS 180-2
+        for sub in (ADA, ME, "x" * 249):
+            self.assertEqual(self.get(sub, "/me").json, {"subject": "player:" + sub, "playerId": player_id(sub)})
+            self.assertEqual(run("player-id", sub).stdout.strip(), player_id(sub))
+        for scope in ("admin", "audit:read", ""):
+            self.assertEqual(self.node.call("GET", "/me", bearer=token("srv", scope)).json, {"subject": "srv"})
+        self.assertEqual([run("player-id", *words).returncode for words in ([], [""], ["a", "b"])], [2] * 3)
+
+    def test_each_rule_matches_the_id_and_no_impostor(self):
+        who = ["id", "/who"]
+        self.declare({**rules("/n", who=who), "read": who})
+        crowd = [op("add", "/who", value=f"p{number}") for number in range(70)]
+        for id, ops in {ME: [op("set", "/n", value=0)], "text": [op("set", "/who", value=ME)],
+                        "array": [op("set", "/who", value=[ME])], "map": [op("set", "/who/" + ME, value=1)],
+                        "set": [op("add", "/who", value=ME)], "crowd": [*crowd, op("add", "/who", value=ME)]}.items():
+            self.name = f"{self.type}/{id}"
+            patch(self.node, self.name, *ops)
+            for sub, status in ((ADA, 200), (ME, 403), (BOB, 403)):
+                self.expect(status, op("set", "/n", value=1), sub=sub)
+                for _ in ("from the core", "from the cache"):
+                    self.assertEqual(self.get(sub, "/state/" + self.name).status, status, (id, sub))
+                with listen(self.node, sub, self.name) as socket:
+                    self.assertIn("snapshot" if status == 200 else "error", socket.receive())
+        for sub, name, status in ((ME, "", 403), (ME, player_id(ME), 200), (ME + "0", ME + "0", 200),
+                                  ("pl_" + "A" * 32, "pl_" + "A" * 32, 200)):
+            patch(self.node, self.name, op("add", "/who", value=name))
+            self.expect(status, op("set", "/n", value=2), sub=sub)
+
+    def test_presence_under_the_id(self):
+        put_schema(self.node, self.type, {"lifetime": {"kind": "volatile", "ttlSeconds": 600},
+                                          "access": rules("", who=["id"])})
+        self.name = f"{self.type}/{ME}"
+        self.expect(403, op("set", "/x", value=1), sub=ME)
+        self.expect(200, op("set", "/x", value=1))
+
+    def test_a_live_query_lasts_while_either_name_is_listed(self):
+        self.declare({"read": ["/who"]})
+        add, remove = (lambda name: op("add", "/who", value=name)), (lambda name: op("remove", "/who", value=name))
+        for size in (0, 70):
+            name = f"{self.type}/{size}"
+            patch(self.node, name, add(ADA), *(add(f"p{number}") for number in range(size)))
+            steps = [[add(ME)], [remove(ME)]] if size == 0 else []
+            with listen(self.node, ADA, name) as socket:
+                socket.receive()
+                for number, ops in enumerate([*steps, [remove(ADA), add(ME)], [add(ADA)], [remove(ADA)]]):
+                    patch(self.node, name, *ops, op("set", "/n", value=f"step{number}"))
+                    self.assertIn("change", receive_until(socket, [f"step{number}", "error"])[-1], (size, ops))
+                patch(self.node, name, remove(ME), op("set", "/n", value="secret"))
+                patch(self.node, name, add(ME))
+                self.assertEqual(receive_until(socket, ["secret", "error"])[-1]["error"]["code"], "forbidden")
+
+    def test_me_as_a_key_with_every_operation(self):
+        self.create(rules("/by/{me}", "/teams/*/{me}/ready"), by="map")
+
+        def ops(key):
+            at = "/by/" + key
+            return [op("set", at, value={"a": 1}), op("unset", at + "/a"), op("increment", at + "/n", by=1),
+                    op("add", at + "/s", value=ME), op("remove", at + "/s", value=ME), op("max", at + "/hi", by=1),
+                    op("min", at + "/lo", by=1), op("enable", at + "/f"), op("disable", at + "/f"),
+                    op("score", at + "/b", member=ME, to=1), op("insert", at + "/l", index=0, value=1),
+                    op("delete", at + "/l", index=0), op("observe", at + "/h", value=1),
+                    op("append", at + "/log", value=1), op("set", f"/teams/red/{key}/ready", value=True)]
+
+        self.expect(200, *ops(ME))
+        entry = self.get(ADA, f"/state/{self.name}/entries?path=/by/{ME}/log").json["entries"][0]["id"]
+        update = op("update", f"/by/{ME}/log", id=entry, value=2)
+        self.expect(200, update)
+        self.expect(403, *ops(ME), update, sub=ME)
+        self.expect(403, *ops(OTHER), *ops(ADA), *ops("{me}"), *ops("*"), op("set", "/by", value={ME: 1}),
+                    op("unset", "/by"), op("add", "/by", value=ME), op("score", "/by", member=ME, to=1),
+                    op("set", "/teams/red/" + ME, value={}), op("add", "/teams/blue", value=ME))
+
+    def test_me_as_a_member(self):
+        self.create(rules("/*/{me}"), board="leaderboard", aw="set", rw="set_rw", seen="hyperloglog", log="log",
+                    tags__="set")
+
+        def ops(member):
+            return [*(op("score", path, member=member, **{how: 5}) for how in ("to", "by", "max", "min")
+                      for path in ("/board", "/undeclared")), op("remove", "/board", value=member),
+                    *(op(name, path, value=member) for path in ("/aw", "/rw") for name in ("add", "remove"))]
+
+        for _ in ("before the fields exist", "afterward"):
+            self.expect(403, *ops(OTHER), *ops(ADA), *ops("{me}"), op("add", "/aw", value=7),
+                        op("set", "/aw", value=ME), op("set", "/aw", value=[ME]), op("unset", "/board"),
+                        op("score", "/board/" + ME, member=OTHER, to=1), op("set", "/aw/" + ME, value=1),
+                        op("observe", "/seen", value=ME), op("append", "/log", value=ME), op("add", "/tags", value=ME),
+                        op("set", "/title/" + ME, value=1), op("set", "/fresh", value=ME))
+            self.expect(200, *ops(ME), op("add", "/tags/" + ME, value="any"), op("add", "/aw", value=ME))
+
+    def test_me_after_a_rename(self):
+        self.create(rules("/old/{me}"), old="leaderboard")
+        self.expect(200, op("score", "/old", member=ME, to=1))
+        put_schema(self.node, self.type, {"fields": {"/new": {"type": "leaderboard", "was": "/old"}},
+                                          "access": rules("/new/{me}")})
+        for path in ("/old", "/new"):
+            self.expect(200, op("score", path, member=ME, by=1))
+            self.expect(403, op("score", path, member=OTHER, by=1))
+
+    def test_a_group_needs_unset_to_remove_keys(self):
+        for who, unset, status in (("*", None, 403), ("/set", None, 403), ("/array", None, 403), ("/owner", None, 200),
+                                   ("*", "/votes/{me}", 403), ("*", "/votes/*", 200), ("*", "", 200)):
+            access = rules("/votes", who=[who], ops=["set"])
+            access["write"].update({} if unset is None else rules(unset, ops=["unset"])["write"])
+            self.declare(access, set="set")
+            succeed(self.node.call("PUT", "/state/" + self.name,
+                                   {"set": [ME], "array": [ME], "owner": ME, "votes": {"cid": 1}}))
+            self.expect(200, op("set", "/votes", value={"cid": 1, "ada": 1}))
+            self.expect(status, *(op("set", "/votes", value=value) for value in ({"ada": 1, "x": 1}, {}, 5)))
+
+    def test_warnings(self):
+        def warned(path, **rule):
+            found = self.declare(rules(path, **rule), votes="map", seats__="register", owner="register", members="set",
+                                 motto="register", board="leaderboard", log="log")
+            return {one["code"].removeprefix("access_rule_"): one["detail"] for one in found}
+
+        for path in ("/votes", "/seats", "/undeclared", ""):
+            for who in (["*"], ["/members"], ["/seats"], ["id", "/owner"]):
+                self.assertIn(f'"{path}/{{me}}"', warned(path, who=who)["shared_map"])
+        for path in ("/votes/{me}", "/votes/*", "/motto", "/board/{me}", "/members/{me}"):
+            self.assertEqual(warned(path), {})
+        for rule in ({"who": ["id"]}, {"who": ["/owner"]}, {"ops": ["increment"]}):
+            self.assertEqual(warned("/votes", **rule), {})
+        for found in (warned("/log/{me}"), warned("/board/{me}/x"), warned("/motto", who=["/seats/{me}"])):
+            self.assertEqual(list(found), ["ineffective"])
+
+    def test_ban(self):
+        sub = "auth0|cheater"
+        self.create(rules())
+        file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        print(token(), file=file, flush=True)
+        flags = ["--reason", "bot", "--url", f"http://127.0.0.1:{self.node.http_port}", "--token-file", file.name]
+        socket, subject = self.enterContext(listen(self.node, sub, self.name)), "player:" + player_id(sub)
+        socket.receive()
+        self.assertIn("player:" + sub, run("ban", sub, *flags).stderr)
+        succeed(self.get(sub, "/me"))
+        self.assertEqual(run("ban", subject, *flags).stderr, "")
+        self.assertEqual(self.get(sub, "/me").json.get("code"), "banned")
+        succeed(self.get(BOB, "/me"))
+        with self.assertRaises(Closed):
+            receive_until(socket, [])
+        self.assertEqual(self.node.call("GET", f"/subjects/player:{quote(sub)}/ban").json["subject"], subject)
+        for command, name, status in (("ban", "player:" + sub, 403), ("unban", subject, 403),
+                                      ("unban", "player:" + sub, 200), ("ban", subject, 403),
+                                      ("unban", "player:" + sub, 200)):
+            self.assertEqual(run(command, name, *flags).returncode, 0)
+            self.assertEqual(self.get(sub, "/me").status, status)
+
+    def collect(self, path, member):
+        found, cursor = [], ""
+        while cursor is not None:
+            page = succeed(self.node.call("GET", path + (cursor and "&cursor=" + quote(cursor)))).json
+            found, cursor = found + page[member], page["next"]
+        return found
+
+    def test_searches(self):
+        sub = 'saml|"eve"'
+        self.create(rules("/n"))
+        for writer in (sub, BOB, sub, player_id(sub), sub):
+            self.expect(200, op("increment", "/n", by=1), sub=writer)
+        events = [{"aggregateType": self.type, "aggregateId": f"a{number}", "eventType": "e"} for number in range(1000)]
+        for _ in range(11):  # with a `target`, these are more audit entries than one request scans
+            succeed(self.node.call("POST", "/events", {"events": events}))
+        for path, member, field in (("/audit?subject={}&", "entries", "subject"),
+                                    (f"/audit?subject={{}}&target=/state/{self.type}/&", "entries", "subject"),
+                                    (f"/events/{self.name}?actor={{}}&", "events", "actor"),
+                                    ("/history?actor={}&", "events", "actor"),
+                                    ("/subjects/{}/export?", "events", "actor"),
+                                    ("/subjects/{}/export?", "audit", "subject")):
+            found = self.collect(path.format("player:" + player_id(sub)) + "limit=2", member)
+            self.assertEqual([one[field] for one in found], ["player:" + sub] * 3, path)
+        self.assertEqual(self.collect("/audit?subject=player:" + player_id("nobody"), "entries"), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
