@@ -114,6 +114,13 @@ def addresses(*nodes):
 
 @unittest.skipUnless(chromium.find(), "no Chromium here")
 class Browser(unittest.TestCase):
+    def test_node_without_web_sockets(self):
+        site = self.enterContext(chromium.site(os.path.join(GAME, "node_modules", "globalstate", "dist")))
+        node = self.enterContext(Cluster(PROGRAM, regions=(EU,), GS_CORS_ORIGINS=site.url, STREAM_ADDR="off"))[EU]
+        site.settings = {"regions": [f"http://127.0.0.1:{node.http_port}"], "playerToken": token("ada", scope="player")}
+        self.enterContext(chromium.browse(site.url))
+        self.assertRegex(site.told.get(timeout=120)["error"], "unknown_route: .* serves no WebSocket")
+
     def test_page(self):
         """A page works with a player token, then writes and listens, and resumes after its node was killed."""
         site = self.enterContext(chromium.site(os.path.join(GAME, "node_modules", "globalstate", "dist")))

@@ -65,7 +65,7 @@ interface Settings {
     WebSocket: WebSocketType;
     token: TokenSource;
     ticket(token: string | undefined, signal: AbortSignal): Promise<Outcome>;
-    isMissing(token: string | undefined, signal: AbortSignal): Promise<boolean>;
+    isMissing(signal: AbortSignal): Promise<boolean>;
     /** Whether to find out if the node serves requests. */
     requests: boolean;
     shard: number | undefined;
@@ -197,7 +197,7 @@ export class Connection {
     async #lose(socket: Socket, why: string): Promise<void> {
         socket.onerror = socket.onclose = () => {};
         const asks = this.#awaited.has("open") && this.#listener !== undefined && this.region.hasDefaultStream;
-        if (asks && await this.settings.isMissing(this.#token, this.#closing.signal)) {
+        if (asks && await this.settings.isMissing(this.#closing.signal)) {
             this.#endAsMissing();
         } else {
             this.#fail(why);

@@ -88,7 +88,7 @@ export class Transport {
             WebSocket,
             token: this.token,
             ticket: (token, signal) => this.attempt(region, { ...TICKET, signal }, token, Date.now() + ATTEMPT_MS),
-            isMissing: (token, signal) => this.#lacksStream(region, token, signal),
+            isMissing: (signal) => this.#lacksStream(region, signal),
             requests: this.streamsRequests,
             shard: this.shard?.index,
             ended: ({ served, idleMs, replaced }) => {
@@ -134,8 +134,9 @@ export class Transport {
 
     /** A WebSocket does not report the status of its handshake, so a plain request asks if the route exists. A node
      * that serves it also returns 404, but with a `field`, or before release 0.4 without a `requestId`. */
-    async #lacksStream(region: Region, token: string | undefined, signal: AbortSignal): Promise<boolean> {
-        const reply = await this.#fetch(region, { ...STREAM, signal }, {}, token, ATTEMPT_MS).catch(() => undefined);
+    async #lacksStream(region: Region, signal: AbortSignal): Promise<boolean> {
+        // With a token, a browser would send a preflight request, which fails for a route that does not exist.
+        const reply = await this.#fetch(region, { ...STREAM, signal }, {}, undefined, ATTEMPT_MS).catch(() => undefined);
         const { code, field, requestId } = (reply?.body ?? {}) as Record<string, unknown>;
         return code === "unknown_route" && field === undefined && requestId !== undefined;
     }

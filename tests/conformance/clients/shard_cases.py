@@ -107,6 +107,9 @@ class ShardCalls:
         self.assertEqual(unnamed, [], "the client must name the shard itself")
         self.assert_rejected(self.increment(driver, IDS[1], shard=2), 421, "wrong_shard")
 
+    def test_me_needs_no_shard(self):
+        self.assertTrue(self.client().start("me").ok()["me"]["subject"])
+
     def test_wrong_number_of_shards(self):
         def id_for(client_shard, count, actual_shard):
             return next(each for each in (f"p{number}" for number in itertools.count())

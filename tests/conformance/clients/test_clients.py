@@ -654,6 +654,13 @@ class Players(LiveCase):
         for subject in ["auth0|5f7c8ec7", "Zo\u00eb \u5f20 \U0001f3b2", *("x" * length for length in range(130))]:
             self.assertEqual(driver.start("playerId", subject=subject).ok()["playerId"], self.player_id(subject))
 
+    def test_me(self):
+        driver = self.connect()
+        self.assertFalse(driver.start("me").ok()["me"].get("playerId"))
+        driver.start("token", token=player("auth0|ada")).ok()
+        self.assertEqual(driver.start("me").ok()["me"],
+                         {"subject": "player:auth0|ada", "playerId": self.player_id("auth0|ada")})
+
     def test_live_queries_share_a_connection(self):
         def values(listener):
             return {*(change["value"] for change in listener.of_kind("change")),
