@@ -1,6 +1,8 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_decision.h"
+#include "node/core/log/base.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
@@ -303,12 +305,10 @@ static bool waits_beyond(const struct gs_core *core, const struct gs_origin_stat
 }
 
 void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    if (core->base.position > 0) {
+    if (gs_base_position(core) > 0) {
         return; /* a log that does not begin at its beginning cannot be cut: the region stays as it is, for people */
     }
-    core->decisions.must_cut = true;
-    core->decisions.cut = (struct gs_cut){.origin = *origin, .seq = seq, .found = true};
-    memcpy(core->decisions.cut.importer, core->origins.self->region, sizeof core->decisions.cut.importer);
+    gs_fork_discard_branch(core, origin, seq);
 }
 
 static int add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {

@@ -148,8 +148,8 @@ bool gs_proof_is_complete(const struct gs_core *core, const struct gs_past *past
 bool gs_proof_is_orphaned(const struct gs_core *core, const struct gs_proposal *proposal, uint64_t *ret_seq);
 
 /* closing_keep.c: into a checkpoint, and back: GS_EFORMAT, GS_ENOMEM. */
-void gs_closing_write(const struct gs_closings *closings, struct gs_buffer *out);
-int gs_closing_read(struct gs_reader *reader, struct gs_closings *closings);
+void gs_closing_write(const struct gs_core *core, struct gs_buffer *out);
+int gs_closing_read(struct gs_core *core, struct gs_reader *reader);
 /* closing.c: marks the origins that what was read is about. */
 void gs_closing_restored(struct gs_core *core);
 
@@ -183,5 +183,20 @@ struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *
 /* The proposal of `by` to close `of`, or NULL. */
 const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
                                                    const gs_origin *by);
+
+/* Schedules a scan for rights that closed origins hold, because their heir may have changed. */
+void gs_closing_request_rights_scan(struct gs_core *core);
+/* True while such a scan is scheduled or running. */
+bool gs_closing_is_scanning_rights(const struct gs_core *core);
+/* Records a peer's report that another process with this node's key is running. */
+void gs_closing_note_rival(struct gs_core *core);
+/* Returns the most recently closed origin. There must be one. */
+const struct gs_closed *gs_closing_latest(const struct gs_core *core);
+/* Returns the number of closed origins. */
+uint32_t gs_closing_closed_count(const struct gs_core *core);
+/* True if the closing of some origin has been proposed. */
+bool gs_closing_has_proposals(const struct gs_core *core);
+/* True if this node's current origin is being closed, and so must write nothing more. */
+bool gs_closing_has_ended_self(const struct gs_core *core);
 
 #endif

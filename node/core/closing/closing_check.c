@@ -1,5 +1,6 @@
 /* Validates the proposals and closings in a peer's batch against the causal past of that batch. */
 #include "node/core/closing/closing.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
@@ -55,8 +56,8 @@ int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *o
 void gs_closing_overtaken(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                           const struct gs_event *events) {
     struct gs_past past = {.origin = origin, .head = head};
-    for (uint32_t i = 0; i < head->count && !core->decisions.must_cut; i++) {
-        for (uint32_t j = 0; j < events[i].change_count && !core->decisions.must_cut; j++) {
+    for (uint32_t i = 0; i < head->count && !gs_fork_must_discard(core); i++) {
+        for (uint32_t j = 0; j < events[i].change_count && !gs_fork_must_discard(core); j++) {
             struct gs_closing_decision decision = gs_closing_read_change(&events[i].changes[j]);
             if (decision.kind == GS_DECIDES_CLOSING && is_proved(core, &past, &decision) &&
                 gs_vector_seq(&core->origins.applied, &decision.of) > decision.final) {

@@ -4,10 +4,12 @@
  * on that wait but how much a closing leaves behind. A closing waits until it is proved by what is applied here. */
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
 
@@ -189,7 +191,7 @@ static int fold(struct gs_core *core) {
 static void abandon_orphans(struct gs_core *core) {
     uint64_t since = core->closings.orphan_mono_ms;
     core->closings.orphan_mono_ms = 0;
-    for (uint32_t i = 0; i < core->closings.proposal_count && !core->decisions.must_cut; i++) {
+    for (uint32_t i = 0; i < core->closings.proposal_count && !gs_fork_must_discard(core); i++) {
         const struct gs_proposal *proposal = &core->closings.proposals[i];
         uint64_t seq = 0;
         if (gs_closing_find(core, &proposal->of) != NULL || !gs_proof_is_orphaned(core, proposal, &seq) ||
@@ -212,9 +214,8 @@ int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
     if (fold(core) != 0) {
         return GS_ENOMEM;
     }
-    if (!core->ack.due && owes_vote(core)) {
-        core->ack.due = true;
-        core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
+    if (!gs_ack_is_scheduled(core) && owes_vote(core)) {
+        gs_ack_schedule(core, core->config.ack_interval_ms);
     }
     if (core->config.close_after_ms == 0 || core->mode.catching_up) {
         return 0;

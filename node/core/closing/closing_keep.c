@@ -14,7 +14,8 @@ static void write_origin(const gs_origin *origin, struct gs_buffer *out) {
     gs_write_bin(out, origin->bytes, GS_ORIGIN_SIZE);
 }
 
-void gs_closing_write(const struct gs_closings *closings, struct gs_buffer *out) {
+void gs_closing_write(const struct gs_core *core, struct gs_buffer *out) {
+    const struct gs_closings *closings = &core->closings;
     gs_write_array(out, 3);
     gs_write_array(out, closings->proposal_count);
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
@@ -100,7 +101,8 @@ static int read_closed(struct gs_reader *reader, struct gs_closings *closings) {
     return reader->error;
 }
 
-int gs_closing_read(struct gs_reader *reader, struct gs_closings *closings) {
+int gs_closing_read(struct gs_core *core, struct gs_reader *reader) {
+    struct gs_closings *closings = &core->closings;
     gs_read_array_exact(reader, 3);
     int error = reader->error != 0 ? reader->error : read_proposals(reader, closings);
     error = error != 0 ? error : read_closed(reader, closings);

@@ -1,5 +1,6 @@
 #include "node/core/closing/confirm.h"
 
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/away.h"
@@ -8,6 +9,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 
 #include <globalstate/json.h>
@@ -119,7 +121,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
         return gs_problem_set(problem, GS_ERETIRED, NULL, "%s", gs_error_message(GS_ERETIRED));
     }
     if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.catching_up ||
-        core->left_behind.is_stale) {
+        gs_left_behind_is_stale(core)) {
         return gs_problem_set(problem, GS_EBUSY, NULL, "the node does not accept writes yet");
     }
     bool open = false;

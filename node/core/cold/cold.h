@@ -110,4 +110,29 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
 int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state);
 
+/* Returns the number of commands that wait for evicted states. */
+uint32_t gs_cold_waiting_count(const struct gs_core *core);
+/* Returns one of those commands. The oldest has index 0. */
+const struct gs_command *gs_cold_waiting_command(const struct gs_core *core, uint32_t index);
+/* Returns the number of loads that are queued or running. */
+uint32_t gs_cold_pending_loads(const struct gs_core *core);
+/* True if eviction needs a checkpoint soon in order to free memory. */
+bool gs_cold_is_under_pressure(const struct gs_core *core);
+/* True if the aggregates in memory exceed their memory budget. */
+bool gs_cold_is_over_budget(const struct gs_core *core);
+/* Returns the number of the next checkpoint. A state in it can be evicted once that checkpoint is stored. */
+uint64_t gs_cold_next_checkpoint(const struct gs_core *core);
+/* Records that this checkpoint has been passed to the store. */
+void gs_cold_note_checkpoint_begun(struct gs_core *core);
+/* Records that the store has confirmed the latest checkpoint. */
+void gs_cold_note_checkpoint_stored(struct gs_core *core);
+/* Returns a number that changes whenever loaded states arrive. */
+uint32_t gs_cold_arrival_count(const struct gs_core *core);
+/* Records that the received batches which waited for evicted states are being retried. */
+void gs_cold_note_batches_retried(struct gs_core *core);
+/* True while an evicted state could not be loaded and has not been repaired. */
+bool gs_cold_has_lost_state(const struct gs_core *core);
+/* Records the new size of a cell that is in an eviction queue. */
+void gs_cold_resize(struct gs_core *core, struct gs_cell *cell, size_t bytes);
+
 #endif

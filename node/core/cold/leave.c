@@ -7,6 +7,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
+#include "node/core/write/backlog.h"
 #include "node/model/actor.h"
 
 #include <globalstate/rights.h>
@@ -73,7 +74,7 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
 /* All of it is on the disk, and who waited for it has had his turn. */
 static bool may_leave(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_cold *cold = &core->cold;
-    bool others = cold->wait_count > 0 || cold->batches_wait || core->backlog.count > 0;
+    bool others = cold->wait_count > 0 || cold->batches_wait || gs_backlog_count(core) > 0;
     uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
     bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
     /* What was asked for and then fetched: the answer to come is of the state as it was. */
@@ -143,7 +144,7 @@ void gs_cold_make_room(struct gs_core *core) {
 }
 
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
-    const struct gs_digest_tree *tree = &core->digest.tree;
+    const struct gs_digest_tree *tree = gs_digest_flushed_tree(core);
     struct gs_digest_leaf leaf;
     gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     *ret_marks = (struct gs_keep_marks){
@@ -174,8 +175,7 @@ int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_
     error = error == 0 && marks->has_fingerprint ? gs_fingerprinted_add(core, cell) : error;
     error = error == 0 && !marks->exists ? gs_erasure_restore(core, cell, &marks->leaf) : error;
     if (error == 0 && marks->exists) {
-        error = gs_order_insert(&core->cells.listed, &cell->entry);
-        cell->listed = true;
+        error = gs_cells_list_restored(core, cell);
     }
     return error == 0 && marks->ends_ms > 0 ? gs_expiry_put(core, cell, marks->ends_ms) : error;
 }

@@ -1,5 +1,7 @@
 #include "node/core/cold/lost.h"
 
+#include "node/core/jobs/damage_wait.h"
+#include "node/core/log/base.h"
 #include "node/core/replica.h"
 
 void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error) {
@@ -25,11 +27,11 @@ static bool can_replace_log(const struct gs_core *core, const struct gs_peer_sta
             return false;
         }
     }
-    return gs_vector_covers(&peer->told, &core->base.vector);
+    return gs_vector_covers(&peer->told, gs_base_heads(core));
 }
 
 static bool can_recover(const struct gs_core *core) {
-    bool can = core->base.position == 0;
+    bool can = gs_base_position(core) == 0;
     for (uint32_t i = 0; !can && core->config.sets_log_aside && i < core->peers.count; i++) {
         can = can_replace_log(core, &core->peers.list[i]);
     }
@@ -43,7 +45,7 @@ void gs_lost_step(struct gs_core *core, struct gs_update *update) {
     }
     if (lost->cell->aggregate != NULL) {
         *lost = (struct gs_lost){0};
-    } else if (lost->stage == GS_LOST_FOUND && core->config.heals_log && !core->damage.failed) {
+    } else if (lost->stage == GS_LOST_FOUND && core->config.heals_log && !gs_damage_repair_has_failed(core)) {
         lost->stage = GS_LOST_SCANNING;
         update->damaged = true;
     } else if (lost->stage == GS_LOST_CONFIRMED && can_recover(core)) {

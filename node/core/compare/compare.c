@@ -185,7 +185,7 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
                                       .cut = comparison->cut,
                                       .is_leaf = slot->use == GS_REBUILD_CUT,
                                       .like = {.is_whole = !comparison->fingerprints}};
-    memcpy(rebuild.like.key, core->digest.tree.key, sizeof rebuild.like.key);
+    memcpy(rebuild.like.key, gs_digest_flushed_tree(core)->key, sizeof rebuild.like.key);
     rebuild.number = ++compares->rebuild_numbers * GS_REBUILDS_MAX + (uint64_t)(slot - compares->slots);
     memcpy(rebuild.name, slot->name, sizeof rebuild.name);
     int error = gs_update_rebuild(update, &rebuild);
@@ -375,7 +375,7 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
     bool wanted = false;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares.sessions[i];
-        if (c != NULL && c->stage == GS_COMPARING_SCRUB && core->digest.scrub_passes >= c->scrub_passes) {
+        if (c != NULL && c->stage == GS_COMPARING_SCRUB && gs_digest_scrub_passes(core) >= c->scrub_passes) {
             c->stage = GS_COMPARING_TREE;
         }
         wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE);
@@ -385,7 +385,7 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
     if (error != 0) {
         return error == GS_EBUSY ? 0 : error;
     }
-    core->digest.wanted = core->digest.waiting_count > 0;
+    gs_digest_note_comparisons_served(core);
     error = gs_givings_sealed(core, &trees);
     error = error != 0 ? error : gs_compares_take(core, &trees, update);
     gs_digest_trees_close(&trees);
@@ -469,4 +469,25 @@ void gs_compares_peer_down(struct gs_core *core, gs_peer peer) {
             }
         }
     }
+}
+
+int gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update) {
+    struct gs_compares *compares = &core->compares;
+    for (uint32_t i = 0; i < compares->slot_count; i++) {
+        struct gs_rebuild_slot *slot = &compares->slots[i];
+        struct gs_comparison *c = slot->number != 0 && slot->waits ? gs_comparison_find(core, slot->comparison) : NULL;
+        if (slot->number == 0 || !slot->waits) {
+            continue;
+        }
+        slot->waits = false;
+        int error = c != NULL ? gs_compares_ask_slot(core, c, slot, update) : 0;
+        if (c == NULL) {
+            slot->number = 0;
+            compares->free_slots[compares->free_count++] = i;
+        }
+        if (error != 0) {
+            return error;
+        }
+    }
+    return 0;
 }

@@ -142,4 +142,9 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
 /* "type/id" as two parts; false if it is not that. */
 bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id);
 
+/* Returns the comparison in one of the GS_COMPARES_MAX slots, or NULL. */
+struct gs_comparison *gs_compares_at(const struct gs_core *core, int index);
+/* Requests again each rebuild that waited for a repair of the log. Returns 0 or a failure of the core. */
+int gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update);
+
 #endif

@@ -22,11 +22,11 @@ bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_sl
 /* The hash of what the cell holds; of a cold one, that of what it held. */
 static int hash_cell(const struct gs_core *core, const struct gs_cell *cell, gs_hash *ret_hash) {
     if (cell->aggregate != NULL) {
-        return gs_digest_leaf_of(&core->digest.tree, cell->entry.key, cell->aggregate, ret_hash);
+        return gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, cell->aggregate, ret_hash);
     }
     struct gs_digest_leaf leaf = {.hash = {{0}}};
-    gs_digest_path path = gs_digest_path_of(core->digest.tree.key, cell->entry.key);
-    (void)gs_digest_tree_find(&core->digest.tree, &path, &leaf);
+    gs_digest_path path = gs_digest_path_of(gs_digest_flushed_tree(core)->key, cell->entry.key);
+    (void)gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf);
     *ret_hash = leaf.hash;
     return 0;
 }
@@ -37,7 +37,7 @@ static int compare(const struct gs_core *core, const struct gs_cell *cell, const
     gs_hash a, b;
     int error = hash_cell(core, cell, &a);
     if (error == 0) {
-        error = gs_digest_leaf_of(&core->digest.tree, cell->entry.key, other, &b);
+        error = gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, other, &b);
     }
     *ret_equal = error == 0 && memcmp(a.bytes, b.bytes, GS_HASH_SIZE) == 0;
     return error;

@@ -9,6 +9,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/forks.h"
 #include "node/core/replica.h"
+#include "node/core/state/erasure.h"
 #include "node/model/render/render.h"
 
 #include <stdio.h>
@@ -106,7 +107,7 @@ int gs_verify_at_cut(struct gs_core *core, struct gs_comparison *c, struct gs_up
     int error = gs_vector_copy(&verify->cut, &c->cut);
     /* Only the leaves can show whether an erasure beyond the cut explains the difference. */
     verify->drill = verify->drill || !gs_erasures_are_within(core, &c->cut) ||
-                    (core->erasures.all.count > 0 && !gs_vector_covers(&c->cut, &c->theirs));
+                    (gs_erasures_exist(core) && !gs_vector_covers(&c->cut, &c->theirs));
     if (error != 0 || verify->equal || !verify->drill) {
         return error != 0 ? error : finish(core, c, update);
     }

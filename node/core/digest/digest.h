@@ -161,4 +161,20 @@ int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tr
 /* GS_COMMAND_DIGEST: the signed root. */
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
+/* Returns the Merkle tree as of the last flush. */
+const struct gs_digest_tree *gs_digest_flushed_tree(const struct gs_core *core);
+/* Returns the number of completed passes of the scrubber. */
+uint64_t gs_digest_scrub_passes(const struct gs_core *core);
+/* Records that the comparisons have their trees, so that only waiting commands still need one. */
+void gs_digest_note_comparisons_served(struct gs_core *core);
+/* Records that the changes of all applied batches are unknown, because they come from a checkpoint. Returns 0 or
+ * GS_ENOMEM. */
+int gs_digest_note_heads_restored(struct gs_core *core);
+/* Records that the changes so far come from a checkpoint, and belong to no batch. */
+void gs_digest_note_states_restored(struct gs_core *core);
+/* True while a flush waits for background hashing. */
+bool gs_digest_delays_flush(const struct gs_core *core);
+/* Returns the number of changes to cells since the start. */
+uint64_t gs_digest_change_count(const struct gs_core *core);
+
 #endif

@@ -63,7 +63,7 @@ static bool void_least(struct path *path, const gs_origin *start) {
 
 /* The end of the path, or NULL if it has none. */
 static const gs_origin *follow(struct path *path, const gs_origin *start) {
-    const uint32_t edges = path->core->drains.open_count + path->core->closings.closed_count;
+    const uint32_t edges = path->core->drains.open_count + gs_closing_closed_count(path->core);
     const gs_origin *at = start;
     for (uint32_t steps = 0;; steps++) {
         const struct gs_drain *drain = NULL;

@@ -1,4 +1,5 @@
 /* An operator's requests to begin and end drains, and the report of the drained regions. */
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
@@ -10,6 +11,7 @@
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 
 #include <sodium.h>
@@ -218,11 +220,11 @@ static int recall(struct asking *asking) {
 int gs_drain_request(struct gs_core *core, const struct gs_drain_request *request, enum gs_drain_stage *ret_stage,
                      struct gs_problem *ret_problem) {
     struct asking asking = {.core = core, .request = request, .problem = ret_problem};
-    int unable = core->mode.retired                                         ? GS_ERETIRED
-                 : core->mode.store_away                                    ? GS_ESTORE
-                 : !gs_homes_may_decide(core) || core->left_behind.is_stale ? GS_EBUSY
-                 : gs_clocks_are_off(core)                                  ? GS_ECLOCK
-                                                                            : 0;
+    int unable = core->mode.retired                                            ? GS_ERETIRED
+                 : core->mode.store_away                                       ? GS_ESTORE
+                 : !gs_homes_may_decide(core) || gs_left_behind_is_stale(core) ? GS_EBUSY
+                 : gs_clocks_are_off(core)                                     ? GS_ECLOCK
+                                                                               : 0;
     if (unable != 0) {
         *ret_problem = (struct gs_problem){.code = unable};
         return 0;

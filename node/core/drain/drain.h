@@ -126,4 +126,7 @@ int gs_drain_command(struct gs_core *core, struct gs_command *command, struct gs
 /* The drained regions. */
 struct gs_drain_reports gs_drains_report(struct gs_report *report);
 
+/* Returns the number of drains that have not ended. */
+uint32_t gs_drains_open_count(const struct gs_core *core);
+
 #endif

@@ -5,7 +5,9 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
 
@@ -140,9 +142,8 @@ static bool needs_renewal(const struct gs_core *core, const struct gs_drain *dra
 static void acknowledge(struct gs_core *core, const struct gs_drain *drain) {
     const struct gs_origin_state *self = core->origins.self;
     if (!gs_origin_equal(&drain->of, &self->origin) && gs_vector_seq(&self->witnessed, &drain->of) < drain->number &&
-        core->log.writer.count == 0 && !gs_clocks_are_off(core) && !core->left_behind.is_stale) {
-        core->ack.due = true;
-        core->ack.mono_ms = core->mono_ms;
+        core->log.writer.count == 0 && !gs_clocks_are_off(core) && !gs_left_behind_is_stale(core)) {
+        gs_ack_schedule(core, 0);
     }
 }
 
@@ -201,7 +202,7 @@ int gs_drains_tick(struct gs_core *core, struct gs_update *update) {
         drains->changed = false;
         drains->is_walking = !gs_drain_is_on(core);
         drains->walked = 0;
-        core->closings.look_for_rights = core->closings.look_for_rights || core->closings.closed_count > 0;
+        gs_closing_request_rights_scan(core);
     }
     for (uint32_t i = 0; error == 0 && i < drains->count; i++) {
         error = gs_drain_is_open(&drains->list[i]) ? drive(core, &drains->list[i]) : 0;

@@ -2,9 +2,11 @@
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/waits.h"
 
 #include <globalstate/json.h>
 
@@ -81,8 +83,10 @@ int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
     gs_buffer_close(&value);
     if (has_drain || core->drains.open_count > 0) { /* a closing changes paths, too */
         core->drains.changed = true;
-        core->waits.news = true;
-        core->cells.names_changed = core->cells.names_changed || core->homes.types.count > 0;
+        gs_waits_wake(core);
+        if (gs_homes_are_used(core)) {
+            gs_cells_invalidate_views(core);
+        }
     }
     return error;
 }

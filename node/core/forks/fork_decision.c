@@ -8,6 +8,7 @@
 #include "node/core/forks/forks.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/peer.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -168,9 +169,7 @@ static int adopt(struct gs_core *core, const gs_origin *of, struct gs_decided *d
         gs_forks_freeze(core, origin);
         gs_causal_clear(core, origin);
     }
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        core->peers.list[i].decisions_mono_ms = 0;
-    }
+    gs_peers_note_fork_decision(core);
     return place->record.length > 0 && !core->mode.recovering ? keep_note(of, place, false, &core->later) : 0;
 }
 

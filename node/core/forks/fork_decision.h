@@ -43,4 +43,10 @@ int gs_decision_read(struct gs_core *core, const gs_origin *origin, uint64_t seq
 bool gs_decisions_pending(const struct gs_core *core);
 void gs_decisions_close(struct gs_core *core);
 
+/* Asks the store to remove the origin's branch at `seq` from the log, with this region as the importer. The log must be
+ * complete. */
+void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq);
+/* True if the store has to remove a branch from the log. */
+bool gs_fork_must_discard(const struct gs_core *core);
+
 #endif

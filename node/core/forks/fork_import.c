@@ -5,15 +5,18 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/identity/catch_up.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/strip.h"
+#include "node/core/write/backlog.h"
 #include "node/core/write/write.h"
 #include "node/model/command.h"
 
@@ -552,8 +555,8 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
 
 bool gs_import_may_write(const struct gs_core *core) {
     return !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
-           !core->decisions.must_cut && core->backlog.count == 0 && core->stats.started &&
-           (!core->mode.catching_up || core->catch_up.is_importing) && !core->left_behind.is_stale &&
+           !core->decisions.must_cut && gs_backlog_count(core) == 0 && core->stats.started &&
+           (!core->mode.catching_up || gs_catch_up_is_importing(core)) && !gs_left_behind_is_stale(core) &&
            !gs_decisions_pending(core) && !gs_drain_is_on(core);
 }
 
@@ -562,7 +565,7 @@ bool gs_import_has_work(const struct gs_core *core) {
 }
 
 uint64_t gs_import_deadline(const struct gs_core *core) {
-    bool is_due = core->catch_up.is_importing && core->import.count == 0 && gs_import_may_write(core);
+    bool is_due = gs_catch_up_is_importing(core) && core->import.count == 0 && gs_import_may_write(core);
     return is_due ? core->mono_ms : UINT64_MAX;
 }
 
@@ -662,4 +665,10 @@ void gs_import_close(struct gs_core *core) {
     free(import->notes);
     free(import->items);
     free(import->batch);
+}
+
+void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
+    ret_stats->imported = core->import.done;
+    ret_stats->import_refused = core->import.refused;
+    ret_stats->import_waiting = gs_import_waiting(&core->import);
 }

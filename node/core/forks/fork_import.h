@@ -6,6 +6,8 @@
 
 struct gs_command;
 struct gs_core;
+struct gs_import;
+struct gs_core_stats;
 struct gs_update;
 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
@@ -27,5 +29,12 @@ void gs_import_close(struct gs_core *core);
 
 /* Removes the values of erased aggregates from the records and their notes. 0 or GS_ENOMEM. */
 int gs_import_strip(struct gs_core *core);
+
+/* Sets the statistics of the import. */
+void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
+/* Returns the number of events that have been neither imported nor rejected. */
+uint32_t gs_import_untried_count(const struct gs_core *core);
+/* True while a write command of the import is in progress. */
+bool gs_import_is_writing(const struct gs_core *core);
 
 #endif

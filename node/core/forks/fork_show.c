@@ -1,4 +1,5 @@
 /* Forks, for people: where the histories part, which one is here, who waits, what was decided, what is imported. */
+#include "node/base/assertion.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
@@ -8,6 +9,7 @@
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/show/report.h"
+#include "node/core/state/erasure.h"
 
 #include <sodium.h>
 #include <string.h>

@@ -9,12 +9,16 @@
  * writes; a later change begins a new round, in which nothing counts that was declared in earlier ones. */
 #include "node/core/home/home.h"
 
+#include "node/core/closing/closing.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/waits.h"
 
 #include <globalstate/json.h>
 
@@ -143,11 +147,14 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
             home->greatest = is_greater(taken, home->greatest) ? taken : home->greatest;
         }
         note_stop(core, home, map);
-        core->cells.names_changed =
-            core->cells.names_changed || shown != (gs_home_step_of(core, type) == GS_HOME_OWNED);
+        if (shown != (gs_home_step_of(core, type) == GS_HOME_OWNED)) {
+            gs_cells_invalidate_views(core);
+        }
         core->homes.look = true;
-        core->keepers.wanted = core->keepers.wanted || wanted;
-        core->waits.news = true;
+        if (wanted) {
+            gs_keepers_request_agreement(core);
+        }
+        gs_waits_wake(core);
     }
     gs_buffer_close(&steps);
     return error;
@@ -206,8 +213,8 @@ int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *hom
 }
 
 bool gs_homes_may_decide(const struct gs_core *core) {
-    return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->closings.self_ended &&
-           !core->mode.retired && !core->mode.must_reload && !core->mode.halted && !core->bootstrap.active &&
+    return core->origins.self != NULL && !core->mode.waiting_for_peers && !gs_closing_has_ended_self(core) &&
+           !core->mode.retired && !core->mode.must_reload && !core->mode.halted && !gs_bootstrap_is_active(core) &&
            !core->mode.catching_up;
 }
 

@@ -52,4 +52,7 @@ void gs_follow_close(struct gs_core *core);
 int gs_follow_step(struct gs_core *core);
 uint64_t gs_follow_deadline(const struct gs_core *core);
 
+/* Ends the delay of the postponed aggregates, because the regions have agreed on their members. */
+void gs_follow_retry_now(struct gs_core *core);
+
 #endif

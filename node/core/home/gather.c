@@ -161,7 +161,7 @@ static bool may_come(const struct gs_core *core, const struct home *home) {
 
 bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command) {
     uint32_t most = command->waits_max > 0 ? command->waits_max * GS_HOME_WAITS_SHARE : GS_HOME_WAITS_OWN;
-    return !core->waits.shut && core->waits.count < GS_WAITS_MAX && core->waits.count < most;
+    return !gs_waits_are_shut(core) && gs_waits_count(core) < GS_WAITS_MAX && gs_waits_count(core) < most;
 }
 
 static bool may_wait(const struct gs_core *core, const struct gs_command *command) {

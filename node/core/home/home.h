@@ -22,6 +22,7 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_core_stats;
 struct gs_home_deferred;
 struct gs_home_wanted;
 struct gs_origin_state;
@@ -272,5 +273,14 @@ int gs_homes_serve(struct gs_core *core);
 /* Takes the next step of each type. 0 or a failure of the core. */
 int gs_homes_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_homes_deadline(const struct gs_core *core);
+
+/* Sets the statistics of ownership transfers. */
+void gs_homes_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
+/* True if any type has homes, or had them. */
+bool gs_homes_are_used(const struct gs_core *core);
+/* Returns the number of the latest commit that transfers a home to another region. */
+uint64_t gs_homes_last_transfer_commit(const struct gs_core *core);
+/* Schedules another pass over the peers' requests for homes, which may have waited for a local write. */
+void gs_homes_note_write_finished(struct gs_core *core);
 
 #endif

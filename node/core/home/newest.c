@@ -1,5 +1,6 @@
 /* Reads of the newest state: the home says how far it has written, and the read waits until that is here. Whoever is
  * asked and is not the home any more has given it away by then, and the read goes on to where it went. */
+#include "node/base/assertion.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
@@ -172,13 +173,13 @@ int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, co
         bool answers = gs_homes_may_decide(core) && last_written(core) > 0;
         return answers ? answer(core, peer, word, update) : 0;
     }
-    for (uint32_t i = 0; i < core->waits.count; i++) {
-        struct gs_command *command = core->waits.list[i].command;
-        if (core->waits.list[i].reads && command->progress.read.number == word->number &&
+    for (uint32_t i = 0; i < gs_waits_count(core); i++) {
+        struct gs_command *command = gs_waits_at(core, i)->command;
+        if (gs_waits_at(core, i)->reads && command->progress.read.number == word->number &&
             !command->progress.read.is_home) {
             command->progress.read.said = (struct gs_head){.origin = word->origin, .seq = word->seq};
             command->progress.read.is_home = word->is_home;
-            core->waits.news = true;
+            gs_waits_wake(core);
         }
     }
     return 0;

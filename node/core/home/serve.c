@@ -4,6 +4,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/waits/waits.h"
 
 enum {
     SWEEP_MS = 256, /* expired requests are removed at multiples of this */
@@ -85,7 +86,9 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
         return 0;
     }
     error = gs_home_give(core, type_of(wanted), id_of(wanted), &first->asker);
-    core->waits.news = core->waits.news || error == 0; /* who waits for it here has to ask now */
+    if (error == 0) {
+        gs_waits_wake(core); /* local writes that need this home must now request it */
+    }
     return error;
 }
 

@@ -6,6 +6,7 @@
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
 #include <string.h>
@@ -54,8 +55,8 @@ static bool has_all_events(const struct gs_core *core) {
 static void drop_lost_round(struct gs_core *core, struct gs_home_type *home) {
     if (home->told_round > home->greatest.round && has_all_events(core)) {
         home->told_round = 0;
-        core->cells.names_changed = true; /* state documents name their homes */
-        core->waits.news = true;
+        gs_cells_invalidate_views(core); /* state documents name their homes */
+        gs_waits_wake(core);
     }
 }
 

@@ -1,4 +1,5 @@
 /* Writes the events that create, transfer and end the home of an aggregate. */
+#include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
@@ -52,7 +53,7 @@ int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slic
 int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     static const uint8_t one = 1;
     const struct gs_origin_state *holder = NULL;
-    if (core->drains.open_count == 0 || gs_home_recorded_holder(core, type, id, &holder) != 0 || holder == NULL ||
+    if (gs_drains_open_count(core) == 0 || gs_home_recorded_holder(core, type, id, &holder) != 0 || holder == NULL ||
         !gs_drain_acts_for(core, &core->origins.self->origin, &holder->origin)) {
         return 0;
     }

@@ -1,16 +1,19 @@
 /* The line of the clients that wait for homes here, and whether one of them stands before a region that asks. */
 #include "node/core/home/home.h"
 
+#include "node/base/assertion.h"
+#include "node/core/cold/cold.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
+#include "node/core/write/backlog.h"
 
 #include <stdlib.h>
 
 uint32_t gs_homes_waiting(const struct gs_core *core) {
     uint32_t count = 0;
-    for (uint32_t i = 0; core->homes.types.count > 0 && i < core->waits.count; i++) {
-        count += core->waits.list[i].homes || core->waits.list[i].reads ? 1 : 0;
+    for (uint32_t i = 0; core->homes.types.count > 0 && i < gs_waits_count(core); i++) {
+        count += gs_waits_at(core, i)->homes || gs_waits_at(core, i)->reads ? 1 : 0;
     }
     return count;
 }
@@ -94,15 +97,16 @@ static bool stands_before(const struct gs_core *core, const struct gs_command *c
 
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms) {
     bool first = false;
-    for (uint32_t i = 0; i < core->waits.count && !first; i++) {
-        first = core->waits.list[i].homes && stands_before(core, core->waits.list[i].command, name, asker, since_ms);
+    for (uint32_t i = 0; i < gs_waits_count(core) && !first; i++) {
+        first =
+            gs_waits_at(core, i)->homes && stands_before(core, gs_waits_at(core, i)->command, name, asker, since_ms);
     }
-    for (uint32_t i = 0; i < core->cold.wait_count && !first; i++) {
-        const struct gs_command *command = core->cold.waits[i].command;
+    for (uint32_t i = 0; i < gs_cold_waiting_count(core) && !first; i++) {
+        const struct gs_command *command = gs_cold_waiting_command(core, i);
         first = command->kind == GS_COMMAND_WRITE && stands_before(core, command, name, asker, since_ms);
     }
-    for (uint32_t i = 0; i < core->backlog.count && !first; i++) {
-        const struct gs_command *command = core->backlog.ring[(core->backlog.head + i) % core->backlog.capacity];
+    for (uint32_t i = 0; i < gs_backlog_count(core) && !first; i++) {
+        const struct gs_command *command = gs_backlog_at(core, i);
         first = stands_before(core, command, name, asker, since_ms);
     }
     return first;

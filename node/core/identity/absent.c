@@ -27,9 +27,9 @@ int gs_absent_save(const struct gs_core *core, struct gs_update *update) {
     if (core->config.catch_up_timeout_ms == 0 || core->mode.catching_up || core->mode.halted || core->mode.recovering) {
         return 0;
     }
-    for (uint32_t i = 0; i < core->members.count && count < GS_CORE_PEERS_MAX; i++) {
-        if (is_absent(core, core->members.entries[i])) {
-            keys[count++] = core->members.entries[i]->key;
+    for (uint32_t i = 0; i < gs_members_known_count(core) && count < GS_CORE_PEERS_MAX; i++) {
+        if (is_absent(core, gs_members_at(core, i))) {
+            keys[count++] = gs_members_at(core, i)->key;
         }
     }
     if (count > 0) {

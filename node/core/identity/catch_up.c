@@ -9,6 +9,8 @@
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/left_behind.h"
 
 #include <string.h>
 
@@ -72,7 +74,8 @@ int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *pe
     struct gs_catch_up *catch_up = &core->catch_up;
     bool is_empty = core->origins.applied.count == 0 && core->log.writer.count == 0;
     bool is_fetching = core->mode.catching_up && !catch_up->is_importing;
-    if (!is_fetching && is_empty && peer->told.count > 0 && (catch_up->heard_count == 0 || core->bootstrap.active)) {
+    if (!is_fetching && is_empty && peer->told.count > 0 &&
+        (catch_up->heard_count == 0 || gs_bootstrap_is_active(core))) {
         gs_catch_up_begin(core);
     }
     if (was_heard(catch_up, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
@@ -166,7 +169,7 @@ static uint32_t count_awaited(struct gs_core *core) {
 
 /* True while the transfer waits for this node: for its store, for the check of its start, or for a snapshot. */
 static bool is_delayed_here(const struct gs_core *core, const struct missing *missing) {
-    bool awaits_snapshot = core->left_behind.since_mono_ms != 0 && core->stats.forks == 0 && core->stats.held == 0;
+    bool awaits_snapshot = gs_left_behind_is_suspected(core) && core->stats.forks == 0 && core->stats.held == 0;
     bool is_storing = core->log.in_flight && missing->plausible > 0 &&
                       gs_vector_lacking(&core->origins.applied, &core->catch_up.target) == 0;
     return core->mode.waiting_for_peers || core->mode.store_away || awaits_snapshot || is_storing ||
@@ -204,15 +207,15 @@ static int begin_round(struct gs_core *core, uint64_t *ret_events) {
 /* Ends the catch-up when the import is complete or has stalled. */
 static void await_import(struct gs_core *core) {
     struct gs_catch_up *catch_up = &core->catch_up;
-    if (!catch_up->is_importing || core->import.untried != catch_up->progress_mark || core->mode.store_away) {
-        catch_up->progress_mark = core->import.untried;
+    if (!catch_up->is_importing || gs_import_untried_count(core) != catch_up->progress_mark || core->mode.store_away) {
+        catch_up->progress_mark = gs_import_untried_count(core);
         catch_up->progress_ms = catch_up->elapsed_ms;
     }
     catch_up->is_importing = true;
-    bool is_running = core->import.count > 0 || gs_import_may_write(core);
+    bool is_running = gs_import_is_writing(core) || gs_import_may_write(core);
     uint64_t limit_ms = is_running ? core->config.catch_up_timeout_ms : IMPORT_BLOCKED_MS;
     if (gs_import_has_work(core) && catch_up->elapsed_ms - catch_up->progress_ms < limit_ms) {
-        core->stats.catch_up.missing_events = core->import.untried;
+        core->stats.catch_up.missing_events = gs_import_untried_count(core);
         return;
     }
     core->stats.catch_up.missing_events = 0;
@@ -240,7 +243,7 @@ int gs_catch_up_step(struct gs_core *core) {
     if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled)) {
         return 0;
     }
-    if (core->left_behind.rejoin.active && core->log.stored.count == 0) {
+    if (gs_left_behind_is_rejoining(core) && core->log.stored.count == 0) {
         return 0; /* the log was set aside, and nothing has replaced it yet */
     }
     if (missing.events == 0 && catch_up->elapsed_ms - catch_up->round_ms >= LONG_ROUND_MS) {

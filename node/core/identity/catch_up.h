@@ -55,4 +55,7 @@ int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command);
 uint64_t gs_catch_up_deadline(const struct gs_core *core);
 void gs_catch_up_close(struct gs_core *core);
 
+/* True if the catch-up waits only for the import of discarded events. */
+bool gs_catch_up_is_importing(const struct gs_core *core);
+
 #endif

@@ -1,6 +1,7 @@
 /* Begins a new incarnation of this node. */
 #include "node/core/identity/incarnation.h"
 #include "node/base/rng.h"
+#include "node/core/log/lag.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
@@ -45,11 +46,11 @@ int gs_core_reincarnate(struct gs_core *core) {
     if (self == NULL) {
         return GS_ENOMEM;
     }
-    core->origins.self = self;
+    gs_registry_begin_incarnation(core, self);
     core->incarnation.must_note = true;
-    core->lag.count = 0; /* what is remembered has the old life's numbers */
+    gs_lag_begin_incarnation(core); /* what is remembered has the old life's numbers */
     gs_clocks_settle(core);
     core->stats.incarnations++;
-    gs_batch_writer_begin(&core->log.writer, &self->origin, 1);
+    gs_group_begin_incarnation(core);
     return 0;
 }

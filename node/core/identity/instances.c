@@ -14,6 +14,7 @@
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
 #include "node/core/identity/start.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -115,8 +116,7 @@ static void await_commit(struct gs_core *core, const gs_instance *rival) {
     core->instances.rival = *rival;
     core->instances.rival_commit = core->log.open.number;
     if (!core->mode.retired) {
-        core->ack.due = true;
-        core->ack.mono_ms = core->mono_ms;
+        gs_ack_schedule(core, 0);
     }
 }
 

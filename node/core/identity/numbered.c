@@ -1,6 +1,7 @@
 #include "node/core/identity/numbered.h"
 
 #include "node/core/origins/registry.h"
+#include "node/core/peers/clocks.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 
@@ -15,7 +16,7 @@ bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_nu
         return false;
     }
     *ret_numbered = (struct gs_numbered){.incarnation = core->origins.self->incarnation,
-                                         .right_step_ms = core->clocks.right_step_ms};
+                                         .right_step_ms = gs_clocks_confirmed_offset_ms(core)};
     ret_numbered->sealed.seq = sealed->seq;
     ret_numbered->sealed.hash = sealed->hash;
     if (stored != NULL) {

@@ -18,6 +18,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/write/write.h"
 
 #include <stdlib.h>
@@ -55,7 +56,7 @@ static bool all_vouched(const struct gs_core *core) {
 
 void gs_start_begin(struct gs_core *core) {
     core->start.deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
-    core->clocks.wait_until_mono_ms = core->mono_ms + GS_CLOCK_WAIT_MS;
+    gs_clocks_wait_until(core, core->mono_ms + GS_CLOCK_WAIT_MS);
     bool knows = core->start.is_witnessed && gs_clocks_are_known(core);
     core->mode.waiting_for_peers = core->config.start_wait_ms > 0 && !all_vouched(core) && !knows;
     core->stats.started = !core->mode.waiting_for_peers;
@@ -63,8 +64,10 @@ void gs_start_begin(struct gs_core *core) {
 
 void gs_start_ask_clocks(struct gs_core *core) {
     uint64_t wait_ms = core->config.start_wait_ms < GS_CLOCK_WAIT_MS ? core->config.start_wait_ms : GS_CLOCK_WAIT_MS;
-    core->clocks.wait_until_mono_ms = core->start.deadline_mono_ms = core->mono_ms + wait_ms;
-    core->clocks.asking = core->mode.waiting_for_peers = !gs_clocks_are_known(core);
+    core->start.deadline_mono_ms = core->mono_ms + wait_ms;
+    gs_clocks_wait_until(core, core->start.deadline_mono_ms);
+    core->mode.waiting_for_peers = !gs_clocks_are_known(core);
+    core->start.awaits_only_clocks = core->mode.waiting_for_peers;
     core->stats.started = !core->mode.waiting_for_peers;
 }
 
@@ -149,7 +152,9 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
     if (!gs_instance_equal(&message->asker, &core->instances.statement.instance)) {
         return 0;
     }
-    core->closings.rival_mono_ms = message->rival_alive ? core->mono_ms : core->closings.rival_mono_ms;
+    if (message->rival_alive) {
+        gs_closing_note_rival(core);
+    }
     if (!core->mode.waiting_for_peers) {
         return 0;
     }
@@ -175,19 +180,19 @@ static int consider_lost(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_start_consider(struct gs_core *core, struct gs_update *update) {
-    if (!core->mode.waiting_for_peers || core->bootstrap.active) {
+    if (!core->mode.waiting_for_peers || gs_bootstrap_is_active(core)) {
         return 0;
     }
     if (core->config.lost.seq > 0) {
         return consider_lost(core, update);
     }
-    bool all = all_vouched(core) || core->clocks.asking || core->start.is_witnessed;
+    bool all = all_vouched(core) || core->start.awaits_only_clocks || core->start.is_witnessed;
     bool timed_out = core->mono_ms >= core->start.deadline_mono_ms;
     if ((!core->start.begin_anew && !all && !timed_out) || !gs_clocks_are_known(core)) {
         return 0;
     }
-    bool anew = (core->start.begin_anew || !all) && !core->clocks.asking;
-    core->mode.waiting_for_peers = core->clocks.asking = false;
+    bool anew = (core->start.begin_anew || !all) && !core->start.awaits_only_clocks;
+    core->mode.waiting_for_peers = core->start.awaits_only_clocks = false;
     core->stats.started = true;
     int error = anew && !core->start.begin_anew ? gs_confirm_remember(core) : 0;
     if (error == 0) {
@@ -200,6 +205,6 @@ uint64_t gs_start_deadline(const struct gs_core *core) {
     if (!core->mode.waiting_for_peers) {
         return UINT64_MAX;
     }
-    uint64_t clocks = core->clocks.wait_until_mono_ms;
+    uint64_t clocks = gs_clocks_wait_deadline(core);
     return clocks > core->mono_ms && clocks < core->start.deadline_mono_ms ? clocks : core->start.deadline_mono_ms;
 }

@@ -11,6 +11,7 @@ struct gs_update;
 /* The check of a start against the peers. */
 struct gs_start {
     bool is_witnessed;         /* the log is complete, by numbered.h or node/model/store_witness.h */
+    bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
     bool begin_anew;           /* the wait for peers ends with a new incarnation */
     uint64_t deadline_mono_ms; /* when the wait ends at the latest */
 };
@@ -27,5 +28,10 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
 /* A peer answered, or time passed: may the wait end? */
 int gs_start_consider(struct gs_core *core, struct gs_update *update);
 uint64_t gs_start_deadline(const struct gs_core *core);
+
+/* Removes the time limit of the wait for peers, because a snapshot is being loaded. */
+void gs_start_wait_for_snapshot(struct gs_core *core);
+/* True if the start waits for nothing but the peers' clocks. */
+bool gs_start_awaits_only_clocks(const struct gs_core *core);
 
 #endif

@@ -1,8 +1,10 @@
 /* Indexes are made, and made again when schemas ask for other ones. */
 #include "node/base/time_slice.h"
+#include "node/core/cold/cold.h"
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/volatile/volatile.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -166,12 +168,12 @@ static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_
 }
 
 static bool has_room_for_loads(const struct gs_core *core) {
-    return core->cold.under_way + core->cold.wanted_count < GS_INDEX_LOADS_MAX;
+    return gs_cold_pending_loads(core) < GS_INDEX_LOADS_MAX;
 }
 
 /* The next part of a type. `*ret_end`: all of it was looked at. */
 static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret_end) {
-    const struct gs_order *listed = all->next->is_volatile ? &core->volatiles.listed : &core->cells.listed;
+    const struct gs_order *listed = all->next->is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     struct gs_order_place place;
     struct gs_slice type = all->entry.key;
     int error = 0;

@@ -1,6 +1,7 @@
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/volatile/volatile.h"
 
 #include <string.h>
 
@@ -12,7 +13,7 @@ static const struct gs_aggregate *state_in_memory(const struct gs_index_version 
 
 /* Putting an aggregate again changes nothing. It is all that the index has, unless it is still being built. */
 static bool is_current(struct gs_core *core, const struct gs_type_index *all, struct gs_index_version *version) {
-    const struct gs_order *listed = version->is_volatile ? &core->volatiles.listed : &core->cells.listed;
+    const struct gs_order *listed = version->is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     struct gs_slice type = all->entry.key;
     struct gs_order_place place;
     size_t found = 0;

@@ -68,4 +68,7 @@ uint64_t gs_indexes_bytes(const struct gs_core *core);
 bool gs_indexes_are_current(const struct gs_core *core);
 void gs_indexes_close(struct gs_core *core);
 
+/* Schedules a comparison of the indexes with the schemas. */
+void gs_indexes_note_schema_change(struct gs_core *core);
+
 #endif

@@ -31,25 +31,8 @@ bool gs_damage_wait(struct gs_core *core, struct gs_comparison *c, struct gs_reb
 
 /* Asks again for all that waited. */
 static int ask_again(struct gs_core *core, struct gs_update *update) {
-    struct gs_compares *compares = &core->compares;
     core->damage.waiting = 0;
-    for (uint32_t i = 0; i < compares->slot_count; i++) {
-        struct gs_rebuild_slot *slot = &compares->slots[i];
-        struct gs_comparison *c = slot->number != 0 && slot->waits ? gs_comparison_find(core, slot->comparison) : NULL;
-        if (slot->number == 0 || !slot->waits) {
-            continue;
-        }
-        slot->waits = false;
-        int error = c != NULL ? gs_compares_ask_slot(core, c, slot, update) : 0;
-        if (c == NULL) {
-            slot->number = 0;
-            compares->free_slots[compares->free_count++] = i;
-        }
-        if (error != 0) {
-            return error;
-        }
-    }
-    return 0;
+    return gs_compares_retry_rebuilds(core, update);
 }
 
 int gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {

@@ -1,6 +1,7 @@
 /* One peer of a sync job, from the wait for its link to its verdict. */
 #include "node/core/compare/verify.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/log/base.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/sync.h"
 #include "node/core/replica.h"
@@ -168,7 +169,7 @@ static int compare(struct gs_core *core, const struct gs_job *job, struct gs_syn
         return 0;
     }
     peer->converged = has_converged(job, verify);
-    if (job->mode == GS_SYNC_BOOTSTRAP && peer->converged && core->base.position > 0) {
+    if (job->mode == GS_SYNC_BOOTSTRAP && peer->converged && gs_base_position(core) > 0) {
         memcpy(core->jobs.history_of, peer->region, sizeof core->jobs.history_of);
     }
     if (peer->stage == GS_SYNC_COMPARE && !peer->converged && verify->mend) {
@@ -231,7 +232,7 @@ static int look_behind(struct gs_core *core, struct gs_sync_peer *peer, struct g
 static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job, const struct gs_sync_peer *peer) {
     uint32_t found = gs_verify_percent(&peer->found);
     uint64_t first = peer->missing_first;
-    uint32_t before = job->mode == GS_SYNC_BOOTSTRAP && core->base.position > 0 ? 80 : 0;
+    uint32_t before = job->mode == GS_SYNC_BOOTSTRAP && gs_base_position(core) > 0 ? 80 : 0;
     switch (peer->stage) {
     case GS_SYNC_SNAPSHOT:
         return gs_bootstrap_percent(core);
@@ -262,19 +263,19 @@ static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job,
 
 /* The bootstrap's own work; the sender may change. After it, begin() takes over. */
 static int snapshot(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer) {
-    const struct gs_bootstrap *bootstrap = &core->bootstrap;
-    if (!bootstrap->active) {
+    if (!gs_bootstrap_is_active(core)) {
         peer->began_mono_ms = peer->stage == GS_SYNC_SNAPSHOT ? core->mono_ms : peer->began_mono_ms;
         peer->stage = GS_SYNC_LINKING;
         return 0;
     }
     peer->stage = GS_SYNC_SNAPSHOT;
-    bool changed = bootstrap->link != 0 && strcmp(peer->region, bootstrap->region) != 0;
+    const struct gs_bootstrap_report report = gs_bootstrap_report(core);
+    bool changed = report.region != NULL && strcmp(peer->region, report.region) != 0;
     if (changed) {
-        memcpy(peer->region, bootstrap->region, sizeof peer->region);
+        memcpy(peer->region, report.region, sizeof peer->region);
     }
-    peer->traffic.bytes_in = peer->base.bytes_in + bootstrap->bytes;
-    snprintf(peer->error, sizeof peer->error, "%s", bootstrap->trouble);
+    peer->traffic.bytes_in = peer->base.bytes_in + report.received_bytes;
+    snprintf(peer->error, sizeof peer->error, "%s", report.last_error);
     return changed ? gs_jobs_remember(core, job) : 0;
 }
 
@@ -285,7 +286,7 @@ static int step(struct gs_core *core, const struct gs_job *job, struct gs_sync_p
     }
     if (job->mode == GS_SYNC_BOOTSTRAP && peer->stage <= GS_SYNC_SNAPSHOT) {
         int error = snapshot(core, job, peer);
-        if (error != 0 || core->bootstrap.active) {
+        if (error != 0 || gs_bootstrap_is_active(core)) {
             return error;
         }
     }

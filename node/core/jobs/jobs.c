@@ -1,12 +1,15 @@
 #include "node/core/jobs/jobs.h"
+#include "node/base/assertion.h"
 #include "node/base/rng.h"
 #include "node/core/closing/closing.h"
 #include "node/core/compare/verify.h"
 #include "node/core/core.h"
 #include "node/core/exchange/update.h"
+#include "node/core/log/lag.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/snapshot/behind.h"
+#include "node/core/snapshot/bootstrap.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,9 +233,9 @@ static void plan_delta(struct gs_core *core, struct gs_sync_peer *peer, const st
     peer->plan_send = peer->lacking_there;
     peer->plan_bytes = (peer->plan_receive + peer->plan_send) * event_bytes;
     peer->plan_method = peer->plan_receive + peer->plan_send > 0 ? "log" : "none";
-    if (core->bootstrap.active) {
+    if (gs_bootstrap_is_active(core)) {
         peer->plan_method = "snapshot";
-        peer->plan_bytes = core->bootstrap.root.bytes;
+        peer->plan_bytes = gs_bootstrap_report(core).total_bytes;
     } else if (link->told.count == 0 && peer->plan_send >= least && snapshot_bytes < peer->plan_bytes) {
         peer->plan_method = "snapshot";
         peer->plan_bytes = snapshot_bytes;
@@ -248,7 +251,8 @@ static void plan(struct gs_core *core, struct gs_job *job) {
         struct gs_sync_peer *peer = &job->peers[i];
         const struct gs_peer_state *link = linked(core, peer->region);
         uint64_t own = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
-        uint64_t event_bytes = core->lag.own_bytes > 0 && own > 0 ? core->lag.own_bytes / own + 1 : EVENT_BYTES_GUESS;
+        uint64_t event_bytes =
+            gs_lag_own_bytes(core) > 0 && own > 0 ? gs_lag_own_bytes(core) / own + 1 : EVENT_BYTES_GUESS;
         peer->status = link != NULL && link->heard ? GS_SYNC_COMPLETED : GS_SYNC_FAILED;
         peer->stage = GS_SYNC_OVER;
         peer->plan_method = "none";

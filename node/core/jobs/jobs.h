@@ -144,4 +144,9 @@ void gs_job_free(struct gs_job *job);
 extern const char *const gs_sync_mode_names[GS_SYNC_MODES];
 extern const char *const gs_sync_status_names[5];
 
+/* Returns the lowest limit of the running jobs in bytes per second, or 0 if none has one. */
+uint64_t gs_jobs_rate_limit(const struct gs_core *core);
+/* Returns the record of the regions whose states differ from those of this one. */
+const struct gs_divergence *gs_jobs_divergence(const struct gs_core *core);
+
 #endif

@@ -21,7 +21,7 @@ void gs_away_begin(struct gs_core *core, struct gs_update *update) {
     fail_group(&core->log.flight, update);
     fail_group(&core->log.open, update);
     gs_waits_fail(core, GS_ESTORE, false, update);
-    while (core->backlog.count > 0) {
+    while (gs_backlog_count(core) > 0) {
         (void)gs_away_answer(gs_backlog_pop(core), update);
     }
 }

@@ -77,7 +77,7 @@ int gs_base_check_root(struct gs_core *core) {
         return core->base.position > 0 ? GS_ECORRUPT : 0;
     }
     int error = gs_digest_flush(core);
-    if (error != 0 || is_attested(core, &core->digest.tree)) {
+    if (error != 0 || is_attested(core, gs_digest_flushed_tree(core))) {
         return error;
     }
     error = gs_whole_tree(core, &whole);

@@ -35,4 +35,11 @@ int gs_base_check_root(struct gs_core *core);
 int gs_base_check_heads(const struct gs_core *core);
 void gs_base_state_close(struct gs_core *core);
 
+/* Returns the log position up to which records may have been removed, or 0 if the log is complete. */
+uint64_t gs_base_position(const struct gs_core *core);
+/* Returns the version vector at that position. */
+const struct gs_vector *gs_base_heads(const struct gs_core *core);
+/* True if the restored checkpoint attests this digest root and this number of states. */
+bool gs_base_attests(const struct gs_core *core, const gs_hash *root, uint64_t count);
+
 #endif

@@ -12,11 +12,14 @@
  * states are the only copy: then the checkpoint has the attestation (gossip/attestation.h) of what they make at its
  * heads, and a start believes them only if they do. Version 3 had none. */
 #include "node/core/log/checkpoint.h"
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/digest/digest.h"
 #include "node/core/log/base.h"
 #include "node/core/log/keeping.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
+#include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
@@ -56,49 +59,13 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
     }
 }
 
-static void write_idempotency(struct gs_core *core, struct gs_keep_entries *journal) {
-    struct gs_buffer *out = &journal->entries;
-    journal->first = core->keep.idempotency + 1;
-    journal->oldest =
-        core->idempotency.oldest != NULL ? core->idempotency.oldest->number : core->idempotency.number + 1;
-    const struct gs_idempotency_entry *entry = core->idempotency.unkept;
-    if (entry != NULL && entry->number > journal->first) {
-        journal->first = entry->number; /* some were forgotten before they were kept */
-    }
-    for (; entry != NULL; entry = entry->newer) {
-        gs_idempotency_write(entry, out);
-    }
-    journal->last = core->idempotency.number;
-    core->keep.idempotency = core->idempotency.number;
-    core->idempotency.unkept = NULL;
-}
-
-static void write_ledger(struct gs_core *core, struct gs_keep_entries *journal) {
-    struct gs_buffer *out = &journal->entries;
-    const struct gs_ledger_entry *entry = core->ledger.newest;
-    while (entry != NULL && entry->older != NULL && entry->older->number > core->keep.ledger) {
-        entry = entry->older;
-    }
-    bool any = entry != NULL && entry->number > core->keep.ledger;
-    journal->first = any ? entry->number : core->ledger.recorded + 1;
-    journal->last = core->ledger.recorded;
-    journal->oldest = core->ledger.oldest != NULL ? core->ledger.oldest->number : core->ledger.recorded + 1;
-    for (; any && entry != NULL; entry = entry->newer) {
-        gs_write_array(out, 4);
-        gs_write_uint(out, entry->fingerprint);
-        gs_write_uint(out, entry->type.length);
-        gs_write_uint(out, entry->id.length);
-        write_bin(out, entry->bytes, entry->length);
-    }
-    core->keep.ledger = core->ledger.recorded;
-}
-
-int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
+/* The journals of `keep` have been written. */
+static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
     struct gs_buffer *out = &keep->core;
     gs_write_array(out, 6);
     gs_write_uint(out, CHECKPOINT_VERSION);
     write_bin(out, core->config.cluster.bytes, GS_CLUSTER_SIZE);
-    gs_write_uint(out, core->clocks.hlc);
+    gs_write_uint(out, gs_clocks_hlc(core));
     gs_write_array(out, gs_witness_number(core)); /* those without a batch are not in the log yet */
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0) {
@@ -106,14 +73,21 @@ int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attes
         }
     }
     int error = gs_base_write_attestation(core, attested, out);
-    gs_closing_write(&core->closings, out);
-    write_idempotency(core, &keep->journals[GS_KEEP_IDEMPOTENCY]);
-    write_ledger(core, &keep->journals[GS_KEEP_LEDGER]);
+    gs_closing_write(core, out);
     int failed = error != 0 ? error : out->failed;
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         failed = failed != 0 ? failed : keep->journals[i].entries.failed;
     }
     return failed;
+}
+
+int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
+    gs_idempotency_write_journal(core, core->keep.idempotency, 0, &keep->journals[GS_KEEP_IDEMPOTENCY]);
+    gs_ledger_write_journal(core, core->keep.ledger, &keep->journals[GS_KEEP_LEDGER]);
+    core->keep.idempotency = keep->journals[GS_KEEP_IDEMPOTENCY].last;
+    core->keep.ledger = keep->journals[GS_KEEP_LEDGER].last;
+    gs_idempotency_note_checkpoint(core);
+    return write_core(core, attested, keep);
 }
 
 static void read_ends(struct gs_reader *reader, struct gs_origin_state *state) {
@@ -161,7 +135,7 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
         read_ends(reader, state);
     }
     if (error == 0 && reader->error == 0) {
-        error = gs_vector_set(&core->origins.applied, &head);
+        error = gs_registry_restore_head(core, &head);
     }
     return error != 0 ? error : reader->error;
 }
@@ -181,7 +155,7 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         return GS_ECORRUPT;
     }
     gs_read_bin_exact(&reader, cluster, sizeof cluster);
-    core->clocks.hlc = gs_read_uint(&reader);
+    gs_clocks_restore(core, gs_read_uint(&reader));
     if (reader.error == 0 && memcmp(cluster, core->config.cluster.bytes, sizeof cluster) != 0) {
         return GS_ECORRUPT;
     }
@@ -193,7 +167,7 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         error = gs_base_read_attestation(core, &reader);
     }
     if (error == 0 && version == CHECKPOINT_VERSION) {
-        error = gs_closing_read(&reader, &core->closings);
+        error = gs_closing_read(core, &reader);
         gs_closing_restored(core);
     }
     error = error != 0 ? error : gs_reader_finish(&reader);
@@ -201,7 +175,7 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         error = gs_witness_resolve(core);
     }
     if (error == 0) { /* which batch changed what is not remembered */
-        error = gs_vector_copy(&core->digest.forgot, &core->origins.applied);
+        error = gs_digest_note_heads_restored(core);
     }
     core->log.position = low;
     core->keep.checkpoint_position = position;
@@ -210,19 +184,6 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         error = GS_ECORRUPT; /* what lies between is gone */
     }
     return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED ? error : GS_ECORRUPT;
-}
-
-static int read_ledger(struct gs_core *core, struct gs_reader *reader, uint64_t number) {
-    gs_read_array_exact(reader, 4);
-    uint64_t fingerprint = gs_read_uint(reader);
-    uint32_t type_length = gs_read_u32(reader, GS_ID_BYTES_MAX);
-    uint32_t id_length = gs_read_u32(reader, GS_ID_BYTES_MAX);
-    struct gs_slice bytes = gs_read_bin(reader, SIZE_MAX);
-    if (reader->error != 0 || bytes.length < type_length + id_length) {
-        return reader->error != 0 ? reader->error : GS_ECORRUPT;
-    }
-    core->ledger.recorded = number - 1;
-    return gs_ledger_restore(&core->ledger, fingerprint, type_length, id_length, bytes);
 }
 
 static void pass_over(struct gs_reader *reader, enum gs_keep_journal journal) {
@@ -253,11 +214,9 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
             pass_over(&reader, journal);
             error = reader.error;
         } else if (journal == GS_KEEP_IDEMPOTENCY) {
-            core->idempotency.number = number - 1;
-            error = gs_idempotency_restore(core, &reader);
-            core->idempotency.number = number;
+            error = gs_idempotency_restore_numbered(core, number, &reader);
         } else {
-            error = read_ledger(core, &reader, number);
+            error = gs_ledger_read_entry(core, &reader, number);
         }
     }
     if (last <= known) {
@@ -265,7 +224,7 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
     }
     if (error == 0 && journal == GS_KEEP_IDEMPOTENCY) {
         core->keep.idempotency = last;
-        core->idempotency.unkept = NULL;
+        gs_idempotency_note_checkpoint(core);
     } else if (error == 0) {
         core->keep.ledger = last;
     }
@@ -300,7 +259,7 @@ static int begin_cold(struct gs_core *core, const struct gs_keep_state *states, 
         error = gs_cold_restore(core, cells[i], &states[i]);
         error = error != 0 ? error : gs_spend_restored(core, cells[i]);
     }
-    core->digest.changes_batch = core->digest.changes_own = core->digest.changes;
+    gs_digest_note_states_restored(core);
     return error == GS_EINVAL ? GS_ECORRUPT : error;
 }
 
@@ -324,7 +283,7 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     if (!state->marks.known && !gs_cold_is_off(core)) {
         gs_keep_touch(core, cell); /* so that the next start need not read it */
     }
-    core->digest.changes_batch = core->digest.changes_own = core->digest.changes;
+    gs_digest_note_states_restored(core);
     return error != 0 ? error : gs_spend_restored(core, cell);
 }
 
@@ -368,4 +327,12 @@ int gs_checkpoint_verify(struct gs_core *core) {
         return GS_ECORRUPT;
     }
     return core->log.position == core->keep.checkpoint_position ? gs_base_check_root(core) : 0;
+}
+
+int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,
+                                 struct gs_keep *keep) {
+    GS_ASSERT(keys_max > 0);
+    gs_idempotency_write_journal(core, 0, keys_max, &keep->journals[GS_KEEP_IDEMPOTENCY]);
+    gs_ledger_write_journal(core, 0, &keep->journals[GS_KEEP_LEDGER]);
+    return write_core(core, attested, keep);
 }

@@ -31,4 +31,9 @@ uint64_t gs_checkpoint_census(const struct gs_core *core);
  * checkpoint's position. GS_ECORRUPT, GS_ENOMEM. */
 int gs_checkpoint_verify(struct gs_core *core);
 
+/* As gs_checkpoint_write, for a peer: it includes the whole conflict ledger and the newest `keys_max` idempotency keys,
+ * and does not affect the next checkpoint. */
+int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,
+                                 struct gs_keep *keep);
+
 #endif

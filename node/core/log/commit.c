@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/home/home.h"
 #include "node/core/identity/instances.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
@@ -13,6 +14,7 @@
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/write.h"
 #include "node/model/view.h"
@@ -108,10 +110,12 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     core->log.flight = (struct gs_group){0};
     core->log.in_flight = false;
     core->log.stored_group = commit;
-    core->waits.news = core->waits.news || commit <= core->homes.gift_group;
+    if (commit <= gs_homes_last_transfer_commit(core)) {
+        gs_waits_wake(core);
+    }
     core->stats.commits++;
     int failed = gs_vector_copy(&core->log.stored, &group.heads);
-    core->quarantine.look_at_releases = core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE);
+    gs_quarantine_note_commit(core, core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE));
     if (failed == 0 && group.own_count > 0 && touches(&group, GS_FORK_TYPE)) {
         failed = note_own_decisions(core, &group);
     }
@@ -144,7 +148,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     if (failed == 0 && core->stats.forks > 0) {
         failed = gs_forks_read(core, update);
     }
-    if (failed == 0 && core->quarantine.look_at_releases) {
+    if (failed == 0 && gs_quarantine_has_release(core)) {
         failed = gs_held_retry(core);
     }
     return failed != 0 ? failed : gs_backlog_drain(core, update);
@@ -170,7 +174,7 @@ void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update
     gs_waits_fail(core, error, true, update);
     gs_cold_fail_all(core, error, update);
     gs_indexes_fail_all(core, error, update);
-    while (core->backlog.count > 0) {
+    while (gs_backlog_count(core) > 0) {
         fail_command(gs_backlog_pop(core), error, update);
     }
 }

@@ -62,4 +62,13 @@ void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update
 void gs_group_close(struct gs_group *group);
 void gs_groups_close(struct gs_core *core);
 
+/* Reserves a sequence number for an event of a dry run, which gs_group_end_dry_run releases in the same step. */
+void gs_group_reserve_dry_run(struct gs_core *core);
+/* Restores the number of events that the open batch had before the dry run. */
+void gs_group_end_dry_run(struct gs_core *core, uint32_t count);
+/* Adds an event of this node to the open batch. Returns the result of gs_batch_writer_add. */
+int gs_group_add_event(struct gs_core *core, const struct gs_event *event);
+/* Opens the first batch of this node's new origin. */
+void gs_group_begin_incarnation(struct gs_core *core);
+
 #endif

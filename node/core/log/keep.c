@@ -1,11 +1,15 @@
 /* The core's side of keep.h: which aggregates are ahead of their kept state, and what goes into the next keep. */
 #include "node/model/keep.h"
+#include "node/core/cold/cold.h"
+#include "node/core/digest/digest.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
+#include "node/core/state/erasure.h"
+#include "node/core/state/idempotency.h"
 
 #include <globalstate/parts.h>
 
@@ -70,7 +74,7 @@ static bool is_far(const struct gs_core *core, const struct gs_cell *cell) {
  * would not leave, however often it were kept. */
 static bool waits(const struct gs_core *core, const struct gs_cell *cell) {
     uint64_t own_ms = cell->warm->behind_mono_ms + gs_aggregate_bytes(cell->aggregate) / GS_LARGE_BYTES_A_MS / PRESSED;
-    bool is_sooner = core->cold.is_pressed && own_ms < core->keep.next_large_mono_ms;
+    bool is_sooner = gs_cold_is_under_pressure(core) && own_ms < core->keep.next_large_mono_ms;
     return gs_cell_waits(core, cell, is_sooner ? own_ms : core->keep.next_large_mono_ms);
 }
 
@@ -85,9 +89,10 @@ static struct gs_cell *first_behind(const struct gs_core *core) {
 
 static bool is_late(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    return first != NULL && (core->cold.is_pressed || first->warm->behind_changes < core->keep.flush_changes ||
-                             core->keep.changes - first->warm->behind_changes >= behind_max(core) ||
-                             core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
+    return first != NULL &&
+           (gs_cold_is_under_pressure(core) || first->warm->behind_changes < core->keep.flush_changes ||
+            core->keep.changes - first->warm->behind_changes >= behind_max(core) ||
+            core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
 }
 
 /* How many states go into the next keep. */
@@ -134,7 +139,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     core->keep.sum_change += gs_manifest_term(state->type, state->id, state->version, state->position);
     cell->warm->kept_version = cell->version;
     cell->kept_position = core->log.position;
-    cell->warm->kept_in = core->cold.keeps + 1;
+    cell->warm->kept_in = gs_cold_next_checkpoint(core);
     note_undo(core, cell);
     cell->warm->kept_bytes = (uint32_t)state->state.length;
     if (state->state.length < GS_KEEP_LARGE) {
@@ -163,7 +168,7 @@ static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struc
     const struct gs_order *order = &core->cells.listed;
     const uint64_t age = age_of(core, cell);
     /* Under memory pressure, the oldest changes come first, because their states are the next to be evicted. */
-    if (!cell->listed || core->cold.is_pressed || age < order->count / NEIGHBOR_DENSITY) {
+    if (!cell->listed || gs_cold_is_under_pressure(core) || age < order->count / NEIGHBOR_DENSITY) {
         return 0;
     }
     struct gs_order_place place;
@@ -204,9 +209,8 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
     size_t bytes = 0;
     uint32_t neighbors = 0;
     int error = add_far(core, keep, &bytes);
-    for (struct gs_erased_cells *erased = &core->erasures.unkept;
-         error == 0 && erased->count > 0 && keep->count < most;) {
-        struct gs_cell *cell = erased->cells[--erased->count];
+    while (error == 0 && gs_erasures_need_checkpoint(core) && keep->count < most) {
+        struct gs_cell *cell = gs_erasures_take_for_checkpoint(core);
         error = cell->behind ? add_state(core, keep, cell, &bytes) : 0;
     }
     while (error == 0 && is_late(core) && keep->count < most && bytes < GS_KEEP_BYTES_MAX) {
@@ -218,7 +222,7 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
     }
     /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
      * but they take the place of the states that move `low` forward. */
-    *ret_speed = core->cold.is_pressed ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
+    *ret_speed = gs_cold_is_under_pressure(core) ? PRESSED : neighbors > most / 2 ? NEIGHBOR_SPEED : 1;
     if (bytes >= GS_KEEP_BYTES_MAX) { /* a large state that overshoots the limit gets a longer pause */
         *ret_speed *= ((size_t)FULL_SPEED * GS_KEEP_BYTES_MAX + bytes - 1) / bytes;
     }
@@ -239,8 +243,8 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 
 /* A checkpoint must include all new idempotency keys, so only frequent checkpoints keep its size bounded. */
 static bool has_work(const struct gs_core *core) {
-    return core->keep.far_count > 0 || core->erasures.unkept.count > 0 || is_late(core) ||
-           core->idempotency.number >= core->keep.idempotency + GS_KEEP_KEYS;
+    return core->keep.far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
+           gs_idempotency_last_number(core) >= core->keep.idempotency + GS_KEEP_KEYS;
 }
 
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
@@ -254,7 +258,7 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
         !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
-    if (gs_base_matters(core) && core->digest.hurries && core->digest.hurry_kib > 0) {
+    if (gs_base_matters(core) && gs_digest_delays_flush(core)) {
         return gs_digest_deadline(core); /* each of its ticks may end the wait */
     }
     const struct gs_cell *first = first_behind(core);
@@ -290,7 +294,7 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &speed);
     keep->position = core->log.position;
     keep->low = core->keep.behind_oldest != NULL ? core->keep.behind_oldest->warm->behind_position : core->log.position;
-    const struct gs_digest_tree *attested = gs_base_matters(core) ? &core->digest.tree : NULL;
+    const struct gs_digest_tree *attested = gs_base_matters(core) ? gs_digest_flushed_tree(core) : NULL;
     error = error == 0 && attested != NULL ? gs_digest_flush(core) : error;
     if (error == 0) {
         error = gs_checkpoint_write(core, attested, keep);
@@ -301,7 +305,7 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
         return error;
     }
     core->keep.under_way = true;
-    core->cold.keeps++;
+    gs_cold_note_checkpoint_begun(core);
     core->keep.low = gs_base_matters(core) ? keep->low : 0;
     core->keep.next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
     update->keep = keep;
@@ -326,10 +330,7 @@ static void undo(struct gs_core *core) {
     }
     core->keep.idempotency = undo->idempotency;
     core->keep.ledger = undo->ledger;
-    core->idempotency.unkept = core->idempotency.oldest;
-    while (core->idempotency.unkept != NULL && core->idempotency.unkept->number <= undo->idempotency) {
-        core->idempotency.unkept = core->idempotency.unkept->newer;
-    }
+    gs_idempotency_undo_checkpoint(core, undo->idempotency);
     core->keep.next_mono_ms = core->mono_ms + RETRY_MS;
 }
 
@@ -337,11 +338,12 @@ int gs_keep_done(struct gs_core *core, int error) {
     core->keep.under_way = false;
     if (error != 0) {
         undo(core);
+    } else {
+        gs_cold_note_checkpoint_stored(core);
     }
-    core->cold.written = error == 0 ? core->cold.keeps : core->cold.written;
     core->truncation.low = error == 0 && core->keep.low > 0 ? core->keep.low : core->truncation.low;
     int failed = 0;
-    for (uint32_t i = 0; core->erasures.all.count > 0 && failed == 0 && i < core->keep.undo.count; i++) {
+    for (uint32_t i = 0; gs_erasures_exist(core) && failed == 0 && i < core->keep.undo.count; i++) {
         failed = core->keep.undo.cells[i]->erased ? gs_erasure_kept(core, core->keep.undo.cells[i]) : 0;
     }
     return failed;

@@ -7,6 +7,7 @@
 
 struct gs_cell;
 struct gs_core;
+struct gs_core_stats;
 struct gs_update;
 
 /* Restores the queue if the checkpoint that is being stored fails. */
@@ -59,5 +60,12 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update);
 int gs_keep_done(struct gs_core *core, int error);
 /* When gs_keep_consider wants to be called next, by the monotonic clock. */
 uint64_t gs_keep_deadline(const struct gs_core *core);
+
+/* Sets the statistics of checkpoints. */
+void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
+/* Returns the log position of the checkpoint that the start loaded. */
+uint64_t gs_keep_restored_position(const struct gs_core *core);
+/* Adds the manifest term of a state that was stored as part of a peer's snapshot. */
+void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term);
 
 #endif

@@ -31,4 +31,9 @@ void gs_lag_remember(struct gs_core *core, uint64_t last_seq, size_t bytes);
  */
 void gs_lag_own(const struct gs_core *core, uint64_t seq, uint64_t *ret_bytes, uint64_t *ret_age_ms);
 
+/* Discards the recorded commits, whose sequence numbers belong to the previous incarnation. */
+void gs_lag_begin_incarnation(struct gs_core *core);
+/* Returns the recorded size of this node's own batches. */
+uint64_t gs_lag_own_bytes(const struct gs_core *core);
+
 #endif

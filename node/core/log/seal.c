@@ -1,10 +1,12 @@
 /* Signs this node's open events as a batch. */
 #include "node/base/assertion.h"
 #include "node/base/local_memory.h"
+#include "node/core/closing/closing.h"
 #include "node/core/log/group.h"
 #include "node/core/log/lag.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -52,7 +54,7 @@ static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slic
     group->record_count++;
     gs_buffer_append(&group->own_records, bytes.bytes, bytes.length);
     gs_buffer_append(&group->records, bytes.bytes, bytes.length);
-    core->ack.due = false;
+    gs_ack_note_sealed(core);
     gs_lag_remember(core, group->own_last_seq, bytes.length);
     gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, group->own_last_seq + 1);
     return group->own_records.failed != 0 ? group->own_records.failed : group->records.failed;
@@ -89,10 +91,10 @@ int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
 /* Peers validate a closing against the deps of its batch, so these must be the heads with which this node proved it. A
  * batch applied in between can invalidate the proof, for example with an unsettled origin of a retired region. */
 static bool has_open_closing(const struct gs_core *core) {
-    if (core->log.writer.count == 0 || core->closings.closed_count == 0) {
+    if (core->log.writer.count == 0 || gs_closing_closed_count(core) == 0) {
         return false;
     }
-    const struct gs_closed *last = &core->closings.closed[core->closings.closed_count - 1];
+    const struct gs_closed *last = gs_closing_latest(core);
     return last->seq >= core->log.writer.first_seq && gs_origin_equal(&last->by, &core->origins.self->origin);
 }
 

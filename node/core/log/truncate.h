@@ -19,4 +19,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update);
 int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated);
 uint64_t gs_truncate_deadline(const struct gs_core *core);
 
+/* Returns the log position that the last stored and attested checkpoint covers completely. */
+uint64_t gs_truncate_safe_position(const struct gs_core *core);
+
 #endif

@@ -1,9 +1,11 @@
 #include "node/core/origins/registry.h"
+#include "node/base/assertion.h"
 #include "node/core/core.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/witness.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
+#include "node/core/state/cells.h"
 #include "node/model/render/document.h"
 
 #include <stdio.h>
@@ -41,7 +43,7 @@ static void settle_latest(struct gs_core *core, struct gs_origin_state *added) {
         }
         if (memcmp(other->incarnation.bytes, added->incarnation.bytes, GS_INCARNATION_SIZE) < 0) {
             other->is_latest = false;
-            core->cells.names_changed = true;
+            gs_cells_invalidate_views(core);
         } else {
             added->is_latest = false;
         }
@@ -186,4 +188,14 @@ uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct 
         high = order > 0 ? middle : high;
     }
     return seq;
+}
+
+void gs_registry_begin_incarnation(struct gs_core *core, struct gs_origin_state *self) {
+    GS_ASSERT(memcmp(&self->key, &core->config.keys.public_key, sizeof self->key) == 0);
+    core->origins.self = self;
+}
+
+int gs_registry_restore_head(struct gs_core *core, const struct gs_head *head) {
+    GS_ASSERT(core->mode.recovering);
+    return gs_vector_set(&core->origins.applied, head);
 }

@@ -91,4 +91,9 @@ void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin,
 struct gs_namer gs_registry_namer(const struct gs_core *core);
 void gs_registry_close(struct gs_core *core);
 
+/* Makes a registered origin with this node's key the one under which the node writes. */
+void gs_registry_begin_incarnation(struct gs_core *core, struct gs_origin_state *self);
+/* Sets the applied head of an origin from a checkpoint. Returns the result of gs_vector_set. */
+int gs_registry_restore_head(struct gs_core *core, const struct gs_head *head);
+
 #endif

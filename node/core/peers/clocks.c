@@ -5,6 +5,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/removal_time.h"
+#include "node/core/receive/ack.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -256,8 +257,7 @@ int gs_clocks_tick(struct gs_core *core, struct gs_update *update) {
     if (!gs_clocks_life_is_ahead(core)) {
         return 0; /* nothing was signed with it */
     }
-    core->ack.due = true; /* the new life's first batch is what others wait for */
-    core->ack.mono_ms = core->mono_ms;
+    gs_ack_schedule(core, 0); /* the peers wait for the first batch of the new incarnation */
     return gs_core_reincarnate(core);
 }
 

@@ -53,7 +53,6 @@ struct gs_clocks {
     int64_t step_ms;       /* our wall clock less our monotonic one, when that was found */
     int64_t right_step_ms; /* the same, when somebody last agreed with our clock; 0: nobody has, in this boot */
     bool news;             /* a peer's clock was heard, or its link is gone */
-    bool asking;           /* a start without a log of its own waits for nothing but clocks */
     uint64_t wait_until_mono_ms;
     uint32_t agreeing, disagreeing; /* linked regions whose clocks are within max_skew of ours, and the others */
     int64_t earliest_ms, latest_ms; /* how far the earliest and the latest of all clocks are ahead of ours */
@@ -96,5 +95,26 @@ int gs_clocks_tick(struct gs_core *core, struct gs_update *update);
 bool gs_clocks_take(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head);
 /* True if a batch that waits here depends on the origin's event `seq`, and was signed under a right clock. */
 bool gs_clocks_are_stood_by(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
+
+/* Sets the time until which a start waits for the peers' clocks. */
+void gs_clocks_wait_until(struct gs_core *core, uint64_t mono_ms);
+/* Returns that time. */
+uint64_t gs_clocks_wait_deadline(const struct gs_core *core);
+/* Sets the hybrid logical clock to the value in a checkpoint. */
+void gs_clocks_restore(struct gs_core *core, gs_hlc hlc);
+/* Returns the hybrid logical clock to its value before a dry run. */
+void gs_clocks_end_dry_run(struct gs_core *core, gs_hlc hlc);
+/* Advances the hybrid logical clock to the timestamp of this node's newest event. */
+void gs_clocks_note_own_event(struct gs_core *core, gs_hlc hlc);
+/* Returns the timestamp for this node's next event. */
+gs_hlc gs_clocks_next_timestamp(const struct gs_core *core);
+/* Returns the hybrid logical clock. */
+gs_hlc gs_clocks_hlc(const struct gs_core *core);
+/* Returns the wall clock minus the monotonic clock when a peer last confirmed this node's time, or 0. */
+int64_t gs_clocks_confirmed_offset_ms(const struct gs_core *core);
+/* Returns how far the median of the regions' clocks is ahead of this node's clock. */
+int64_t gs_clocks_error_ms(const struct gs_core *core);
+/* Returns the state of the clock that expiry and retention use. */
+const struct gs_removal_time *gs_clocks_removal_time(const struct gs_core *core);
 
 #endif

@@ -163,7 +163,7 @@ bool gs_forms_are_declared(const struct gs_core *core, const char *location, boo
 }
 
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted) {
-    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
+    for (const struct gs_held *held = gs_quarantine_oldest(core); held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
         if (origin != NULL && gs_held_is_unreadable(held->reason) &&
             memcmp(&origin->key, &trusted->key, sizeof origin->key) == 0) {

@@ -3,6 +3,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/write/write.h"
 
 #include <string.h>
@@ -71,7 +72,7 @@ static bool is_new_cluster(const struct gs_core *core) {
 int gs_forms_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     if (core->config.version == NULL || core->mode.waiting_for_peers || core->mode.store_away || core->mode.retired ||
-        core->mode.must_reload || core->mode.halted || core->bootstrap.active ||
+        core->mode.must_reload || core->mode.halted || gs_bootstrap_is_active(core) ||
         (core->log.stored.count == 0 && !is_new_cluster(core))) {
         return 0;
     }

@@ -265,7 +265,7 @@ bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct 
     if (gs_volatile_ttl_ms(core, type) > 0) {
         return true; /* whoever writes has all that there is */
     }
-    if (core->origins.self == NULL || core->closings.self_ended || core->mode.retired) {
+    if (core->origins.self == NULL || gs_closing_has_ended_self(core) || core->mode.retired) {
         return false;
     }
     gs_keeper_find(core, type, id, &keeper);

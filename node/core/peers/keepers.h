@@ -95,4 +95,9 @@ void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const s
 int gs_keepers_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_keepers_deadline(const struct gs_core *core);
 
+/* Records that this node needs the regions to agree on their members. */
+void gs_keepers_request_agreement(struct gs_core *core);
+/* Records that a deleted counter has a pool that another region should spend. The next agreement checks it again. */
+void gs_keepers_note_unspent_pool(struct gs_core *core);
+
 #endif

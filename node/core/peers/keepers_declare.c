@@ -1,10 +1,13 @@
 /* Writes this node's view of the member set to the log, and detects when all members agree on it. */
 #include "node/core/closing/closing.h"
+#include "node/core/home/follow.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/waits/waits.h"
+#include "node/core/write/spend.h"
 #include "node/core/write/write.h"
 
 #include <string.h>
@@ -86,10 +89,12 @@ int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
     bool all = error == 0 && closed && gs_keepers_all_declared(core, &view, &keeper);
     uint64_t agreed = all ? gs_keepers_find_declared(core, &core->config.keys.public_key).number : 0;
     if (agreed > 0 && agreed != keepers->agreed) {
-        core->spend.again = core->spend.again || keepers->left; /* it may be ours to draw now */
+        if (keepers->left) {
+            gs_spend_request_scan(core); /* this node may now be the one to draw from the pool */
+        }
         keepers->left = false;
-        core->waits.news = true;
-        core->follow.retry_mono_ms = 0;
+        gs_waits_wake(core);
+        gs_follow_retry_now(core);
     }
     keepers->agreed = agreed;
     return error;

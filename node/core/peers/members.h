@@ -148,4 +148,11 @@ enum { GS_MEMBER_ID_SIZE = 2 * GS_PUBLIC_KEY_SIZE + 1 };
 /* A member's id in the node's own aggregates: its key in hexadecimal. Returns a slice of `ret_id`. */
 struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]);
 
+/* Returns the number of known members other than this node. */
+uint32_t gs_members_known_count(const struct gs_core *core);
+/* Returns one of those members, in the order of their keys. */
+const struct gs_member_entry *gs_members_at(const struct gs_core *core, uint32_t index);
+/* Returns how unreliable this node's own failure detection is, from 0 to GS_DISTRESS_MAX. */
+uint32_t gs_members_distress(const struct gs_core *core);
+
 #endif

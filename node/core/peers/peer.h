@@ -90,4 +90,7 @@ struct gs_peers {
 
 struct gs_peer_state *gs_peer_find(struct gs_core *core, gs_peer id);
 
+/* Allows the fork decisions to be sent to every peer again without delay. */
+void gs_peers_note_fork_decision(struct gs_core *core);
+
 #endif

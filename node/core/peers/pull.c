@@ -1,11 +1,13 @@
 /* Requests missing batches from a peer by sending it this node's version vector. */
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
+#include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 
 #include <stdlib.h>
 
@@ -16,12 +18,12 @@ enum {
 
 bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin) {
     return origin != NULL && (origin->forked || gs_held_find(core, &origin->origin) != NULL ||
-                              (core->closings.proposal_count > 0 && !gs_closing_wants(core, &origin->origin)));
+                              (gs_closing_has_proposals(core) && !gs_closing_wants(core, &origin->origin)));
 }
 
 /* Origins of which we take nothing for now. `ret_spared` is NULL if there are none, else the caller's to free. */
 static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared, uint32_t *ret_count) {
-    if (core->stats.held == 0 && core->stats.forks == 0 && core->closings.proposal_count == 0) {
+    if (core->stats.held == 0 && core->stats.forks == 0 && !gs_closing_has_proposals(core)) {
         return 0;
     }
     struct gs_spared *spared = calloc(core->origins.count + 1, sizeof *spared);
@@ -58,11 +60,11 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
 }
 
 bool gs_sync_is_paced(const struct gs_core *core) {
-    return core->jobs.rate > 0 && core->mono_ms < core->sync.pull_not_before_mono_ms;
+    return gs_jobs_rate_limit(core) > 0 && core->mono_ms < core->sync.pull_not_before_mono_ms;
 }
 
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update) {
-    if (core->bootstrap.active) {
+    if (gs_bootstrap_is_active(core)) {
         return 0; /* the log comes after the snapshot */
     }
     if (gs_sync_is_paced(core)) {

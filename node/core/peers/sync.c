@@ -13,6 +13,8 @@
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
 #include "node/core/identity/start.h"
+#include "node/core/jobs/jobs.h"
+#include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -25,6 +27,8 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/ranges.h"
+#include "node/core/volatile/volatile.h"
+#include "node/core/waits/waits.h"
 
 #include "gossip/compress.h"
 
@@ -56,7 +60,7 @@ int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, str
         .heard_mono_ms = core->mono_ms,
         .acked_mono_ms = core->mono_ms,
     };
-    core->volatiles.look_mono_ms = 0;
+    gs_volatile_note_new_link(core);
     memcpy(peer->region, trusted->region, sizeof peer->region);
     size_t length = event->peer.address.length;
     length = length < sizeof peer->address ? length : sizeof peer->address - 1;
@@ -177,8 +181,8 @@ static int read_log_for(struct gs_core *core, struct gs_peer_state *peer, bool u
 /* Does the peer lack what is gone here? Of origins that it spares it would take nothing anyway. */
 static int lacks_what_is_gone(const struct gs_core *core, const struct gs_peer_state *peer, bool *ret_lacks) {
     struct gs_vector have = {0};
-    int error = core->base.position > 0 ? leave_out(core, peer, true, &have) : 0;
-    *ret_lacks = core->base.position > 0 && error == 0 && !gs_vector_covers(&have, &core->base.vector);
+    int error = gs_base_position(core) > 0 ? leave_out(core, peer, true, &have) : 0;
+    *ret_lacks = gs_base_position(core) > 0 && error == 0 && !gs_vector_covers(&have, gs_base_heads(core));
     gs_vector_close(&have);
     return error;
 }
@@ -271,7 +275,7 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
         gs_credit_begin(peer);
         error = answer_pull(core, peer, message->want == GS_VECTOR_URGENT, update);
     }
-    core->waits.news = true;
+    gs_waits_wake(core);
     if (error == 0) {
         error = renew_base(core, peer);
     }
@@ -309,10 +313,10 @@ static void pace(struct gs_core *core, const struct gs_message *message) {
     for (uint32_t i = 0; i < message->record_count; i++) {
         bytes += message->records[i].length;
     }
-    if (core->jobs.rate > 0) {
+    if (gs_jobs_rate_limit(core) > 0) {
         uint64_t from =
             core->sync.pull_not_before_mono_ms > core->mono_ms ? core->sync.pull_not_before_mono_ms : core->mono_ms;
-        core->sync.pull_not_before_mono_ms = from + bytes * 1000 / core->jobs.rate;
+        core->sync.pull_not_before_mono_ms = from + bytes * 1000 / gs_jobs_rate_limit(core);
     }
 }
 
@@ -331,7 +335,7 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
             return error;
         }
     }
-    if (core->bootstrap.active) {
+    if (gs_bootstrap_is_active(core)) {
         return 0; /* they come with the log, after the snapshot */
     }
     pace(core, message);

@@ -1,10 +1,11 @@
 #include "node/core/receive/ack.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 
 int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    if (core->left_behind.is_stale) {
+    if (gs_left_behind_is_stale(core)) {
         core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
         return 0;
     }
@@ -14,12 +15,12 @@ int gs_ack_tick(struct gs_core *core, struct gs_update *update) {
     static const char type[] = GS_ACK_EVENT_TYPE;
     struct gs_event event = {
         .seq = core->log.writer.first_seq,
-        .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
+        .clock = gs_clocks_next_timestamp(core),
         .event_type = gs_slice_make(type, sizeof type - 1),
     };
-    int error = gs_batch_writer_add(&core->log.writer, &event);
+    int error = gs_group_add_event(core, &event);
     if (error == 0) {
-        core->clocks.hlc = event.clock;
+        gs_clocks_note_own_event(core, event.clock);
         core->ack.due = false;
     }
     return error;

@@ -18,4 +18,11 @@ struct gs_ack {
 int gs_ack_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_ack_deadline(const struct gs_core *core);
 
+/* Schedules an acknowledgment. A delay is allowed only if none is scheduled, so that none is postponed. */
+void gs_ack_schedule(struct gs_core *core, uint64_t delay_ms);
+/* Cancels the scheduled acknowledgment, because a batch of this node now acknowledges everything. */
+void gs_ack_note_sealed(struct gs_core *core);
+/* True if an acknowledgment is scheduled. */
+bool gs_ack_is_scheduled(const struct gs_core *core);
+
 #endif

@@ -68,4 +68,13 @@ int gs_held_start(struct gs_core *core);
 void gs_held_close(struct gs_core *core);
 int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
+/* Records whether the commit that was just stored may release a quarantined batch. */
+void gs_quarantine_note_commit(struct gs_core *core, bool has_release);
+/* True if such a release has not been processed yet. */
+bool gs_quarantine_has_release(const struct gs_core *core);
+/* Returns the first entry of the list of quarantined batches, or NULL. */
+const struct gs_held *gs_quarantine_oldest(const struct gs_core *core);
+/* Records a change after which a batch that overspent its rights may be valid. */
+void gs_quarantine_note_rights_change(struct gs_core *core);
+
 #endif

@@ -9,6 +9,7 @@
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/receive/ack.h"
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -89,8 +90,7 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
         core->stats.events_remote += head->count;
         bool only_ack = head->count == 1 && events[0].change_count == 0;
         if (!only_ack && !core->ack.due) {
-            core->ack.due = true;
-            core->ack.mono_ms = core->mono_ms + core->config.ack_interval_ms;
+            gs_ack_schedule(core, core->config.ack_interval_ms);
         }
     }
     gs_arena_close(&arena);

@@ -1,4 +1,5 @@
 /* Applies batches from the causal queue and the quarantine once nothing blocks them any more. */
+#include "node/core/cold/cold.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/receive/causal.h"
@@ -13,7 +14,7 @@
 static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_waiting *first = origin->waiting;
     uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
-    if (first->is_cold && first->arrivals == core->cold.arrivals) {
+    if (first->is_cold && first->arrivals == gs_cold_arrival_count(core)) {
         return false;
     }
     if (first->first_seq > seq + 1 ||
@@ -37,7 +38,7 @@ static int drain_origin(struct gs_core *core, struct gs_origin_state *origin, bo
         }
         if (error == GS_EGAP) {
             first->is_cold = true;
-            first->arrivals = core->cold.arrivals;
+            first->arrivals = gs_cold_arrival_count(core);
             return 0;
         }
         gs_causal_pop(core, origin);
@@ -65,7 +66,7 @@ int gs_causal_drain(struct gs_core *core) {
 }
 
 int gs_causal_look_again(struct gs_core *core) {
-    core->cold.batches_wait = false;
+    gs_cold_note_batches_retried(core);
     return gs_causal_drain(core);
 }
 

@@ -1,5 +1,6 @@
 /* What is there already and a schema would refuse: so that a designer hears of it before players do. A part of the type
  * at a time, between which writes go on. */
+#include "node/base/assertion.h"
 #include "node/base/time_slice.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
@@ -9,6 +10,7 @@
 #include "node/core/rules/renames.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
+#include "node/core/volatile/volatile.h"
 #include "node/model/command.h"
 
 #include <globalstate/json.h>
@@ -93,7 +95,7 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     struct gs_order_place place;
     struct gs_slice type = command->request.contradictions.type;
     bool is_volatile = gs_volatile_ttl_ms(core, type) > 0;
-    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->cells.listed;
+    const struct gs_order *listed = is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     const struct gs_table_entry *entry = gs_order_after(listed, key, &place);
     struct gs_slice id = id_of(entry, type);
     struct gs_slice last = {0};

@@ -1,5 +1,6 @@
 #include "node/core/rules/gains_recall.h"
 
+#include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 
 uint64_t gs_gains_span_ms(const struct gs_schema *schema) {
@@ -18,7 +19,7 @@ struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core) {
         uint64_t of_type = rules != NULL ? gs_gains_span_ms(&rules->schema) : 0;
         span_ms = of_type > span_ms ? of_type : span_ms;
     }
-    return (struct gs_gains_recall){.last = span_ms > 0 ? core->keep.checkpoint_position : 0,
+    return (struct gs_gains_recall){.last = span_ms > 0 ? gs_keep_restored_position(core) : 0,
                                     .since_ms = core->now_ms > span_ms ? core->now_ms - span_ms : 0};
 }
 

@@ -1,7 +1,12 @@
 #include "node/core/rules/judging.h"
 
+#include "node/base/assertion.h"
+#include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
+#include "node/core/log/truncate.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/clocks.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
 #include "node/core/show/show.h"
@@ -69,8 +74,7 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
      * (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
     bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);
     /* A compensation may need the rights of bounded counters that are being taken over. */
-    bool may_write = known && !core->mode.retired && !core->closings.look_for_rights && !core->closings.is_looking &&
-                     !gs_drain_is_on(core);
+    bool may_write = known && !core->mode.retired && !gs_closing_is_scanning_rights(core) && !gs_drain_is_on(core);
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
@@ -83,7 +87,7 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
                                                 .is_ours = owned || earlier,
                                                 .may_write = may_write && (owned || (earlier && caught_up))};
     }
-    command->request.origins.verdicts->final_clock = known ? core->clocks.hlc : 0;
+    command->request.origins.verdicts->final_clock = known ? gs_clocks_hlc(core) : 0;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (core->origins.list[i] != core->origins.self && !origins[i].is_complete) {
             limit_by(core, core->origins.list[i], origins, &command->request.origins.verdicts->final_clock);
@@ -95,14 +99,13 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
  * restart has forgotten that one was due, or an earlier incarnation's last batch is itself an acknowledgement. */
 static void acknowledge(struct gs_core *core) {
     struct gs_judging *judging = &core->rules.judging;
-    for (uint32_t i = 0; i < core->origins.count && !core->ack.due; i++) {
+    for (uint32_t i = 0; i < core->origins.count && !gs_ack_is_scheduled(core); i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         bool awaited = !judging->has_acknowledged || (!origin->is_latest && origin->closed == 0);
         if (awaited && origin != core->origins.self &&
             gs_vector_seq(&core->origins.self->witnessed, &origin->origin) <
                 gs_vector_seq(&core->origins.applied, &origin->origin)) {
-            core->ack.due = true;
-            core->ack.mono_ms = core->mono_ms;
+            gs_ack_schedule(core, 0);
         }
     }
     judging->has_acknowledged = true;
@@ -162,15 +165,15 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
 uint64_t gs_judging_truncation_limit(struct gs_core *core) {
     struct gs_judging *judging = &core->rules.judging;
     if (!core->config.judges || !judging->has_schemas) {
-        return core->truncation.low;
+        return gs_truncate_safe_position(core);
     }
     if (judging->next_position == 0 || judging->position >= core->log.position) {
-        judging->next_limit = core->truncation.low;
+        judging->next_limit = gs_truncate_safe_position(core);
         judging->next_position = core->log.position;
     }
     if (judging->position >= judging->next_position) {
         judging->limit = judging->next_limit;
-        judging->next_limit = core->truncation.low;
+        judging->next_limit = gs_truncate_safe_position(core);
         judging->next_position = core->log.position;
     }
     return judging->limit;

@@ -1,6 +1,7 @@
 #include "node/core/rules/readers.h"
 
 #include "node/core/replica.h"
+#include "node/core/state/cells.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -280,7 +281,7 @@ void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, uint64_
     if (gs_slice_compare(before->access.read_value, after->access.read_value) == 0 && resolve_alike(before, after)) {
         return;
     }
-    core->cells.names_changed = true;
+    gs_cells_invalidate_views(core);
     if (!core->mode.recovering) {
         gs_reader_change_write(&(struct gs_reader_change){.type = type, .version = schema_version},
                                &core->rules.reader_changes);

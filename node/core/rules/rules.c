@@ -1,6 +1,7 @@
 #include "node/core/rules/rules.h"
 
 #include "gossip/volatile_message.h"
+#include "node/core/index/indexes.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
@@ -303,9 +304,11 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     }
     core->rules.judging.has_schemas = true;
     struct page *old = (struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
-    core->indexes.look = true;
+    gs_indexes_note_schema_change(core);
     if (old != NULL) {
-        core->cells.names_changed = core->cells.names_changed || old->rules.schema.rename_count > 0;
+        if (old->rules.schema.rename_count > 0) {
+            gs_cells_invalidate_views(core);
+        }
         core->rules.personal_count -= old->rules.personal ? 1 : 0;
         gs_table_remove(&core->rules.types, &old->entry);
     }
@@ -322,7 +325,9 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     }
     page->entry.key = gs_cell_id(cell);
     page->version = cell->version;
-    core->cells.names_changed = core->cells.names_changed || (page->readable && page->rules.schema.rename_count > 0);
+    if (page->readable && page->rules.schema.rename_count > 0) {
+        gs_cells_invalidate_views(core);
+    }
     if (error == 0 && page->rules.check.length > 0) {
         /* It compiled when it was written. Where it does not now, writes are refused: gs_check_judge. */
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;

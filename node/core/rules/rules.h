@@ -103,4 +103,9 @@ int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_resu
 /* GS_COMMAND_CONTRADICTIONS. */
 int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
+/* True if any schema declares its type as personal. */
+bool gs_rules_have_personal_types(const struct gs_core *core);
+/* Returns the recent gains that `maxGain` limits. */
+const struct gs_gains *gs_rules_gains(const struct gs_core *core);
+
 #endif

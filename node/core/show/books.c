@@ -12,12 +12,12 @@
 #include <string.h>
 
 uint64_t gs_core_conflicts_recorded(const struct gs_core *core) {
-    return core->ledger.recorded;
+    return gs_ledger_recorded_count(core);
 }
 
 int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t max, struct gs_buffer *out,
                             uint64_t *ret_last) {
-    const struct gs_ledger_entry *entry = core->ledger.newest;
+    const struct gs_ledger_entry *entry = gs_ledger_newest(core);
     uint64_t last = after;
     uint32_t count = 0;
     struct gs_arena arena = {0};

@@ -5,10 +5,12 @@
  * events on its way. An earlier incarnation writes no more, but what it wrote may still be missing here: it holds the
  * past open until every region that writes has seen as much of it as we have, or it is closed: then all of it is here.
  */
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
@@ -58,7 +60,7 @@ static uint64_t final_ms(const struct gs_core *core) {
         return 0;
     }
     /* Ours: the next event is stamped now at the earliest, and after all that was seen. */
-    uint64_t least = gs_hlc_ms(core->clocks.hlc) > core->now_ms ? gs_hlc_ms(core->clocks.hlc) : core->now_ms;
+    uint64_t least = gs_hlc_ms(gs_clocks_hlc(core)) > core->now_ms ? gs_hlc_ms(gs_clocks_hlc(core)) : core->now_ms;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t last = gs_hlc_ms(origin->clock_last);

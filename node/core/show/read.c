@@ -1,3 +1,4 @@
+#include "node/base/assertion.h"
 #include "node/base/order.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
@@ -307,7 +308,7 @@ static int add_items(struct gs_core *core, struct gs_command *command, uint64_t 
     struct gs_order_place place;
     struct gs_slice last = {0};
     const struct gs_order *listed =
-        gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? &core->volatiles.listed : &core->cells.listed;
+        gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? gs_volatile_listed(core) : &core->cells.listed;
     struct gs_slice id = id_in(command, gs_order_after(listed, gs_slice_make(key, length), &place));
     struct gs_list_result *page = &command->result.list;
     size_t bytes = strlen("{\"items\":["); /* of the response so far */
@@ -333,7 +334,7 @@ int gs_list_count(const struct gs_core *core, const struct gs_list_request *requ
     struct gs_slice type = request->type;
     struct gs_slice prefix = request->prefix;
     bool is_volatile = type.length > 0 && gs_volatile_ttl_ms(core, type) > 0;
-    const struct gs_order *listed = is_volatile ? &core->volatiles.listed : &core->cells.listed;
+    const struct gs_order *listed = is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     if (type.length == 0) {
         *ret_count = listed->count - gs_order_count(listed, own[0], own[1]);
         return 0;
@@ -387,7 +388,7 @@ static int list_types(const struct gs_core *core, struct gs_command *command) {
         return GS_ENOMEM;
     }
     int error = add_types(command, &core->cells.listed, false);
-    return error != 0 ? error : add_types(command, &core->volatiles.listed, true);
+    return error != 0 ? error : add_types(command, gs_volatile_listed(core), true);
 }
 
 int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {

@@ -1,7 +1,9 @@
 /* What a node knows of the cluster, for operators: its own vector, and each peer's state, round trip and lag. */
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/core.h"
 #include "node/core/exchange/update.h"
+#include "node/core/log/base.h"
 #include "node/core/log/lag.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -123,11 +125,11 @@ static void report_counters(struct gs_report *report, struct gs_status_result *r
         {"causalBytes", stats->causal_bytes},
         {"pushBytes", stats->push_bytes},
         {"pullBytes", stats->pull_bytes},
-        {"logBytes", core->lag.own_bytes},
+        {"logBytes", gs_lag_own_bytes(core)},
         {"probes", stats->probes},
         {"suspicions", stats->suspicions},
         {"refutations", stats->refutations},
-        {"distress", core->members.distress},
+        {"distress", gs_members_distress(core)},
         {"recordsRemoved", stats->truncated},
         {"removalsFailed", stats->truncations_failed},
     };
@@ -194,7 +196,7 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
         .drains = gs_drains_report(&report),
         .vector = gs_report_vector(&report, &core->log.stored),
         .stable = gs_report_vector(&report, &stable),
-        .log_base = core->base.position,
+        .log_base = gs_base_position(core),
     };
     gs_vector_close(&stable);
     report_origins(&report, result);

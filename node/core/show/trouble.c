@@ -2,6 +2,7 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
@@ -9,6 +10,7 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/removal_time.h"
+#include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/show/trouble_text.h"
 #include "node/core/snapshot/left_behind.h"
@@ -82,7 +84,7 @@ static void add_draining(struct list *list) {
 static void add_clock(struct list *list) {
     struct gs_trouble *trouble = gs_clocks_are_off(list->core) ? add(list, "clock_wrong", "") : NULL;
     if (trouble != NULL) {
-        int64_t ms = list->core->clocks.error_ms;
+        int64_t ms = gs_clocks_error_ms(list->core);
         trouble->unready = true;
         DETAIL(trouble, "this machine's clock is %lld s %s that of most other regions: writes are rejected",
                (long long)(ms < 0 ? -ms : ms) / 1000, ms < 0 ? "ahead of" : "behind");
@@ -91,7 +93,7 @@ static void add_clock(struct list *list) {
 }
 
 static void add_left_behind(struct list *list) {
-    struct gs_trouble *trouble = list->core->left_behind.is_stale ? add(list, "left_behind", "") : NULL;
+    struct gs_trouble *trouble = gs_left_behind_is_stale(list->core) ? add(list, "left_behind", "") : NULL;
     if (trouble == NULL) {
         return;
     }
@@ -99,7 +101,7 @@ static void add_left_behind(struct list *list) {
     trouble->unready = true;
     DETAIL(trouble, "this region is missing events that are no longer in any log: its data is incomplete, and it does "
                     "not accept writes");
-    if (list->core->left_behind.rejoin.active && list->core->left_behind.gone_mono_ms == 0) {
+    if (gs_left_behind_is_rejoining(list->core) && !gs_left_behind_lacks_purged_events(list->core)) {
         REMEDY(trouble,
                "wait: the region becomes ready once it has installed a snapshot and caught up with another region");
     } else if (awaited == NULL) {
@@ -114,7 +116,7 @@ static void add_left_behind(struct list *list) {
 
 static void add_catching_up(struct list *list) {
     const struct gs_catch_up_stats *stats = &list->core->stats.catch_up;
-    bool applies = list->core->mode.catching_up && !list->core->left_behind.is_stale; /* which says more */
+    bool applies = list->core->mode.catching_up && !gs_left_behind_is_stale(list->core); /* which says more */
     struct gs_trouble *trouble = applies ? add(list, "catching_up", "") : NULL;
     if (trouble != NULL) {
         trouble->unready = true;
@@ -147,12 +149,13 @@ static void add_clock_doubt(struct list *list) {
         return;
     }
     /* At a start, the links get time to come up. */
-    trouble->patience_ms = core->clocks.removal.is_confirmed || core->clocks.removal.is_single ? 0 : PEER_MS;
+    trouble->patience_ms =
+        gs_clocks_removal_time(core)->is_confirmed || gs_clocks_removal_time(core)->is_single ? 0 : PEER_MS;
     DETAIL(trouble,
            "this machine's clock is %llu s ahead of the last accepted time, and no other region confirms it: expiry "
            "and retention follow the monotonic clock for another %llu s",
            (unsigned long long)jump_ms / 1000,
-           (unsigned long long)(core->clocks.removal.accept_mono_ms - core->mono_ms) / 1000);
+           (unsigned long long)(gs_clocks_removal_time(core)->accept_mono_ms - core->mono_ms) / 1000);
     REMEDY(trouble, "if the clock is wrong, correct it before then (chronyc makestep); otherwise no action is needed");
 }
 
@@ -184,7 +187,7 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
 }
 
 static void add_held(struct list *list) {
-    for (const struct gs_held *held = list->core->quarantine.oldest; held != NULL; held = held->next) {
+    for (const struct gs_held *held = gs_quarantine_oldest(list->core); held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(list->core, &held->origin);
         const char *region = origin != NULL ? origin->region : "unknown";
         struct gs_trouble *trouble = add(list, "held", region);
@@ -229,7 +232,7 @@ static void add_rejected(struct list *list, const struct gs_trust_entry *peer) {
 }
 
 static void add_differs(struct list *list, const struct gs_trust_entry *peer) {
-    const bool differs = gs_divergence_has(&list->core->jobs.divergence, peer->region);
+    const bool differs = gs_divergence_has(gs_jobs_divergence(list->core), peer->region);
     struct gs_trouble *trouble = differs ? add(list, "differs", peer->region) : NULL;
     if (trouble != NULL) {
         DETAIL(trouble,
@@ -242,7 +245,7 @@ static void add_differs(struct list *list, const struct gs_trust_entry *peer) {
 }
 
 static void add_lost_state(struct list *list) {
-    struct gs_trouble *trouble = list->core->cold.lost.cell != NULL ? add(list, "state_lost", "") : NULL;
+    struct gs_trouble *trouble = gs_cold_has_lost_state(list->core) ? add(list, "state_lost", "") : NULL;
     if (trouble != NULL) {
         DETAIL(trouble, "a checkpointed state is missing or damaged, and its history cannot rebuild it: requests for "
                         "that aggregate fail");

@@ -1,6 +1,7 @@
 #include "node/core/snapshot/behind.h"
 
 #include "node/base/rng.h"
+#include "node/core/log/base.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/ranges.h"
@@ -10,7 +11,7 @@
 int gs_behind_begin(struct gs_core *core, struct gs_behind *behind) {
     gs_behind_close(behind);
     gs_rng_bytes(&core->rng, &behind->session, sizeof behind->session);
-    int error = gs_vector_copy(&behind->heads, &core->base.vector);
+    int error = gs_vector_copy(&behind->heads, gs_base_heads(core));
     for (uint32_t i = 0; error == 0 && i < behind->heads.count; i++) {
         behind->total += behind->heads.heads[i].seq;
     }

@@ -7,12 +7,15 @@
 #include "node/core/core.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
+#include "node/core/identity/start.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/sync.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/snapshot/staged.h"
+#include "node/core/write/backlog.h"
 #include "node/core/write/write.h"
 
 #include <stdio.h>
@@ -39,7 +42,7 @@ static bool is_avoided(const struct gs_bootstrap *bootstrap, const gs_public_key
 }
 
 static bool is_empty(const struct gs_core *core) {
-    return core->log.stored.count == 0 && core->origins.applied.count == 0 && core->base.position == 0 &&
+    return core->log.stored.count == 0 && core->origins.applied.count == 0 && gs_base_position(core) == 0 &&
            gs_group_is_empty(core) && !core->log.in_flight && core->log.writer.count == 0;
 }
 
@@ -142,13 +145,14 @@ int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, stru
         bootstrap->over = true;
         return 0;
     }
-    if ((core->mode.waiting_for_peers && !core->clocks.asking) || core->backlog.count > 0 || !is_useful(core, peer)) {
+    if ((core->mode.waiting_for_peers && !gs_start_awaits_only_clocks(core)) || gs_backlog_count(core) > 0 ||
+        !is_useful(core, peer)) {
         return 0;
     }
     bootstrap->active = true;
     bootstrap->began_mono_ms = core->mono_ms;
     core->mode.waiting_for_peers = true;
-    core->start.deadline_mono_ms = UINT64_MAX;
+    gs_start_wait_for_snapshot(core);
     core->stats.started = false;
     int error = gs_jobs_begin_bootstrap(core, peer->region);
     return error != 0 ? error : begin_with(core, peer, update);

@@ -138,4 +138,17 @@ int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chun
 /* What a start needs besides, tried by a core of its own. 0, GS_ENOMEM, or why not. */
 int gs_bootstrap_try(struct gs_core *core, const struct gs_bootstrap *bootstrap, uint64_t *ret_clock);
 
+/* True while the node loads a peer's snapshot. */
+bool gs_bootstrap_is_active(const struct gs_core *core);
+
+/* The state of the transfer, for sync jobs. The texts are borrowed from the core. */
+struct gs_bootstrap_report {
+    const char *region; /* the sending region, or NULL while the node searches for one */
+    const char *last_error;
+    uint64_t received_bytes, total_bytes;
+};
+
+/* Returns that state. The transfer must be active. */
+struct gs_bootstrap_report gs_bootstrap_report(const struct gs_core *core);
+
 #endif

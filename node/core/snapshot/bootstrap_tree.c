@@ -250,11 +250,10 @@ int gs_bootstrap_try(struct gs_core *core, const struct gs_bootstrap *bootstrap,
         error = restore(scratch, gs_slice_make(bootstrap->besides.bytes, bootstrap->besides.length));
     }
     if (error == 0) {
-        bool fits = gs_vector_equal(&scratch->origins.applied, &bootstrap->root.vector) && scratch->base.attested &&
-                    scratch->base.attested_count == bootstrap->root.leaves &&
-                    memcmp(&scratch->base.attested_root, &bootstrap->root.root, GS_HASH_SIZE) == 0;
+        bool fits = gs_vector_equal(&scratch->origins.applied, &bootstrap->root.vector) &&
+                    gs_base_attests(scratch, &bootstrap->root.root, bootstrap->root.leaves);
         error = fits ? verify_tails(scratch) : GS_EFORMAT;
-        *ret_clock = scratch->clocks.hlc;
+        *ret_clock = gs_clocks_hlc(scratch);
     }
     gs_core_free(scratch);
     return error;

@@ -50,7 +50,7 @@ static int end_giving(struct gs_core *core, struct gs_comparison *c, enum gs_sna
 static uint32_t make_room(struct gs_core *core, gs_peer peer) {
     uint32_t count = 0;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = gs_compares_at(core, i);
         if (c != NULL && c->giving != NULL && c->peer == peer) {
             gs_comparison_end(core, c);
         } else {
@@ -80,7 +80,7 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
 int gs_givings_sealed(struct gs_core *core, const struct gs_digest_trees *trees) {
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = gs_compares_at(core, i);
         const struct gs_digest_tree *tree = c != NULL && c->giving != NULL ? gs_comparison_choose(c, trees) : NULL;
         if (tree != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
             error = gs_giving_write(core, tree, &c->giving->besides);
@@ -347,7 +347,7 @@ static int answer_part(const struct gs_comparison *c, const struct gs_snapshot *
 
 static struct gs_comparison *find(struct gs_core *core, gs_peer peer, uint64_t session) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = gs_compares_at(core, i);
         if (c != NULL && c->giving != NULL && c->peer == peer && c->session == session) {
             return c;
         }
@@ -384,18 +384,7 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
 /* Everything, not only what no keep has yet; and attested, whether our own log needs that or not. */
 int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
     struct gs_keep keep = {0};
-    uint64_t kept_idempotency = core->keep.idempotency;
-    uint64_t kept_ledger = core->keep.ledger;
-    struct gs_idempotency_entry *unkept = core->idempotency.unkept;
-    core->keep.idempotency = core->keep.ledger = 0;
-    core->idempotency.unkept = core->idempotency.oldest;
-    for (uint32_t skip = GS_GIVING_KEYS_MAX; skip < core->idempotency.table.count; skip++) {
-        core->idempotency.unkept = core->idempotency.unkept->newer;
-    }
-    int error = gs_checkpoint_write(core, tree, &keep);
-    core->keep.idempotency = kept_idempotency;
-    core->keep.ledger = kept_ledger;
-    core->idempotency.unkept = unkept;
+    int error = gs_checkpoint_write_snapshot(core, tree, GS_GIVING_KEYS_MAX, &keep);
     gs_write_array(out, 1 + 3 * GS_KEEP_JOURNALS);
     gs_write_bin(out, keep.core.bytes, keep.core.length);
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {

@@ -11,9 +11,12 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
+#include "node/core/forks/fork_decision.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/write/backlog.h"
 
 #include <string.h>
 
@@ -57,8 +60,8 @@ static bool is_left_behind(const struct gs_core *core) {
 
 /* Nothing is under way that somebody waits for, or that may change what this is about. */
 static bool is_at_rest(const struct gs_core *core) {
-    return !core->log.in_flight && gs_group_is_empty(core) && core->log.writer.count == 0 && core->backlog.count == 0 &&
-           core->stats.forks == 0 && core->stats.held == 0;
+    return !core->log.in_flight && gs_group_is_empty(core) && core->log.writer.count == 0 &&
+           gs_backlog_count(core) == 0 && core->stats.forks == 0 && core->stats.held == 0;
 }
 
 /* True if the peer is a member whose log has lost events that we lack, while our log can still give it all that it
@@ -66,7 +69,7 @@ static bool is_at_rest(const struct gs_core *core) {
  */
 static bool supersedes_us(const struct gs_core *core, const struct gs_peer_state *peer) {
     return peer->heard && peer->has_lost && gs_vector_lacking(&core->log.stored, &peer->told) > 0 &&
-           gs_vector_covers(&peer->told, &core->base.vector) && !gs_closing_is_ended(core, &peer->key);
+           gs_vector_covers(&peer->told, gs_base_heads(core)) && !gs_closing_is_ended(core, &peer->key);
 }
 
 /* A peer that may still have the events in its log keeps the region from becoming stale. It does not end that state:
@@ -142,7 +145,7 @@ int gs_left_behind_consider(struct gs_core *core, struct gs_update *update) {
     (void)update;
     bool possible = core->config.sets_log_aside && core->log.stored.count > 0 && !core->mode.recovering &&
                     !core->mode.store_away && !core->mode.waiting_for_peers && !core->bootstrap.active &&
-                    !core->mode.retired && !core->decisions.must_cut;
+                    !core->mode.retired && !gs_fork_must_discard(core);
     if (!possible || !is_left_behind(core)) {
         core->left_behind.since_mono_ms = 0;
     } else if (core->left_behind.since_mono_ms == 0) {

@@ -40,4 +40,13 @@ const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core);
 /* Gives a stale region's reason for refusing the command, and returns its code, GS_EBUSY. */
 int gs_left_behind_refuse(struct gs_command *command);
 
+/* True if this region accepts no writes, because only a snapshot can bring it up to date. */
+bool gs_left_behind_is_stale(const struct gs_core *core);
+/* True while no peer's log can bring this region up to date. */
+bool gs_left_behind_is_suspected(const struct gs_core *core);
+/* True if the region has set its log aside in order to load a snapshot. */
+bool gs_left_behind_is_rejoining(const struct gs_core *core);
+/* True while a member reports that retention has removed events that this region lacks. */
+bool gs_left_behind_lacks_purged_events(const struct gs_core *core);
+
 #endif

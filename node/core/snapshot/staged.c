@@ -3,6 +3,7 @@
 #include "node/base/table.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
+#include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/spend.h"
@@ -76,16 +77,14 @@ int gs_staged_restore(struct gs_core *core, struct gs_staged *staged, uint64_t p
     if (core->cells.table.count > 0) {
         return GS_EINVAL;
     }
-    gs_table_close(&core->cells.table);
-    core->cells.table = staged->cells;
-    staged->cells.buckets = NULL;
-    gs_table_close(&staged->cells);
+    gs_cells_adopt(core, &staged->cells);
     for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;
          entry = gs_table_next(&core->cells.table, entry)) {
         struct gs_cell *cell = (struct gs_cell *)entry;
         cell->warm->kept_version = cell->version;
         cell->kept_position = position;
-        core->keep.sum_change += gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, position);
+        gs_keep_note_snapshot_state(core,
+                                    gs_manifest_term(gs_cell_type(cell), gs_cell_id(cell), cell->version, position));
         core->stats.aggregates++;
         gs_cell_account(core, cell);
         if (gs_cell_changed(core, cell) != 0 || gs_spend_restored(core, cell) != 0) {

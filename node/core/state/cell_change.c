@@ -11,6 +11,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/log/priors.h"
 #include "node/core/receive/apply.h"
+#include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
 #include "node/core/state/cells.h"
@@ -72,7 +73,9 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     if (error != 0) {
         return error;
     }
-    core->quarantine.rights_moves += gs_rights_move(delta);
+    if (gs_rights_move(delta)) {
+        gs_quarantine_note_rights_change(core);
+    }
     cell->moves += gs_rights_only_move(delta);
     gs_waits_notice(core, delta);
     gs_turns_notice(core, cell, delta);

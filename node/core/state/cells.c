@@ -1,6 +1,7 @@
 #include "node/core/state/cells.h"
 #include "node/base/order.h"
 #include "node/base/table.h"
+#include "node/core/cold/cold.h"
 #include "node/core/index/follow.h"
 #include "node/core/replica.h"
 #include "node/model/view.h"
@@ -95,7 +96,7 @@ void gs_cell_recount(struct gs_core *core, struct gs_cell *cell) {
     core->stats.aggregate_bytes = core->stats.aggregate_bytes - cell->warm->counted_bytes + bytes;
     cell->warm->counted_bytes = bytes;
     if (cell->warm->recent.queue != 0) {
-        gs_evict_resize(cell->is_passing ? &core->cold.passing : &core->cold.recent, &cell->warm->recent, bytes);
+        gs_cold_resize(core, cell, bytes);
     }
 }
 

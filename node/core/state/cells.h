@@ -181,4 +181,11 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell);
 void gs_cells_free(struct gs_table *cells);
 void gs_cells_close(struct gs_core *core);
 
+/* Marks all cached views as outdated, because a name, an owner region or an access rule in them has changed. */
+void gs_cells_invalidate_views(struct gs_core *core);
+/* Takes the cells of a snapshot, and leaves their table empty. The core must have no cells yet. */
+void gs_cells_adopt(struct gs_core *core, struct gs_table *cells);
+/* Lists an existing aggregate whose state the start left on disk. Returns 0 or GS_ENOMEM. */
+int gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell);
+
 #endif

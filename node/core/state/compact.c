@@ -14,6 +14,8 @@
  * new origin at once, and may insert beside an element that it does not know to be deleted, while every origin that
  * was known has applied the deletion. */
 #include "node/core/state/compact.h"
+#include "node/core/cold/cold.h"
+#include "node/core/digest/digest.h"
 #include "node/core/log/keeping.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
@@ -91,12 +93,12 @@ int gs_compact_consider(struct gs_core *core) {
         return 0;
     }
     int error = gs_stable_everywhere(core, &stable, &known);
-    const uint64_t slack = core->cold.is_pressed ? 0 : gs_keep_slack(core);
+    const uint64_t slack = gs_cold_is_under_pressure(core) ? 0 : gs_keep_slack(core);
     size_t bytes = 0;
     uint32_t cells = 0;
     const struct gs_cell *waiting = NULL;
     while (error == 0 && known && compaction->oldest != NULL && compaction->oldest != waiting && cells < CELLS_MAX &&
-           bytes < BYTES_MAX && core->digest.changes - compaction->oldest->warm->changed >= slack &&
+           bytes < BYTES_MAX && gs_digest_change_count(core) - compaction->oldest->warm->changed >= slack &&
            is_stable(compaction->oldest, &stable)) {
         struct gs_cell *cell = compaction->oldest;
         if (!gs_aggregate_has_parts(cell->aggregate) && gs_cell_waits(core, cell, compaction->large_mono_ms)) {

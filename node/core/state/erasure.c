@@ -2,10 +2,12 @@
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
+#include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/waits/waits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,8 +81,8 @@ static int push(struct gs_erased_cells *list, struct gs_cell *cell) {
 
 static int mark(struct gs_core *core, struct gs_cell *cell) {
     cell->erased = true;
-    core->waits.news = true;         /* a write that waits for rights or for the home is rejected now */
-    core->quarantine.rights_moves++; /* a batch that overspent on this aggregate is valid now */
+    gs_waits_wake(core);                    /* a write that waits for rights or for the home is rejected now */
+    gs_quarantine_note_rights_change(core); /* a batch that overspent on this aggregate is valid now */
     return push(&core->erasures.all, cell);
 }
 
@@ -98,7 +100,7 @@ int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash
         return GS_ENOMEM;
     }
     gs_aggregate_erase(erased);
-    int error = gs_digest_leaf_of(&core->digest.tree, cell->entry.key, erased, &expected);
+    int error = gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, erased, &expected);
     gs_aggregate_free(erased);
     return error == 0 && memcmp(&expected, leaf, sizeof expected) == 0 ? mark(core, cell) : error;
 }

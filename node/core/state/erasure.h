@@ -6,7 +6,7 @@
  * kind can arrive before the gs.erase event, or without it.
  *
  * An erasure counts even if its event is lost with a disk, or is removed from the log by a fork decision. A region that
- * knows of an erasure and lacks its record writes the event again (write/erase.c). */
+ * knows of an erasure and lacks its record writes the event again (state/erasure_repeat.c). */
 #ifndef GS_NODE_CORE_STATE_ERASURE_H
 #define GS_NODE_CORE_STATE_ERASURE_H
 
@@ -70,10 +70,17 @@ int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell);
 int gs_erasures_step(struct gs_core *core, struct gs_update *update);
 void gs_erasures_close(struct gs_core *core);
 
-/* write/erase.c */
+/* state/erasure_repeat.c */
 /* Finds the erasures in a note that holds records which a fork decision has removed from the log. */
 int gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Writes the events of erasures that have none. 0 or a failure of the core. */
 int gs_erasures_tick(struct gs_core *core, struct gs_update *update);
+
+/* True if any aggregate is erased. */
+bool gs_erasures_exist(const struct gs_core *core);
+/* True if an erased aggregate waits for the next checkpoint. */
+bool gs_erasures_need_checkpoint(const struct gs_core *core);
+/* Removes one such aggregate from the queue and returns it. */
+struct gs_cell *gs_erasures_take_for_checkpoint(struct gs_core *core);
 
 #endif

@@ -1,11 +1,14 @@
 #include "node/core/state/expiry.h"
 
 #include "node/base/time_slice.h"
+#include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/write/prepare.h"
@@ -56,8 +59,9 @@ bool gs_expiry_awaits_peers(const struct gs_core *core) {
 
 bool gs_expiry_may_delete(const struct gs_core *core) {
     return core->origins.self != NULL && !core->mode.waiting_for_peers && !core->mode.store_away &&
-           !core->closings.self_ended && !core->mode.retired && !core->mode.must_reload && !core->mode.halted &&
-           !core->bootstrap.active && !core->left_behind.is_stale && !gs_clocks_are_off(core) && !gs_drain_is_on(core);
+           !gs_closing_has_ended_self(core) && !core->mode.retired && !core->mode.must_reload && !core->mode.halted &&
+           !gs_bootstrap_is_active(core) && !gs_left_behind_is_stale(core) && !gs_clocks_are_off(core) &&
+           !gs_drain_is_on(core);
 }
 
 /* How long we leave it to others: the region that set the moment does not wait, the rest take turns by their keys. */

@@ -3,6 +3,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_grants.h"
@@ -125,7 +126,7 @@ static bool must_precede(const struct gs_core *core, const struct gs_cell *cell,
 /* 0, GS_EBUSY, or a failure of the core. A node that will not write again soon holds no batch up. */
 static int precede(struct gs_core *core, struct gs_cell *cell) {
     if (!gs_expiry_may_delete(core)) {
-        return (core->mode.waiting_for_peers || core->mode.store_away) && !core->bootstrap.active ? GS_EBUSY : 0;
+        return (core->mode.waiting_for_peers || core->mode.store_away) && !gs_bootstrap_is_active(core) ? GS_EBUSY : 0;
     }
     int error = gs_expiry_delete(core, cell, NULL);
     return error == GS_EINVAL ? 0 : error;

@@ -1,4 +1,5 @@
 #include "node/core/state/idempotency.h"
+#include "node/base/assertion.h"
 #include "node/base/table.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
@@ -302,4 +303,28 @@ void gs_idempotency_close(struct gs_core *core) {
     }
     gs_table_close(&core->idempotency.table);
     gs_buffer_close(&core->idempotency.leaving.entries);
+}
+
+void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
+                                  struct gs_keep_entries *journal) {
+    const struct gs_idempotency_keys *keys = &core->idempotency;
+    const struct gs_idempotency_entry *entry = newest > 0 ? keys->oldest : keys->unkept;
+    for (uint32_t skip = newest; newest > 0 && skip < keys->table.count; skip++) {
+        entry = entry->newer;
+    }
+    /* Entries may have expired before a checkpoint contained them. */
+    journal->first = entry != NULL && entry->number > after ? entry->number : after + 1;
+    journal->last = keys->number;
+    journal->oldest = keys->oldest != NULL ? keys->oldest->number : keys->number + 1;
+    for (; entry != NULL; entry = entry->newer) {
+        gs_idempotency_write(entry, &journal->entries);
+    }
+}
+
+int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader) {
+    GS_ASSERT(number > 0);
+    core->idempotency.number = number - 1;
+    const int error = gs_idempotency_restore(core, reader);
+    core->idempotency.number = number;
+    return error;
 }

@@ -14,6 +14,7 @@
 #include "node/model/command.h"
 
 struct gs_core;
+struct gs_keep_entries;
 struct gs_update;
 
 /* Entries on their way out of memory. */
@@ -87,5 +88,20 @@ struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struc
 /* The name by which an entry is found. */
 void gs_idempotency_name(const struct gs_idempotency *key, uint8_t ret_name[20]);
 void gs_idempotency_close(struct gs_core *core);
+
+/* Encodes the entries for a checkpoint, whose predecessor ended with number `after`. If `newest` is not 0, it encodes
+ * that many of the newest entries instead, for a snapshot. */
+void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
+                                  struct gs_keep_entries *journal);
+/* As gs_idempotency_restore, for the entry of a checkpoint with this number. */
+int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader);
+/* Records that a checkpoint contains all entries. */
+void gs_idempotency_note_checkpoint(struct gs_core *core);
+/* Makes the entries after number `stored` due again, because their checkpoint failed. */
+void gs_idempotency_undo_checkpoint(struct gs_core *core, uint64_t stored);
+/* Returns the number of the newest entry that was ever added. */
+uint64_t gs_idempotency_last_number(const struct gs_core *core);
+/* Returns the number of entries in memory. */
+size_t gs_idempotency_count(const struct gs_core *core);
 
 #endif

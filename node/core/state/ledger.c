@@ -6,6 +6,7 @@
  * with the winner first. Names of regions are looked up when the entry is shown: an incarnation that has ended since
  * goes by another name. */
 #include "node/core/state/ledger.h"
+#include "node/base/assertion.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/replica.h"
@@ -300,4 +301,37 @@ int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const str
     gs_buffer_close(&ids[0]);
     gs_buffer_close(&ids[1]);
     return error;
+}
+
+void gs_ledger_write_journal(const struct gs_core *core, uint64_t after, struct gs_keep_entries *journal) {
+    struct gs_buffer *out = &journal->entries;
+    const struct gs_ledger_entry *entry = core->ledger.newest;
+    while (entry != NULL && entry->older != NULL && entry->older->number > after) {
+        entry = entry->older;
+    }
+    bool any = entry != NULL && entry->number > after;
+    journal->first = any ? entry->number : core->ledger.recorded + 1;
+    journal->last = core->ledger.recorded;
+    journal->oldest = core->ledger.oldest != NULL ? core->ledger.oldest->number : core->ledger.recorded + 1;
+    for (; any && entry != NULL; entry = entry->newer) {
+        gs_write_array(out, 4);
+        gs_write_uint(out, entry->fingerprint);
+        gs_write_uint(out, entry->type.length);
+        gs_write_uint(out, entry->id.length);
+        gs_write_bin(out, entry->bytes, entry->length);
+    }
+}
+
+int gs_ledger_read_entry(struct gs_core *core, struct gs_reader *reader, uint64_t number) {
+    GS_ASSERT(number > 0);
+    gs_read_array_exact(reader, 4);
+    uint64_t fingerprint = gs_read_uint(reader);
+    uint32_t type_length = gs_read_u32(reader, GS_ID_BYTES_MAX);
+    uint32_t id_length = gs_read_u32(reader, GS_ID_BYTES_MAX);
+    struct gs_slice bytes = gs_read_bin(reader, SIZE_MAX);
+    if (reader->error != 0 || bytes.length < type_length + id_length) {
+        return reader->error != 0 ? reader->error : GS_ECORRUPT;
+    }
+    core->ledger.recorded = number - 1;
+    return gs_ledger_restore(&core->ledger, fingerprint, type_length, id_length, bytes);
 }

@@ -28,6 +28,9 @@ enum { GS_LEDGER_ENTRIES_MAX = 10000, GS_LEDGER_BYTES_MAX = 16 * 1024 * 1024 };
     { 0x95, 0xa0, 0x00, 0xa0, 0x00, 0x90 }
 
 struct gs_core;
+struct gs_reader;
+struct gs_keep_entries;
+struct gs_core_stats;
 struct gs_cell;
 struct gs_command;
 struct gs_report;
@@ -74,5 +77,16 @@ struct gs_conflict_item gs_ledger_report_entry(struct gs_report *report, const s
 int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t type_length, size_t id_length,
                       struct gs_slice bytes);
 void gs_ledger_close(struct gs_ledger *ledger);
+
+/* Encodes the entries whose number is above `after`, for a checkpoint. */
+void gs_ledger_write_journal(const struct gs_core *core, uint64_t after, struct gs_keep_entries *journal);
+/* Restores the entry of a checkpoint with this number. Returns 0, GS_ENOMEM or a decoding error. */
+int gs_ledger_read_entry(struct gs_core *core, struct gs_reader *reader, uint64_t number);
+/* Sets the statistics of conflicts. */
+void gs_ledger_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
+/* Returns the number of conflicts that were ever recorded. */
+uint64_t gs_ledger_recorded_count(const struct gs_core *core);
+/* Returns the newest entry, or NULL. */
+const struct gs_ledger_entry *gs_ledger_newest(const struct gs_core *core);
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/core/state/packing.h"
 
+#include "node/core/cold/cold.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -12,7 +13,7 @@ uint64_t gs_packing_deadline(const struct gs_core *core) {
     if (packer->count == 0) {
         return UINT64_MAX;
     }
-    bool is_urgent = packer->is_eager || packer->count > WAITING_MAX || core->stats.aggregate_bytes > core->cold.room;
+    bool is_urgent = packer->is_eager || packer->count > WAITING_MAX || gs_cold_is_over_budget(core);
     return is_urgent ? 0 : core->cells.packed_mono_ms + WAIT_MS;
 }
 

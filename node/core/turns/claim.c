@@ -1,7 +1,9 @@
 /* Claims and releases turns, and makes a rollback wait until this region has the turns of all its aggregates. */
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/turns/turns.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
 #include <string.h>
@@ -145,7 +147,7 @@ static int release(struct gs_core *core, struct gs_turn *turn) {
     const struct gs_op op = {.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &region}};
     const struct gs_mode *mode = &core->mode;
     bool may_write = !mode->waiting_for_peers && !mode->store_away && !mode->retired && !mode->must_reload &&
-                     !mode->halted && !core->bootstrap.active;
+                     !mode->halted && !gs_bootstrap_is_active(core);
     int error = turn->seq != 0 && may_write ? write_record(core, turn, (struct gs_slice){0}, &op, 1) : 0;
     turn->seq = 0;
     turn->is_void = false;
@@ -265,7 +267,7 @@ static int wait_or_reject(struct gs_core *core, struct gs_command *command, cons
     if (!is_late && gs_waits_may(core, command) && gs_waits_add(core, &wait, update) == 0) {
         return 0;
     }
-    command->error = core->waits.shut ? GS_ESHUTDOWN : GS_EOVERLOADED;
+    command->error = gs_waits_are_shut(core) ? GS_ESHUTDOWN : GS_EOVERLOADED;
     if (is_late) {
         gs_problem_set(&command->problem, GS_EOVERLOADED, NULL, "the aggregate was not changed: region %s %s",
                        obstacle->region != NULL ? obstacle->region : core->origins.self->region, obstacle->reason);

@@ -4,6 +4,7 @@
 #include "gossip/identity.h"
 #include "node/base/assertion.h"
 #include "node/core/origins/stable.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 
 #include <sodium.h>
@@ -98,8 +99,7 @@ void gs_turns_notice(struct gs_core *core, const struct gs_cell *cell, const str
         }
     }
     if (is_claim) {
-        core->ack.due = true;
-        core->ack.mono_ms = core->mono_ms;
+        gs_ack_schedule(core, 0);
     }
     if (is_claim && turn != NULL && !gs_turn_is_claimed(core, turn)) {
         turn->blocked_mono_ms = core->mono_ms;

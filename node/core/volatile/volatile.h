@@ -165,4 +165,11 @@ int gs_volatile_step(struct gs_core *core, struct gs_update *update);
 /* When the core must be called for any of this; UINT64_MAX: never. */
 uint64_t gs_volatile_deadline(const struct gs_core *core);
 
+/* Sets the statistics of volatile aggregates. */
+void gs_volatile_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
+/* Returns the volatile aggregates that exist, ordered by name. */
+const struct gs_order *gs_volatile_listed(const struct gs_core *core);
+/* Schedules an immediate check for regions without a direct link. */
+void gs_volatile_note_new_link(struct gs_core *core);
+
 #endif

@@ -1,4 +1,5 @@
 #include "node/core/write/write.h"
+#include "node/base/assertion.h"
 #include "node/core/exchange/update.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
@@ -385,7 +386,7 @@ static int check_command(const struct gs_core *core, struct gs_command *command)
         return gs_problem_set(&command->problem, GS_EVOLATILE, "Stored-In",
                               "the aggregate is volatile: no region stores it on disk");
     }
-    if (core->left_behind.is_stale && !core->mode.retired) {
+    if (gs_left_behind_is_stale(core) && !core->mode.retired) {
         return gs_left_behind_refuse(command);
     }
     return core->mode.retired        ? GS_ERETIRED

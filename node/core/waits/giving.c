@@ -3,6 +3,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
@@ -118,7 +119,7 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     struct gs_cell *cell = gs_cell_find(core, question->type, question->id);
     const struct gs_path path = {.depth = question->depth, .names = question->names};
     bool writes =
-        !core->mode.store_away && !core->mode.waiting_for_peers && !core->mode.retired && !core->bootstrap.active;
+        !core->mode.store_away && !core->mode.waiting_for_peers && !core->mode.retired && !gs_bootstrap_is_active(core);
     bool known = asker != NULL && asker->is_latest && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
     if (!writes || core->mode.catching_up || !known || cell == NULL || !may_give(core, peer)) {
         return 0;

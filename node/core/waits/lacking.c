@@ -5,12 +5,14 @@
  *
  * A grant that the writes make themselves exists in no other region, so no rights transfer can deliver it. To spend it,
  * this region must become the one that draws the aggregate's grants (node/core/home/follow.h). */
+#include "node/base/assertion.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/follow.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/waits/waits.h"
@@ -319,8 +321,7 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
 static void be_known(struct gs_core *core) {
     if (gs_vector_seq(&core->log.stored, &core->origins.self->origin) == 0 && core->log.writer.count == 0 &&
         !core->log.in_flight) {
-        core->ack.due = true;
-        core->ack.mono_ms = core->mono_ms;
+        gs_ack_schedule(core, 0);
     }
 }
 

@@ -92,4 +92,13 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
 /* A commit is stored: who has asked is told. */
 int gs_elsewhere_tell(struct gs_core *core, struct gs_update *update);
 
+/* Schedules a retry of the waiting commands, because something has changed for which they may wait. */
+void gs_waits_wake(struct gs_core *core);
+/* True if the node is stopping, so that no command may begin to wait. */
+bool gs_waits_are_shut(const struct gs_core *core);
+/* Returns the number of waiting commands. */
+uint32_t gs_waits_count(const struct gs_core *core);
+/* Returns one wait. The oldest has index 0. */
+const struct gs_wait *gs_waits_at(const struct gs_core *core, uint32_t index);
+
 #endif

@@ -2,6 +2,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
@@ -29,7 +30,7 @@ int gs_write_allocate_results(struct gs_command *command) {
 }
 
 int gs_write_own(struct gs_core *core, const struct gs_write *write) {
-    if (core->left_behind.is_stale) {
+    if (gs_left_behind_is_stale(core)) {
         return GS_EBUSY;
     }
     if (gs_clocks_are_off(core) || gs_drain_blocks(core, write)) {
@@ -46,7 +47,7 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
     struct gs_prepared prepared = {0};
     struct gs_write_result result = {0};
     int refused = gs_write_prepare(core, NULL, write, &arena, &prepared, &result);
-    int error = refused != 0 ? refused : gs_batch_writer_add(&core->log.writer, &prepared.event);
+    int error = refused != 0 ? refused : gs_group_add_event(core, &prepared.event);
     if (error != 0) {
         gs_arena_close(&arena);
         return error == GS_ENOMEM ? error : refused != 0 ? GS_EINVAL : GS_EBUSY;
@@ -58,7 +59,7 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
 
 int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
     int error = 0;
-    core->clocks.hlc = event->clock;
+    gs_clocks_note_own_event(core, event->clock);
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         struct gs_cell *cell = gs_cell_get(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
         error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, event, &event->changes[i].delta);

@@ -20,4 +20,9 @@ struct gs_command *gs_backlog_pop(struct gs_core *core);
 void gs_backlog_unpop(struct gs_core *core, struct gs_command *command);
 void gs_backlog_close(struct gs_core *core);
 
+/* Returns a queued command. The oldest has index 0. */
+const struct gs_command *gs_backlog_at(const struct gs_core *core, uint32_t index);
+/* Returns the number of queued commands. */
+uint32_t gs_backlog_count(const struct gs_core *core);
+
 #endif

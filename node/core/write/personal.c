@@ -1,11 +1,12 @@
 #include "node/core/write/personal.h"
 
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 
 #include <string.h>
 
 enum gs_seal gs_personal_seal(const struct gs_core *core, const struct gs_write_change *change) {
-    const bool seals = core->rules.personal_count > 0 && change->kind != GS_WRITE_ERASE &&
+    const bool seals = gs_rules_have_personal_types(core) && change->kind != GS_WRITE_ERASE &&
                        gs_rules_are_personal(core, change->aggregate_type);
     return seals ? GS_SEAL_OPEN : GS_SEAL_NONE;
 }

@@ -1,5 +1,6 @@
 #include "node/core/write/spend.h"
 #include "node/base/assertion.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
@@ -346,7 +347,9 @@ int gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, stru
     struct spending spending = {
         .core = core, .type = gs_cell_type(cell), .id = gs_cell_id(cell), .arena = arena, .only_unset = true};
     int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &spending);
-    core->keepers.left = core->keepers.left || spending.left;
+    if (spending.left) {
+        gs_keepers_note_unspent_pool(core);
+    }
     *ret_ops = spending.ops;
     *ret_count = spending.count;
     return error;

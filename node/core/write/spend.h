@@ -66,4 +66,7 @@ int gs_spend_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_spend_deadline(const struct gs_core *core);
 void gs_spend_close(struct gs_core *core);
 
+/* Schedules a scan of all aggregates, because rights of other regions may have passed to this one. */
+void gs_spend_request_scan(struct gs_core *core);
+
 #endif

@@ -1,5 +1,6 @@
 /* Writes the events that spend this region's remaining rights of dropped bounded counters. */
 #include "node/base/table.h"
+#include "node/core/closing/closing.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/spend.h"
@@ -68,7 +69,7 @@ static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
 int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     if (core->origins.self == NULL || core->mode.waiting_for_peers || core->mode.catching_up || core->mode.store_away ||
-        core->closings.self_ended || core->mode.retired || core->mode.must_reload || core->mode.halted) {
+        gs_closing_has_ended_self(core) || core->mode.retired || core->mode.must_reload || core->mode.halted) {
         return 0;
     }
     int error = core->spend.again ? look_everywhere(core) : 0;

@@ -1,10 +1,12 @@
 #include "node/core/write/write.h"
+#include "node/base/assertion.h"
 #include "node/base/local_memory.h"
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/home/home.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -17,6 +19,7 @@
 #include "node/core/state/ledger.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/counted.h"
 #include "node/core/write/new_id.h"
@@ -211,7 +214,7 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
                         const struct gs_prepared *prepared, struct gs_write_result *result) {
     const struct gs_event *event = &prepared->event;
     uint64_t versions[GS_EVENT_AGGREGATES_MAX];
-    core->clocks.hlc = event->clock;
+    gs_clocks_note_own_event(core, event->clock);
     core->stats.events_local++;
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
@@ -268,7 +271,7 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
     struct gs_write_result result = {0};
     const uint64_t version = 0;
     int failed = gs_write_prepare(core, NULL, &record, &arena, &prepared, &result);
-    failed = failed != 0 ? failed : gs_batch_writer_add(&core->log.writer, &prepared.event);
+    failed = failed != 0 ? failed : gs_group_add_event(core, &prepared.event);
     if (failed == 0) {
         *group = core->log.open.number;
         failed = gs_write_apply(core, &prepared.event);
@@ -378,7 +381,7 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
         error = leave_unchanged(core, command, write, result, group);
         fatal = error == 0 && write->idempotency.present ? remember_answer(core, write, 0, NULL, group) : 0;
     } else if (error == 0) {
-        error = gs_batch_writer_add(&core->log.writer, &prepared.event);
+        error = gs_group_add_event(core, &prepared.event);
         if (error == GS_ETOOBIG && !write->undivided && gs_write_has_parts(&prepared.event)) {
             gs_arena_close(&arena);
             return carry_out_parts(core, command, index, group);
@@ -500,7 +503,7 @@ static int refuse(struct gs_command *command, int error, struct gs_update *updat
 /* One of the writes from `first` to `end` lacks rights. The command waits for them, or a result has the final error. */
 static int await_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                         struct gs_update *update) {
-    if (core->waits.shut && core->config.has_standbys && core->mono_ms < command->progress.write.until_mono_ms) {
+    if (gs_waits_are_shut(core) && core->config.has_standbys && core->mono_ms < command->progress.write.until_mono_ms) {
         command->progress.write.next = first;
         *ret_waits = true;
         return refuse(command, GS_ESHUTDOWN, update); /* the successor can obtain the rights */
@@ -581,7 +584,7 @@ static int await_events(struct gs_core *core, struct gs_command *command, uint32
 /* Homes that came for writes of which nothing was written. 0 or GS_ENOMEM. */
 static int leave_homes(struct gs_core *core, const struct gs_command *command) {
     int error = 0;
-    for (uint32_t i = 0; core->homes.types.count > 0 && i < command->request.write.count && error == 0; i++) {
+    for (uint32_t i = 0; gs_homes_are_used(core) && i < command->request.write.count && error == 0; i++) {
         if (command->result.write.items[i].at_home && command->result.write.items[i].seq == 0) {
             error = gs_homes_look_at_unused(core, &command->request.write.writes[i]);
         }
@@ -664,7 +667,7 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         }
         uint32_t refused = i + 1;
         bool applied = gs_write_finds_name(core, &command->request.write.writes[i]);
-        bool known = core->homes.types.count == 0 || applied || gs_idempotency_known(core, command, i) != NULL;
+        bool known = !gs_homes_are_used(core) || applied || gs_idempotency_known(core, command, i) != NULL;
         int error = known ? 0 : gather_homes(core, command, i, i + 1, ret_waits, &refused, update);
         if (error != 0 || *ret_waits) {
             return error;
@@ -801,7 +804,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
         int error = command->progress.write.in_parts ? GS_EUNCERTAIN : gs_drain_admit_write(core, &command->problem);
         return reject_new_writes(core, command, error, update);
     }
-    if (core->left_behind.is_stale) {
+    if (gs_left_behind_is_stale(core)) {
         return refuse(command, gs_left_behind_refuse(command), update);
     }
     if (gs_clocks_are_off(core) && !core->mode.waiting_for_peers) {
@@ -839,7 +842,7 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (error != 0 || waits) {
         return waits ? 0 : fail(command, error, update);
     }
-    if (command->request.write.atomic && command->request.write.count > 1 && core->homes.types.count > 0 &&
+    if (command->request.write.atomic && command->request.write.count > 1 && gs_homes_are_used(core) &&
         count_known(core, command, &failing) == 0) {
         error = gather_homes(core, command, 0, command->request.write.count, &waits, &failing, update);
         if (error != 0 || waits) {
@@ -893,7 +896,7 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
     uint32_t next = command->progress.write.next;
     int error = gs_metering_run(core, command, update, go_on);
     if (stood && (!command->progress.write.in_line || command->progress.write.next != next)) {
-        core->homes.asked.line_moved = true; /* somebody may have stood behind it */
+        gs_homes_note_write_finished(core); /* somebody may have stood behind it */
     }
     return error;
 }

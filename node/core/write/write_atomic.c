@@ -3,6 +3,7 @@
  * write comes to it. */
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
+#include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/prepare.h"
@@ -133,8 +134,8 @@ static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, 
                                   (struct gs_gain_source){write->event_type, write->actor}, delta);
         }
     }
-    core->clocks.hlc = prepared.event.clock;
-    core->log.writer.count++;
+    gs_clocks_note_own_event(core, prepared.event.clock);
+    gs_group_reserve_dry_run(core);
     return error;
 }
 
@@ -143,7 +144,7 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     struct gs_write_scratch scratch = {.core = core};
     struct gs_batch_writer writer = {0};
     struct gs_batch_writer real = core->log.writer;
-    gs_hlc clock = core->clocks.hlc;
+    gs_hlc clock = gs_clocks_hlc(core);
     open_scratch(&scratch);
     gs_batch_writer_begin(&writer, &core->origins.self->origin, real.first_seq + real.count);
     int error = 0;
@@ -154,8 +155,8 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
         error = error != 0 || result->already_applied ? error : gs_batch_writer_add(&writer, &event);
         *ret_failed = i;
     }
-    core->log.writer = real;
-    core->clocks.hlc = clock;
+    gs_group_end_dry_run(core, real.count);
+    gs_clocks_end_dry_run(core, clock);
     bool fits = real.events.length + writer.events.length <= GS_BATCH_BYTES_MAX / 2 &&
                 gs_batch_writer_detached_bytes(&real) + gs_batch_writer_detached_bytes(&writer) <= GROUP_DETACHED_MAX;
     if (error == 0 && !fits) {
@@ -171,7 +172,7 @@ int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t firs
     struct gs_write_trial trial = {.events = gs_arena_alloc(arena, (end - first) * sizeof *trial.events)};
     struct gs_write_scratch scratch = {.core = core, .trial = &trial};
     const uint32_t events_before = core->log.writer.count;
-    const gs_hlc clock_before = core->clocks.hlc;
+    const gs_hlc clock_before = gs_clocks_hlc(core);
     open_scratch(&scratch);
     int error = trial.events != NULL ? 0 : GS_ENOMEM;
     for (uint32_t i = first; error == 0 && i < end; i++) {
@@ -182,8 +183,8 @@ int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t firs
         error = rehearse_one(core, &scratch, &command->request.write.writes[i], arena, &trial.events[i - first],
                              &trial.result);
     }
-    core->log.writer.count = events_before;
-    core->clocks.hlc = clock_before;
+    gs_group_end_dry_run(core, events_before);
+    gs_clocks_end_dry_run(core, clock_before);
     close_scratch(&scratch);
     if (error == GS_ENOMEM) {
         return error;

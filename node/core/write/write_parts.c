@@ -67,7 +67,7 @@ int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_
         error = gs_write_prepare_part(core, write, may_wait ? TURN_BYTES : PART_BYTES, &arena, &event);
         bool last = error == 0 && event.change_count == 0;
         if (error == 0 && !last) {
-            error = gs_batch_writer_add(&core->log.writer, &event);
+            error = gs_group_add_event(core, &event);
             error = error != 0 ? error : gs_write_apply(core, &event);
             error = error != 0 ? error : apply_to_bases(write, &event);
         }

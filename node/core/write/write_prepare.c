@@ -1,3 +1,4 @@
+#include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -321,7 +322,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     }
     if (error == 0 && rules != NULL && rules->counts_gains) {
         uint8_t key[GS_CELL_KEY_MAX];
-        error = gs_gains_admit(&core->rules.gains, &rules->schema,
+        error = gs_gains_admit(gs_rules_gains(core), &rules->schema,
                                gs_cell_key(change->aggregate_type, change->aggregate_id, key), target->write->actor,
                                ret_delta, &result->problem);
     }
@@ -458,7 +459,7 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
     struct gs_stamp stamp = {
         .origin = core->origins.self->origin,
         .seq = core->log.writer.first_seq + core->log.writer.count,
-        .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
+        .clock = gs_clocks_next_timestamp(core),
     };
     struct gs_problem problem;
     uint32_t count = 0;
@@ -509,7 +510,7 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     struct gs_stamp stamp = {
         .origin = core->origins.self->origin,
         .seq = core->log.writer.first_seq + core->log.writer.count,
-        .clock = gs_hlc_next(core->clocks.hlc, core->now_ms),
+        .clock = gs_clocks_next_timestamp(core),
     };
     struct gs_write_trial *trial = scratch != NULL ? gs_scratch_trial(scratch) : NULL;
     stamp.overdraws = trial != NULL;

@@ -1,0 +1,68 @@
+/* The functions through which other folders read and change the state of log/. They only look up and record, so every
+ * layer from 2 upward can call them. The headers of the modules declare them. */
+#include "node/base/assertion.h"
+#include "node/core/log/base.h"
+#include "node/core/log/group.h"
+#include "node/core/log/keeping.h"
+#include "node/core/log/lag.h"
+#include "node/core/log/truncate.h"
+#include "node/core/replica.h"
+
+#include <string.h>
+
+void gs_group_reserve_dry_run(struct gs_core *core) {
+    core->log.writer.count++;
+}
+
+void gs_group_end_dry_run(struct gs_core *core, uint32_t count) {
+    GS_ASSERT(count <= core->log.writer.count);
+    core->log.writer.count = count;
+}
+
+void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
+    ret_stats->keep_behind =
+        core->keep.behind_oldest != NULL ? core->keep.changes - core->keep.behind_oldest->warm->behind_changes + 1 : 0;
+}
+
+uint64_t gs_keep_restored_position(const struct gs_core *core) {
+    return core->keep.checkpoint_position;
+}
+
+void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term) {
+    GS_ASSERT(core->mode.recovering);
+    core->keep.sum_change += term;
+}
+
+uint64_t gs_base_position(const struct gs_core *core) {
+    return core->base.position;
+}
+
+const struct gs_vector *gs_base_heads(const struct gs_core *core) {
+    return &core->base.vector;
+}
+
+uint64_t gs_truncate_safe_position(const struct gs_core *core) {
+    return core->truncation.low;
+}
+
+void gs_lag_begin_incarnation(struct gs_core *core) {
+    core->lag.count = 0;
+}
+
+uint64_t gs_lag_own_bytes(const struct gs_core *core) {
+    return core->lag.own_bytes;
+}
+
+int gs_group_add_event(struct gs_core *core, const struct gs_event *event) {
+    GS_ASSERT(core->origins.self != NULL);
+    return gs_batch_writer_add(&core->log.writer, event);
+}
+
+void gs_group_begin_incarnation(struct gs_core *core) {
+    gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, 1);
+}
+
+bool gs_base_attests(const struct gs_core *core, const gs_hash *root, uint64_t count) {
+    return core->base.attested && core->base.attested_count == count &&
+           memcmp(&core->base.attested_root, root, GS_HASH_SIZE) == 0;
+}
