@@ -1,5 +1,6 @@
 #include "node/core/check.h"
-#include "node/core/replica.h"
+#include "node/core/receive/causal.h"
+#include "node/core/storage.h"
 
 #include <string.h>
 
@@ -25,11 +26,12 @@ static bool waits_in_silence(const struct gs_core *core) {
 }
 
 static bool is_bounded(const struct gs_core *core) {
-    return core->backlog.count <= core->backlog.capacity && core->waits.count <= GS_WAITS_MAX &&
-           core->peers.count <= GS_CORE_PEERS_MAX && core->instances.count <= INSTANCES_MAX &&
+    return core->backlog->count <= core->backlog->capacity && core->waits->count <= GS_WAITS_MAX &&
+           core->peers.count <= GS_CORE_PEERS_MAX && core->instances->count <= INSTANCES_MAX &&
            core->stats.held <= GS_CORE_HELD_MAX && core->stats.causal_bytes <= GS_CORE_CAUSAL_BYTES_MAX &&
-           core->ledger.count <= GS_LEDGER_ENTRIES_MAX && core->idempotency.table.count <= gs_idempotency_most(core) &&
-           core->volatiles.cells.count <= 2 * GS_VOLATILE_AGGREGATES_MAX;
+           core->ledger->count <= GS_LEDGER_ENTRIES_MAX &&
+           core->idempotency->table.count <= gs_idempotency_most(core) &&
+           core->volatiles->cells.count <= 2 * GS_VOLATILE_AGGREGATES_MAX;
 }
 
 static bool stored_is_applied(const struct gs_core *core) {
@@ -72,16 +74,16 @@ static bool queues_in_order(const struct gs_core *core) {
 static bool held_are_counted(const struct gs_core *core) {
     uint64_t count = 0;
     size_t bytes = 0;
-    for (const struct gs_held *it = core->quarantine.oldest; it != NULL; it = it->next) {
+    for (const struct gs_held *it = core->quarantine->oldest; it != NULL; it = it->next) {
         count++;
         bytes += sizeof *it + it->length;
-        for (const struct gs_held *other = core->quarantine.oldest; other != it; other = other->next) {
+        for (const struct gs_held *other = core->quarantine->oldest; other != it; other = other->next) {
             if (gs_origin_equal(&other->origin, &it->origin) && other->first_seq == it->first_seq) {
                 return false;
             }
         }
     }
-    return count == core->stats.held && bytes == core->quarantine.bytes;
+    return count == core->stats.held && bytes == core->quarantine->bytes;
 }
 
 static bool cells_are_counted(const struct gs_core *core) {
@@ -106,20 +108,20 @@ static bool cells_are_counted(const struct gs_core *core) {
         }
     }
     return count == core->stats.aggregates && bytes == core->stats.aggregate_bytes && unclean == core->stats.unclean &&
-           cold == core->stats.cold && dirty == core->digest.dirty_count && listed == core->cells.listed.count;
+           cold == core->stats.cold && dirty == core->digest->dirty_count && listed == core->cells.listed.count;
 }
 
 static bool requests_are_chained(const struct gs_core *core) {
     uint64_t count = 0;
     uint64_t number = 0;
-    for (const struct gs_idempotency_entry *it = core->idempotency.oldest; it != NULL; it = it->newer) {
+    for (const struct gs_idempotency_entry *it = core->idempotency->oldest; it != NULL; it = it->newer) {
         count++;
         if (it->number <= number) {
             return false;
         }
         number = it->number;
     }
-    return count == core->idempotency.table.count;
+    return count == core->idempotency->table.count;
 }
 
 /* Unlike the others, it also applies to a step that has failed, or that ends with a reload. */

@@ -16,10 +16,10 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
-#include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/show/show.h"
 #include "node/core/state/ledger.h"
+#include "node/core/storage.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/new_id.h"
@@ -52,11 +52,11 @@ static int begin_write(struct gs_core *core, struct gs_command *command, struct 
     if (core->mode.store_away) {
         return gs_write_command(core, command, update); /* which rejects it, without a wait in the backlog */
     }
-    if (core->backlog.count >= GS_CORE_COMMANDS_MAX || gs_idempotency_is_full(core, command)) {
+    if (core->backlog->count >= GS_CORE_COMMANDS_MAX || gs_idempotency_is_full(core, command)) {
         command->error = GS_EOVERLOADED;
         return gs_update_answer(update, command);
     }
-    return core->backlog.count > 0 ? gs_backlog_push(core, command, update) : gs_write_command(core, command, update);
+    return core->backlog->count > 0 ? gs_backlog_push(core, command, update) : gs_write_command(core, command, update);
 }
 
 static int run_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
@@ -118,8 +118,8 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
  * borrows keys that a write could free, or the last command has changed how commands are handled. */
 static bool may_take_more(const struct gs_core *core, const struct gs_update *update) {
     return update->answer_count == 0 && update->publish_count == 0 && !update->reload && !core->mode.must_reload &&
-           !core->mode.halted && !core->cells.names_changed && !core->decisions.must_cut &&
-           !core->left_behind.must_set_aside;
+           !core->mode.halted && !core->cells.names_changed && !core->decisions->must_cut &&
+           !core->left_behind->must_set_aside;
 }
 
 int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -160,15 +160,15 @@ int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, 
     error = error != 0 ? error : gs_cold_go_on(core, go_on, update);
     error = error != 0 ? error : gs_homes_loaded(core, update);
     error = error == 0 && core->stats.held > 0 ? gs_held_retry(core) : error;
-    return error == 0 && core->cold.batches_wait ? gs_causal_look_again(core) : error;
+    return error == 0 && core->cold->batches_wait ? gs_causal_look_again(core) : error;
 }
 
 int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
-    if (core->cold.retry_mono_ms == 0 || core->mono_ms < core->cold.retry_mono_ms) {
+    if (core->cold->retry_mono_ms == 0 || core->mono_ms < core->cold->retry_mono_ms) {
         return 0;
     }
-    core->cold.retry_mono_ms = 0;
-    core->cold.arrivals++;
+    core->cold->retry_mono_ms = 0;
+    core->cold->arrivals++;
     int error = gs_cold_go_on(core, go_on, update);
     return error != 0 ? error : gs_causal_look_again(core);
 }

@@ -27,7 +27,6 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/peers/sync.h"
 #include "node/core/recover.h"
-#include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/staged.h"
 #include "node/core/state/cells.h"
@@ -36,6 +35,7 @@
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/packing.h"
+#include "node/core/storage.h"
 #include "node/core/volatile/volatile.h"
 
 #include <stdlib.h>
@@ -45,7 +45,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     if (gs_trust_find_key(config->trust, &config->keys.public_key) == NULL) {
         return GS_EUNTRUSTED;
     }
-    struct gs_core *core = calloc(1, sizeof *core);
+    struct gs_core *core = gs_core_allocate();
     if (core == NULL) {
         return GS_ENOMEM;
     }
@@ -59,23 +59,23 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     gs_keep_policy_fill(&core->config.keep);
     core->now_ms = config->now_ms;
     core->mode.recovering = true;
-    core->cold.room = core->cold.spare = SIZE_MAX;
+    core->cold->room = core->cold->spare = SIZE_MAX;
     core->log.open.number = 1;
     gs_rng_init(&core->rng, config->seed);
     gs_hash_bytes("gs-salts-v1", config->seed, sizeof config->seed, &core->log.writer.salts.key);
     gs_rng_bytes(&core->rng, core->cells.table.secret, sizeof core->cells.table.secret);
-    gs_rng_bytes(&core->rng, core->idempotency.table.secret, sizeof core->idempotency.table.secret);
-    memcpy(core->rules.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    memcpy(core->rules.gains.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    memcpy(core->indexes.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    memcpy(core->homes.types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    memcpy(core->homes.asked.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    memcpy(core->volatiles.cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    gs_rng_bytes(&core->rng, core->idempotency->table.secret, sizeof core->idempotency->table.secret);
+    memcpy(core->rules->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->rules->gains.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->indexes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->homes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->homes->asked.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->volatiles->cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     gs_instances_open(core);
     gs_digest_open(core);
-    memcpy(core->bootstrap.staged.tree.key, core->digest.tree.key, sizeof core->bootstrap.staged.tree.key);
-    memcpy(core->bootstrap.staged.cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
-    core->bootstrap.rate = config->bootstrap_rate;
+    memcpy(core->bootstrap->staged.tree.key, core->digest->tree.key, sizeof core->bootstrap->staged.tree.key);
+    memcpy(core->bootstrap->staged.cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    core->bootstrap->rate = config->bootstrap_rate;
     *ret_core = core;
     return 0;
 }
@@ -153,7 +153,7 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_REBUILT:
         return gs_compares_rebuilt(core, event, update);
     case GS_CORE_SHUT:
-        core->waits.shut = core->waits.news = true;
+        core->waits->shut = core->waits->news = true;
         if (core->config.has_standbys) { /* a successor can continue the wait, so no final rejection is appropriate */
             gs_waits_fail(core, GS_ESHUTDOWN, false, update);
         }
@@ -219,7 +219,7 @@ static void withhold(struct gs_core *core, struct gs_update *update) {
 
 /* True if the step may answer a list or a count, which must lack every aggregate that has expired. */
 static bool may_list(const struct gs_core *core, const struct gs_core_event *event) {
-    return core->indexes.oldest != NULL || core->cold.wait_count > 0 ||
+    return core->indexes->oldest != NULL || core->cold->wait_count > 0 ||
            (event->type == GS_CORE_COMMAND && event->command->kind == GS_COMMAND_LIST);
 }
 
@@ -252,7 +252,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     gs_packing_step(core);
     error = error != 0 ? error : core->cells.packer.error;
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload &&
-        !core->decisions.must_cut && !core->left_behind.must_set_aside && !core->mode.halted &&
+        !core->decisions->must_cut && !core->left_behind->must_set_aside && !core->mode.halted &&
         !gs_lost_is_reloading(core)) {
         error = gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
@@ -274,16 +274,16 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         gs_cells_forget_views(core);
         update->forget_views = true;
     }
-    gs_update_take_reader_changes(update, &core->rules.reader_changes);
-    bool cuts = core->decisions.must_cut && !core->log.in_flight;
-    bool set_aside = error == 0 && core->left_behind.must_set_aside && !core->log.in_flight && !cuts;
+    gs_update_take_reader_changes(update, &core->rules->reader_changes);
+    bool cuts = core->decisions->must_cut && !core->log.in_flight;
+    bool set_aside = error == 0 && core->left_behind->must_set_aside && !core->log.in_flight && !cuts;
     bool rebuilds = gs_lost_is_reloading(core) && !core->log.in_flight;
     if (error != 0 || core->mode.must_reload || cuts || set_aside || rebuilds) {
         gs_group_fail_all(core, error != 0 ? error : GS_ESTORE, update);
         update->has_commit = false;
         update->reload = true;
         update->has_cut = cuts;
-        update->cut = core->decisions.cut;
+        update->cut = core->decisions->cut;
         update->set_aside = set_aside;
     }
     if (cuts && error == 0) {
@@ -292,7 +292,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     int failed = gs_import_answered(core, update);
     error = error != 0 ? error : failed;
     update->next_mono_ms = gs_modules_deadline(core);
-    core->members.due_mono_ms = core->mode.recovering ? 0 : update->next_mono_ms;
+    core->members->due_mono_ms = core->mode.recovering ? 0 : update->next_mono_ms;
     if (core->mode.broken == NULL && !core->mode.recovering &&
         ((error == 0 && !update->reload) || core->cells.packer.error != 0)) {
         core->mode.broken = gs_core_check(core, GS_CHECK_STEP);
@@ -304,14 +304,14 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
 }
 
 void gs_core_set_room(struct gs_core *core, size_t room, size_t spare) {
-    core->cold.room = room;
-    core->cold.spare = spare < room ? spare : room;
+    core->cold->room = room;
+    core->cold->spare = spare < room ? spare : room;
 }
 
 void gs_core_set_trust(struct gs_core *core, const struct gs_trust *trust) {
     core->config.trust = trust;
-    core->members.trust_changed = true;
-    core->members.look_mono_ms = 0;
+    core->members->trust_changed = true;
+    core->members->look_mono_ms = 0;
 }
 
 const struct gs_vector *gs_core_applied(const struct gs_core *core) {

@@ -176,6 +176,7 @@ core_lib = static_library(
     'state/ledger_read.c',
     'state/packing.c',
     'state/strikes.c', 'state/strip.c',
+    'storage.c',
     'turns/claim.c',
     'turns/turns.c',
     'volatile/accessors.c',

@@ -29,7 +29,6 @@
 #include "node/core/receive/ack.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
-#include "node/core/replica.h"
 #include "node/core/rules/judging.h"
 #include "node/core/rules/rules.h"
 #include "node/core/snapshot/bootstrap.h"
@@ -41,6 +40,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/state/packing.h"
+#include "node/core/storage.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
@@ -57,11 +57,11 @@ struct module {
 };
 
 static void close_judging(struct gs_core *core) {
-    gs_judging_close(&core->rules.judging);
+    gs_judging_close(&core->rules->judging);
 }
 
 static void close_ledger(struct gs_core *core) {
-    gs_ledger_close(&core->ledger);
+    gs_ledger_close(core->ledger);
 }
 
 /* Ticks and closes run from top to bottom. The order of the ticks determines the order of this node's own events and

@@ -19,9 +19,9 @@
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
-#include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
+#include "node/core/storage.h"
 
 #include "gossip/run.h"
 
@@ -100,7 +100,7 @@ static int recover_states(struct gs_core *core, const struct gs_record *record, 
         }
     }
     gs_arena_close(&arena);
-    core->digest.changes_batch = core->digest.changes_own = core->digest.changes;
+    core->digest->changes_batch = core->digest->changes_own = core->digest->changes;
     return error == 0 || error == GS_ENOMEM || error == GS_ESTORE ? error : GS_ECORRUPT;
 }
 
@@ -113,7 +113,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
         memcmp(head.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {
         return GS_ECORRUPT;
     }
-    if (core->log.position < core->keep.checkpoint_position) {
+    if (core->log.position < core->keep->checkpoint_position) {
         return recover_states(core, &record, &head);
     }
     int error = gs_registry_resolve(core, &head, &origin);
@@ -130,13 +130,13 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
     }
     error = apply_recovered(core, origin, &record, &head);
     if (error == GS_EOVERCLAIM && gs_batch_verify(&head, &core->config.keys.public_key) == 0) {
-        core->validation.invalid = (struct gs_head){.origin = head.origin, .seq = head.first_seq};
+        core->validation->invalid = (struct gs_head){.origin = head.origin, .seq = head.first_seq};
     }
     return error == 0 || error == GS_ENOMEM || error == GS_ESTORE ? error : GS_ECORRUPT;
 }
 
 int gs_core_recover(struct gs_core *core, struct gs_slice bytes) {
-    int error = core->keep.checkpoint_position < core->base.position ? GS_ECORRUPT : 0; /* nothing to go on from */
+    int error = core->keep->checkpoint_position < core->base->position ? GS_ECORRUPT : 0; /* nothing to go on from */
     error = error == 0 ? gs_checkpoint_verify(core) : error;
     error = error == 0 ? recover_record(core, bytes) : error;
     core->log.position += error == 0 ? 1 : 0;
@@ -144,7 +144,7 @@ int gs_core_recover(struct gs_core *core, struct gs_slice bytes) {
 }
 
 struct gs_head gs_core_invalid_batch(const struct gs_core *core) {
-    return core->validation.invalid;
+    return core->validation->invalid;
 }
 
 /* The newest signature of each origin vouches for its whole chain. Where a relay had spoilt it, the newest anchor's
@@ -179,10 +179,10 @@ static struct gs_origin_state *find_self(const struct gs_core *core) {
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) {
     bool has_machine = bytes.length == GS_INCARNATION_SIZE + GS_INSTANCE_SIZE;
     if (strcmp(name, GS_NOTE_SELF) == 0 && (bytes.length == GS_INCARNATION_SIZE || has_machine)) {
-        memcpy(core->incarnation.noted.bytes, bytes.bytes, GS_INCARNATION_SIZE);
-        memcpy(core->incarnation.noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE,
+        memcpy(core->incarnation->noted.bytes, bytes.bytes, GS_INCARNATION_SIZE);
+        memcpy(core->incarnation->noted_machine.bytes, bytes.bytes + GS_INCARNATION_SIZE,
                bytes.length - GS_INCARNATION_SIZE);
-        core->incarnation.has_noted = true;
+        core->incarnation->has_noted = true;
     }
     if (strcmp(name, GS_NOTE_UNCONFIRMED) == 0) {
         gs_confirm_recover(core, bytes);
@@ -191,13 +191,13 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
         gs_absent_recover(core, bytes);
     }
     if (strcmp(name, GS_NOTE_STALE) == 0) {
-        core->left_behind.is_stale = core->left_behind.rejoin.active = true;
+        core->left_behind->is_stale = core->left_behind->rejoin.active = true;
     }
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
         return gs_members_note(core, bytes);
     }
     if (strcmp(name, GS_NOTE_VERDICTS) == 0) {
-        return gs_judging_restore(&core->rules.judging, bytes);
+        return gs_judging_restore(&core->rules->judging, bytes);
     }
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);
@@ -214,10 +214,10 @@ static bool is_named(const gs_instance *machine) {
 
 int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer bytes = {0};
-    if (!core->incarnation.must_note) {
+    if (!core->incarnation->must_note) {
         return 0;
     }
-    core->incarnation.must_note = false;
+    core->incarnation->must_note = false;
     gs_buffer_append(&bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE);
     gs_buffer_append(&bytes, core->config.machine.bytes, is_named(&core->config.machine) ? GS_INSTANCE_SIZE : 0);
     return gs_update_note(update, GS_NOTE_SELF, &bytes);
@@ -227,13 +227,13 @@ int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
  * life of a clone, or of a disk that was lost, and numbers of it may be where we cannot look. What this machine has
  * noted of an earlier run says as much. */
 static bool may_go_on(const struct gs_core *core) {
-    bool moved = is_named(&core->incarnation.noted_machine) && is_named(&core->config.machine) &&
-                 !gs_instance_equal(&core->incarnation.noted_machine, &core->config.machine);
+    bool moved = is_named(&core->incarnation->noted_machine) && is_named(&core->config.machine) &&
+                 !gs_instance_equal(&core->incarnation->noted_machine, &core->config.machine);
     bool noted =
-        !moved && core->incarnation.has_noted && core->origins.self != NULL &&
-        memcmp(&core->incarnation.noted, &core->origins.self->incarnation, sizeof core->incarnation.noted) == 0;
+        !moved && core->incarnation->has_noted && core->origins.self != NULL &&
+        memcmp(&core->incarnation->noted, &core->origins.self->incarnation, sizeof core->incarnation->noted) == 0;
     /* A note in the database is restored together with the log, so only the witness counts once there is one. */
-    bool ours = core->start.is_witnessed || (noted && core->config.witness.state == GS_STORE_WITNESS_NONE);
+    bool ours = core->start->is_witnessed || (noted && core->config.witness.state == GS_STORE_WITNESS_NONE);
     return ours && !core->origins.self->forked && gs_decision_find(core, &core->origins.self->origin) == NULL &&
            !gs_closing_begun(core, &core->origins.self->origin);
 }
@@ -256,7 +256,7 @@ static bool may_be_confirmed(const struct gs_core *core) {
 
 int gs_core_start(struct gs_core *core) {
     core->mode.recovering = false;
-    int error = core->log.position < core->keep.checkpoint_position ? GS_ECORRUPT : verify_tails(core);
+    int error = core->log.position < core->keep->checkpoint_position ? GS_ECORRUPT : verify_tails(core);
     error = error == 0 ? gs_checkpoint_verify(core) : error;
     error = error == 0 ? gs_base_check_heads(core) : error;
     if (error == 0) {
@@ -275,9 +275,9 @@ int gs_core_start(struct gs_core *core) {
         return error;
     }
     core->origins.self = find_self(core);
-    core->start.is_witnessed = is_witnessed(core);
+    core->start->is_witnessed = is_witnessed(core);
     /* An empty disk waits its moment for a first word on any machine: that says which types have homes, too. */
-    core->clocks.right_step_ms =
+    core->clocks->right_step_ms =
         core->config.has_numbered && core->origins.applied.count > 0 ? core->config.numbered.right_step_ms : 0;
     core->mode.retired = gs_closing_is_retired(core, &core->config.keys.public_key) || gs_closing_is_handed_on(core);
     for (uint32_t i = 0; i < core->origins.count; i++) {
@@ -290,14 +290,14 @@ int gs_core_start(struct gs_core *core) {
         }
         core->origins.self = NULL;
         core->mode.waiting_for_peers = lost;
-        core->start.deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;
+        core->start->deadline_mono_ms = core->mono_ms + GS_CORE_LOST_WAIT_MS;
         if (!lost) {
             gs_start_ask_clocks(core);
         }
         return gs_core_reincarnate(core);
     }
-    core->incarnation.must_note = core->incarnation.has_noted && is_named(&core->config.machine) &&
-                                  !gs_instance_equal(&core->incarnation.noted_machine, &core->config.machine);
+    core->incarnation->must_note = core->incarnation->has_noted && is_named(&core->config.machine) &&
+                                   !gs_instance_equal(&core->incarnation->noted_machine, &core->config.machine);
     gs_clocks_settle(core);
     uint64_t seq = gs_vector_seq(&core->origins.applied, &core->origins.self->origin);
     gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, seq + 1);

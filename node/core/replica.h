@@ -1,5 +1,5 @@
-/* The state of one replica: one struct for each module, declared in the header of that module. Private to the core
- * and its tests.
+/* The state of one replica, for the core and its tests. Every module may read `origins`, `cells`, `log` and `peers`.
+ * The struct behind each pointer is defined in the private.h of its folder, and storage.h allocates it.
  *
  * An event is *applied* when memory reflects it, and *stored* when the store has confirmed it. The applied state is
  * ahead of the stored state by the open group and the commit in flight. Only stored state is returned or sent. */
@@ -7,57 +7,12 @@
 #define GS_NODE_CORE_REPLICA_H
 
 #include "node/base/rng.h"
-#include "node/core/closing/closing.h"
-#include "node/core/closing/confirm.h"
-#include "node/core/cold/cold.h"
-#include "node/core/compare/compare.h"
 #include "node/core/core.h"
-#include "node/core/digest/digest.h"
-#include "node/core/drain/drain.h"
-#include "node/core/forks/fork.h"
-#include "node/core/forks/fork_decision.h"
-#include "node/core/home/follow.h"
-#include "node/core/home/home.h"
-#include "node/core/identity/absent.h"
-#include "node/core/identity/catch_up.h"
-#include "node/core/identity/incarnation.h"
-#include "node/core/identity/instances.h"
-#include "node/core/identity/start.h"
-#include "node/core/index/indexes.h"
-#include "node/core/jobs/damage_wait.h"
-#include "node/core/jobs/jobs.h"
-#include "node/core/log/base.h"
 #include "node/core/log/group.h"
-#include "node/core/log/keeping.h"
-#include "node/core/log/lag.h"
-#include "node/core/log/truncate.h"
 #include "node/core/mode.h"
 #include "node/core/origins/registry.h"
-#include "node/core/peers/clocks.h"
-#include "node/core/peers/forms.h"
-#include "node/core/peers/keepers.h"
-#include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
-#include "node/core/peers/sync.h"
-#include "node/core/receive/ack.h"
-#include "node/core/receive/apply.h"
-#include "node/core/receive/causal.h"
-#include "node/core/receive/held.h"
-#include "node/core/rules/rules.h"
-#include "node/core/snapshot/bootstrap.h"
-#include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
-#include "node/core/state/compact.h"
-#include "node/core/state/erasure.h"
-#include "node/core/state/expiry.h"
-#include "node/core/state/idempotency.h"
-#include "node/core/state/ledger.h"
-#include "node/core/turns/turns.h"
-#include "node/core/volatile/volatile.h"
-#include "node/core/waits/waits.h"
-#include "node/core/write/backlog.h"
-#include "node/core/write/spend.h"
-#include "node/model/render/document.h"
 
 struct gs_core {
     /* Shared by all modules */
@@ -70,64 +25,64 @@ struct gs_core {
     uint64_t strike_commit; /* the number of the commit with the latest strike (state/strikes.h) */
 
     /* identity/, origins/, closing/, drain/ */
-    struct gs_start start;
-    struct gs_catch_up catch_up;
-    struct gs_absent absent;
-    struct gs_own_incarnation incarnation;
-    struct gs_instances instances;
+    struct gs_start *start;
+    struct gs_catch_up *catch_up;
+    struct gs_absent *absent;
+    struct gs_own_incarnation *incarnation;
+    struct gs_instances *instances;
     struct gs_registry origins;
-    struct gs_closings closings;
-    struct gs_unconfirmed unconfirmed;
-    struct gs_drains drains;
+    struct gs_closings *closings;
+    struct gs_unconfirmed *unconfirmed;
+    struct gs_drains *drains;
 
     /* state/, and the modules that derive from it */
     struct gs_cells cells;
-    struct gs_idempotency_keys idempotency;
-    struct gs_ledger ledger;
-    struct gs_expiries expiries;
-    struct gs_erasures erasures;
-    struct gs_compaction compaction;
-    struct gs_cold cold;
-    struct gs_rulebook rules;
-    struct gs_indexes indexes;
-    struct gs_digest digest;
-    struct gs_homes homes;
-    struct gs_follow follow;
-    struct gs_volatile volatiles;
+    struct gs_idempotency_keys *idempotency;
+    struct gs_ledger *ledger;
+    struct gs_expiries *expiries;
+    struct gs_erasures *erasures;
+    struct gs_compaction *compaction;
+    struct gs_cold *cold;
+    struct gs_rulebook *rules;
+    struct gs_indexes *indexes;
+    struct gs_digest *digest;
+    struct gs_homes *homes;
+    struct gs_follow *follow;
+    struct gs_volatile *volatiles;
 
     /* write/, waits/, turns/, receive/ */
-    struct gs_backlog backlog;
-    struct gs_spend spend;
-    struct gs_waits waits;
-    struct gs_turns turns;
-    struct gs_validation validation;
-    struct gs_quarantine quarantine;
-    struct gs_ack ack;
+    struct gs_backlog *backlog;
+    struct gs_spend *spend;
+    struct gs_waits *waits;
+    struct gs_turns *turns;
+    struct gs_validation *validation;
+    struct gs_quarantine *quarantine;
+    struct gs_ack *ack;
 
     /* log/ */
     struct gs_groups log;
-    struct gs_keeping keep;
-    struct gs_base_state base;
-    struct gs_truncating truncation;
-    struct gs_lag lag;
+    struct gs_keeping *keep;
+    struct gs_base_state *base;
+    struct gs_truncating *truncation;
+    struct gs_lag *lag;
 
     /* peers/ */
     struct gs_peers peers;
-    struct gs_sync sync;
-    struct gs_members members;
-    struct gs_clocks clocks;
-    struct gs_forms forms;
-    struct gs_keepers keepers;
+    struct gs_sync *sync;
+    struct gs_members *members;
+    struct gs_clocks *clocks;
+    struct gs_forms *forms;
+    struct gs_keepers *keepers;
 
     /* forks/, snapshot/, compare/, jobs/ */
-    struct gs_forks forks;
-    struct gs_decisions decisions;
-    struct gs_import import;
-    struct gs_bootstrap bootstrap;
-    struct gs_left_behind left_behind;
-    struct gs_compares compares;
-    struct gs_jobs jobs;
-    struct gs_damage_wait damage;
+    struct gs_forks *forks;
+    struct gs_decisions *decisions;
+    struct gs_import *import;
+    struct gs_bootstrap *bootstrap;
+    struct gs_left_behind *left_behind;
+    struct gs_compares *compares;
+    struct gs_jobs *jobs;
+    struct gs_damage_wait *damage;
 };
 
 #endif

@@ -8,7 +8,7 @@
 #include "gossip/compress.h"
 #include "node/core/core.h"
 #include "node/core/receive/vouch.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/keep.h"
 #include "node/store/store.h"
 #include "tests/support/batches.h"

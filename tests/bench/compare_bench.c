@@ -4,8 +4,8 @@
  * Two cores in this process, joined by memory; everything they say to each other is counted as it would be sent, before
  * encryption. `differ` of the second one's aggregates are changed in memory behind its back. */
 #include "node/core/core.h"
-#include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "tests/support/batches.h"
 
@@ -213,7 +213,7 @@ static void run(uint32_t aggregates, uint32_t differ, enum gs_sync_mode mode) {
     bench.counting = true;
     double begun = seconds();
     step(0, (struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
-    while (bench.cores[0]->jobs.active > 0) {
+    while (bench.cores[0]->jobs->active > 0) {
         bench.mono_ms++;
         step(0, (struct gs_core_event){.type = GS_CORE_TICK});
         step(1, (struct gs_core_event){.type = GS_CORE_TICK});

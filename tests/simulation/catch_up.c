@@ -1,7 +1,7 @@
 #include "tests/simulation/catch_up.h"
 
 #include "node/core/origins/stable.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 
 static void note_vector(struct sim_node *node, const struct gs_core_event *event) {

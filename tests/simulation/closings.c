@@ -1,6 +1,6 @@
 /* The check "closed": lives of keys that have ended. */
 #include "node/core/core.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
@@ -43,7 +43,7 @@ bool sim_is_out(const struct sim_world *world, uint32_t node) {
 static bool is_forgotten(const struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct gs_core *core = world->nodes[i].core;
-        if (!sim_is_out(world, i) && (core == NULL || core->closings.retired_count > 0)) {
+        if (!sim_is_out(world, i) && (core == NULL || core->closings->retired_count > 0)) {
             return false;
         }
     }

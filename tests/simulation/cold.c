@@ -1,4 +1,5 @@
 /* Worlds whose nodes have no memory for all of their state: what leaves it must come back as it was, whoever asks. */
+#include "node/core/cold/cold.h"
 #include "node/core/core.h"
 #include "node/core/replica.h"
 #include "node/model/keep.h"

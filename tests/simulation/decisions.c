@@ -1,7 +1,7 @@
 /* The operator who decides about a fork, and the store that cuts a log after it. He decides at a random node that knows
  * where the histories part: a random branch is kept, the other one dropped or imported by a random region. */
 #include "node/core/origins/registry.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/losses.h"
 
@@ -125,8 +125,8 @@ void sim_decision_crashed(struct sim_world *world, const struct sim_node *node) 
  */
 static bool imports_wait(const struct gs_core *core, bool a_try_is_enough) {
     bool any = false;
-    for (uint32_t i = 0; core != NULL && i < core->import.item_count && !any; i++) {
-        const struct gs_import_item *item = &core->import.items[i];
+    for (uint32_t i = 0; core != NULL && i < core->import->item_count && !any; i++) {
+        const struct gs_import_item *item = &core->import->items[i];
         any = !item->done && (a_try_is_enough ? item->error == 0 : item->error != GS_EHOME);
     }
     return any;

@@ -1,6 +1,6 @@
 #include "tests/simulation/drains.h"
 
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 
 #include <stdio.h>
@@ -49,7 +49,7 @@ static void ask(struct sim_world *world, struct sim_node *node, bool ends) {
 
 /* A drained region or its actor is the most interesting one to fail. */
 static void disturb(struct sim_world *world, struct sim_node *node) {
-    if (node->core == NULL || node->core->drains.open_count == 0 || node->paused_until_ms > world->now_ms) {
+    if (node->core == NULL || node->core->drains->open_count == 0 || node->paused_until_ms > world->now_ms) {
         return;
     }
     if (sim_chance(&world->rng, 50)) {
@@ -111,7 +111,7 @@ static void check_origin(struct sim_world *world, uint32_t first, const gs_origi
 void sim_drains_check(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct gs_core *core = world->nodes[i].core;
-        for (uint32_t j = 0; core != NULL && core->drains.open_count > 0 && j < core->origins.count; j++) {
+        for (uint32_t j = 0; core != NULL && core->drains->open_count > 0 && j < core->origins.count; j++) {
             const struct gs_origin_state *origin = core->origins.list[j];
             if (origin != core->origins.self && may_spend(core, &origin->origin)) {
                 check_origin(world, i, &origin->origin);
@@ -124,7 +124,7 @@ bool sim_drains_done(const struct sim_world *world) {
     bool done = true;
     for (uint32_t i = 0; i < world->plan.nodes && done; i++) {
         const struct gs_core *core = world->nodes[i].core;
-        done = core == NULL || sim_is_out(world, i) || core->drains.open_count == 0;
+        done = core == NULL || sim_is_out(world, i) || core->drains->open_count == 0;
     }
     return done;
 }

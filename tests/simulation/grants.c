@@ -1,6 +1,6 @@
 #include "tests/simulation/grants.h"
 
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 
@@ -114,7 +114,7 @@ static int count_holders(void *context, const struct gs_rights *rights) {
 
 static void check_draws(struct sim_world *world, const struct sim_node *node) {
     sim_judged(world, SIM_CHECK_DRAWN);
-    for (const struct gs_held *held = node->core->quarantine.oldest; held != NULL; held = held->next) {
+    for (const struct gs_held *held = node->core->quarantine->oldest; held != NULL; held = held->next) {
         if (held->reason == GS_EOVERSPENT) {
             sim_fail(world, "drawn: node %u has received a batch that draws what another one has drawn", node->index);
         }
@@ -295,7 +295,7 @@ static void play_alone(struct sim_world *world, uint32_t node, struct player *ne
 
 const char *sim_grants_why_restless(const struct sim_world *world) {
     for (uint32_t i = 0; world->plan.grants && i < world->plan.nodes; i++) {
-        if (world->nodes[i].core != NULL && world->nodes[i].core->import.refused > 0) {
+        if (world->nodes[i].core != NULL && world->nodes[i].core->import->refused > 0) {
             return "a region retries the spending of a discarded branch";
         }
     }

@@ -7,7 +7,7 @@
 #include "tests/simulation/homes.h"
 
 #include "node/core/home/home.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
 
@@ -37,7 +37,7 @@ void sim_homes_declare(struct sim_world *world, struct sim_node *node) {
     struct gs_problem problem;
     struct gs_slice name = gs_slice_make("schema", 6);
     bool able = node->index == 0 && !core->mode.waiting_for_peers && !core->mode.store_away && !core->mode.halted &&
-                !core->mode.must_reload && !core->bootstrap.active && !core->mode.retired;
+                !core->mode.must_reload && !core->bootstrap->active && !core->mode.retired;
     if (!able || gs_json_parse(schema, strlen(schema), GS_VALUE_DEPTH_MAX, &value, &problem) != 0) {
         return;
     }

@@ -3,7 +3,7 @@
 #include "tests/simulation/rows.h"
 
 #include "node/core/core.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/keep.h"
 
 #include <stdlib.h>
@@ -202,7 +202,7 @@ bool sim_keep_restore(struct sim_world *world, const struct sim_node *node, stru
         return false;
     }
     sim_keep_restore_rows(world, node, core, &(struct sim_row_damage){0}, states);
-    const char *mismatch = states ? gs_manifest_check_end(&core->keep.restored) : NULL;
+    const char *mismatch = states ? gs_manifest_check_end(&core->keep->restored) : NULL;
     if (mismatch != NULL) { /* also for a truncated log, where a start relies on the attested root */
         sim_fail(world, "keep: node %u: %s", node->index, mismatch);
     }
@@ -259,8 +259,8 @@ static int look_up(void *context, struct gs_slice type, struct gs_slice id, uint
  * aggregate, not between them. */
 static void compare_ledgers(struct sim_world *world, const struct sim_node *node, const struct gs_core *kept,
                             const struct gs_core *whole) {
-    for (const struct gs_ledger_entry *entry = whole->ledger.newest; entry != NULL; entry = entry->older) {
-        const struct gs_ledger_entry *other = kept->ledger.newest;
+    for (const struct gs_ledger_entry *entry = whole->ledger->newest; entry != NULL; entry = entry->older) {
+        const struct gs_ledger_entry *other = kept->ledger->newest;
         while (other != NULL && other->fingerprint != entry->fingerprint) {
             other = other->older;
         }
@@ -332,7 +332,7 @@ void sim_keep_check(struct sim_world *world, const struct sim_node *node, const 
             node->index, (unsigned long long)a.requests_known, (unsigned long long)a.conflicts_known,
             (unsigned long long)b.requests_known, (unsigned long long)b.conflicts_known);
     }
-    if (!same_closings(&kept->closings, &whole->closings)) {
+    if (!same_closings(kept->closings, whole->closings)) {
         sim_fail(world, "keep: node %u knows other ends of origins from what it kept than from its log", node->index);
     }
     compare_ledgers(world, node, kept, whole);

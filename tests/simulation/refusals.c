@@ -4,6 +4,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "tests/simulation/checks.h"
 

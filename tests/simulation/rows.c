@@ -1,7 +1,7 @@
 #include "tests/simulation/rows.h"
 
 #include "node/core/log/checkpoint.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 
 static struct sim_row_damage choose_damage(struct sim_world *world, const struct sim_disk *disk) {
@@ -39,7 +39,7 @@ static bool recovers(struct sim_world *world, const struct sim_node *node, struc
 
 /* The one difference that a start from a truncated log accepts; gs_checkpoint_mismatch has the reason. */
 static void ignore_erased_version(struct gs_core *core, const struct gs_core *whole, const struct gs_keep_state *row) {
-    struct gs_cell *cell = row != NULL && core->base.position > 0 ? gs_cell_find(core, row->type, row->id) : NULL;
+    struct gs_cell *cell = row != NULL && core->base->position > 0 ? gs_cell_find(core, row->type, row->id) : NULL;
     const struct gs_cell *intact = cell != NULL ? gs_cell_find(whole, row->type, row->id) : NULL;
     if (intact != NULL && intact->erased && cell->erased) {
         cell->version = intact->version;

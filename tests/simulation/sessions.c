@@ -2,6 +2,7 @@
 
 #include "node/core/check.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 

@@ -7,10 +7,10 @@
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/recover.h"
-#include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/snapshot/staged.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/items.h"
 #include "tests/simulation/losses.h"
@@ -20,7 +20,7 @@
 
 static const struct sim_node *giver_of(const struct sim_world *world, const struct sim_node *node) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        if (memcmp(&world->nodes[i].keys.public_key, &node->core->bootstrap.key, sizeof(gs_public_key)) == 0) {
+        if (memcmp(&world->nodes[i].keys.public_key, &node->core->bootstrap->key, sizeof(gs_public_key)) == 0) {
             return &world->nodes[i];
         }
     }
@@ -101,10 +101,10 @@ static void check_successor(struct sim_world *world, const struct sim_node *node
         gs_update_clear(&update);
         sim_keep_check(world, node, memory, disk);
         (void)gs_digest_flush(disk);
-        gs_digest_tree_root(&memory->digest.tree, &roots[0], &counts[0]);
-        gs_digest_tree_root(&disk->digest.tree, &roots[1], &counts[1]);
+        gs_digest_tree_root(&memory->digest->tree, &roots[0], &counts[0]);
+        gs_digest_tree_root(&disk->digest->tree, &roots[1], &counts[1]);
         if (counts[0] != counts[1] || memcmp(&roots[0], &roots[1], sizeof roots[0]) != 0 ||
-            memory->digest.dirty_count > 0) {
+            memory->digest->dirty_count > 0) {
             sim_fail(world, "snapshot: node %u goes on with another digest than a start has", node->index);
         }
     }

@@ -1,7 +1,7 @@
 #include "tests/simulation/standbys.h"
 
 #include "node/core/log/group.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 
 #include <stdlib.h>
 
@@ -198,7 +198,7 @@ static void step(struct sim_world *world, struct sim_node *node, struct gs_core_
     for (uint32_t i = 0; i < update.send_count; i++) {
         sim_send(world, node, &update.sends[i]);
     }
-    if (process->core->instances.rival_commit != 0 && !process->has_met_successor) {
+    if (process->core->instances->rival_commit != 0 && !process->has_met_successor) {
         process->has_met_successor = true;
         sim_judged(world, SIM_CHECK_YIELDS);
     }

@@ -1,5 +1,5 @@
 /* What happens in a world, a line each, for whoever looks into a seed that failed. It changes nothing of the run. */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/world.h"
 
 #include <stdarg.h>
@@ -22,7 +22,7 @@ void sim_tell_start(const struct sim_world *world, const struct sim_node *node) 
         const gs_origin *self = &node->core->origins.self->origin;
         sim_tell(world, node->index, "starts as %02x%02x at %llu%s", self->bytes[0], self->bytes[1],
                  (unsigned long long)gs_vector_seq(&node->core->origins.applied, self),
-                 node->core->start.is_witnessed ? ", as its machine has noted" : "");
+                 node->core->start->is_witnessed ? ", as its machine has noted" : "");
     }
 }
 

@@ -1,6 +1,6 @@
 /* Drains in scenarios without random faults: one for each step of the argument in node/core/drain/drain.h, and what
  * must go on while a drained region is stopped. Region 0 begins with 100 gold and the home of a thing. */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/homes.h"
@@ -235,7 +235,7 @@ static void test_the_actor_stops_when_it_ends_the_drain(void **state) {
     struct sim_world *world = *state;
     drain(world, 0, 1);
     recall(world, 1, 0);
-    for (int ms = 0; ms < SETTLE_MS && world->nodes[1].core->drains.open_count > 0; ms++) {
+    for (int ms = 0; ms < SETTLE_MS && world->nodes[1].core->drains->open_count > 0; ms++) {
         sim_run(world, 1);
     }
     cut(world, 1, ALL, true);
@@ -286,7 +286,7 @@ static void test_a_backup_from_before_the_drain(void **state) {
     assert_int_equal(spend(world, 0, 1), GS_EBOUND);
     cut(world, 0, ALL, false);
     sim_run(world, 2 * (uint64_t)SETTLE_MS);
-    assert_int_equal(node->core->closings.closed_count, 1);
+    assert_int_equal(node->core->closings->closed_count, 1);
     assert_true(is_draining(world, 0));
     stop(world, 0);
     assert_int_equal(spend(world, 2, 70), 0);
@@ -320,10 +320,10 @@ static void test_an_heir_waits_for_the_actor(void **state) {
     stop(world, 2);
     world->plan.retires = true;
     sim_order_retirement(world, &world->nodes[0]);
-    for (int ms = 0; ms < SETTLE_MS && world->nodes[0].core->closings.closed_count == 0; ms++) {
+    for (int ms = 0; ms < SETTLE_MS && world->nodes[0].core->closings->closed_count == 0; ms++) {
         sim_run(world, 1);
     }
-    assert_int_equal(world->nodes[0].core->closings.closed_count, 1);
+    assert_int_equal(world->nodes[0].core->closings->closed_count, 1);
     cut(world, 0, ALL, true);
     sim_run(world, 1000);
     assert_int_equal(spend(world, 0, 150), GS_EBOUND);
@@ -362,7 +362,7 @@ static void test_all_regions_drain_at_once(void **state) {
     sim_run(world, 2000);
     for (uint32_t i = 0; i < NODES; i++) {
         writers += spend(world, i, 60) == 0 ? 1 : 0;
-        assert_int_equal(world->nodes[i].core->drains.open_count, NODES - 1);
+        assert_int_equal(world->nodes[i].core->drains->open_count, NODES - 1);
     }
     assert_int_equal(writers, 1);
     finish(world, 40);
@@ -372,7 +372,7 @@ static void test_a_peer_cannot_take_rights_without_a_drain(void **state) {
     struct sim_world *world = *state;
     const gs_origin owner = gs_core_origin(world->nodes[0].core);
     drain(world, 0, 1);
-    struct gs_drain *seen = &world->nodes[2].core->drains.list[0];
+    struct gs_drain *seen = &world->nodes[2].core->drains->list[0];
     assert_true(gs_origin_equal(&seen->of, &owner));
     seen->to = gs_core_origin(world->nodes[2].core); /* a member that misbehaves */
     cut(world, 2, ALL, true);
@@ -387,7 +387,7 @@ static void test_a_peer_cannot_take_rights_without_a_drain(void **state) {
 static void test_a_peer_cannot_end_a_drain_unless_it_is_the_actor(void **state) {
     struct sim_world *world = *state;
     drain(world, 0, 1);
-    struct gs_drain *seen = &world->nodes[2].core->drains.list[0];
+    struct gs_drain *seen = &world->nodes[2].core->drains->list[0];
     seen->to = gs_core_origin(world->nodes[2].core);
     seen->recalled = seen->number;
     for (int ms = 0; ms < SETTLE_MS && gs_drain_is_open(seen); ms += 10) {

@@ -3,7 +3,7 @@
  *
  * usage: test_erasure [RUNS [FIRST_SEED]] */
 #include "node/core/check.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/rollbacks.h"
@@ -96,7 +96,7 @@ static void assert_erased_everywhere(struct sim_world *world) {
         assert_int_equal(sim_sessions_count(world, i), 0);
         assert_int_equal(sim_session_write(world, i, "p", NAME("again")), GS_EERASED);
         assert_int_equal(core->stats.held, 0);
-        for (const struct gs_ledger_entry *entry = core->ledger.oldest; entry != NULL; entry = entry->newer) {
+        for (const struct gs_ledger_entry *entry = core->ledger->oldest; entry != NULL; entry = entry->newer) {
             assert_true(!gs_slice_is(entry->type, SIM_THING) || entry->length < 20);
         }
     }
@@ -129,7 +129,7 @@ static void test_concurrent_writes_leave_nothing(void **state) {
     accept_write(world, C, NAME("other"));
     sim_set_links(world, &world->nodes[C], 1U << A, false);
     sim_run(world, 3000);
-    assert_int_not_equal(world->nodes[A].core->ledger.count, 0);
+    assert_int_not_equal(world->nodes[A].core->ledger->count, 0);
     erase(world, A, "p");
     accept_write(world, B, NAME("late"));
     accept_write(world, B, GOLD(-30));
@@ -327,7 +327,7 @@ static void check_player(struct sim_world *world, uint32_t player, bool was_ackn
 static bool has_settled(struct sim_world *world) {
     bool settled = sim_all_agree(world) && sim_forks_done(world);
     for (uint32_t node = 0; settled && node < world->plan.nodes; node++) {
-        settled = world->nodes[node].core != NULL && world->nodes[node].core->erasures.cut_count == 0;
+        settled = world->nodes[node].core != NULL && world->nodes[node].core->erasures->cut_count == 0;
     }
     return settled;
 }

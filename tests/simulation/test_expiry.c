@@ -2,7 +2,7 @@
  * are written, expire and are created again under partitions, restarts and clocks that differ.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/sessions.h"
 
@@ -74,8 +74,8 @@ static void assert_settles_to(struct sim_world *world, const char *state) {
     sim_sessions_settle(world);
     for (uint32_t i = 0; i < NODES; i++) {
         assert_state(world, i, state);
-        assert_int_equal(world->nodes[i].core->expiries.hidden, 0);
-        assert_int_equal(world->nodes[i].core->expiries.tombstones.table.count, 0);
+        assert_int_equal(world->nodes[i].core->expiries->hidden, 0);
+        assert_int_equal(world->nodes[i].core->expiries->tombstones.table.count, 0);
     }
 }
 

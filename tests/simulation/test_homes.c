@@ -1,8 +1,8 @@
 /* Homes in worlds without random faults: how long things take, which only virtual time can say exactly. */
 #include "node/core/closing/closing.h"
 #include "node/core/home/home.h"
-#include "node/core/replica.h"
 #include "node/core/state/expiry.h"
+#include "node/core/storage.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
@@ -120,8 +120,8 @@ static void test_one_round_trip_and_then_none(void **state) {
     write_at(world, 0);
     assert_in_range(write_at(world, 1), 2 * FAR_MS, 2 * FAR_MS + 10);
     assert_in_range(write_at(world, 1), 1, 2);
-    assert_int_equal(world->nodes[1].core->homes.waits, 1);
-    assert_in_range(world->nodes[1].core->homes.waited_ms, 2 * FAR_MS, 2 * FAR_MS + 10);
+    assert_int_equal(world->nodes[1].core->homes->waits, 1);
+    assert_in_range(world->nodes[1].core->homes->waited_ms, 2 * FAR_MS, 2 * FAR_MS + 10);
 }
 
 /* Whenever it comes: also when a vector crosses what the home has written just before. */
@@ -143,7 +143,7 @@ static void test_it_does_not_flap(void **state) {
     struct sim_world *world = *state;
     set_distance(world, 0);
     assert_in_range(crowd(world, 2, 1, 2000), 1, 250);
-    assert_in_range(world->nodes[0].core->homes.came + world->nodes[1].core->homes.came, 10, 16);
+    assert_in_range(world->nodes[0].core->homes->came + world->nodes[1].core->homes->came, 10, 16);
 }
 
 static void test_a_clock_that_is_ahead_starves_nobody(void **state) {
@@ -290,10 +290,10 @@ static void test_a_loading_write_precedes_younger_ones(void **state) {
     set_distance(world, 200);
     const struct sim_home_call *older = sim_homes_call(world, &world->nodes[1], &three, 0);
     sim_run(world, 100);
-    for (int ms = 0; ms < 1000 && core->cold.wait_count == 0; ms++) {
+    for (int ms = 0; ms < 1000 && core->cold->wait_count == 0; ms++) {
         sim_run(world, 1);
     }
-    assert_int_equal(core->cold.wait_count, 1);
+    assert_int_equal(core->cold->wait_count, 1);
     assert_true(gs_homes_comes_first(core, gs_home_name(thing, gs_slice_make("1", 1)),
                                      &world->nodes[2].core->origins.self->origin, UINT64_MAX));
     finish(world, older, SIM_HOME_WRITTEN);
@@ -306,13 +306,13 @@ static void test_a_write_goes_on_when_another_has_read_its_state(void **state) {
     write_at(world, 0);
     sim_run(world, 2 * GS_HOME_BACK_MS);
     gs_core_set_room(core, SIZE_MAX, 0);
-    core->cold.under_way += GS_COLD_LOADS_MAX;
+    core->cold->under_way += GS_COLD_LOADS_MAX;
     const struct sim_home_call *write = begin(world, 0, SIM_HOME_SET, 0);
-    assert_int_equal(core->cold.wait_count, 1);
-    for (uint32_t i = 0; i < core->cold.wanted_count; i++) {
-        assert_int_equal(gs_cold_fetch(core, core->cold.wanted[i]), 0);
+    assert_int_equal(core->cold->wait_count, 1);
+    for (uint32_t i = 0; i < core->cold->wanted_count; i++) {
+        assert_int_equal(gs_cold_fetch(core, core->cold->wanted[i]), 0);
     }
-    core->cold.under_way -= GS_COLD_LOADS_MAX;
+    core->cold->under_way -= GS_COLD_LOADS_MAX;
     finish(world, write, SIM_HOME_WRITTEN);
 }
 
@@ -347,7 +347,7 @@ static void test_a_batch_keeps_its_turn_until_there_is_room(void **state) {
     }
     node->slow_disk_ms = 0;
     sim_run(world, 15);
-    assert_int_equal(node->core->backlog.count, 1);
+    assert_int_equal(node->core->backlog->count, 1);
     finish(world, older, SIM_HOME_WRITTEN);
     finish(world, younger, SIM_HOME_WRITTEN);
     assert_in_range(younger->ended_ms, older->ended_ms, older->ended_ms + 20);

@@ -2,7 +2,7 @@
  * one event over slow and lossy links, with pauses, restarts and partitions.
  *
  * usage: test_turns [RUNS [FIRST_SEED]] */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/rollbacks.h"
@@ -157,7 +157,7 @@ static void test_a_turn_is_released_after_the_write(void **state) {
     assert_true(run_alone(world, at_node(client, B, 0), SIM_ROLLBACK_WRITTEN) < 100);
     sim_run(world, 100);
     for (uint32_t i = 0; i < NODES; i++) {
-        assert_int_equal(world->nodes[i].core->turns.count, 0);
+        assert_int_equal(world->nodes[i].core->turns->count, 0);
     }
 }
 
@@ -262,7 +262,7 @@ static void test_a_vector_confirms_only_with_the_events_that_it_names(void **sta
     const gs_origin origin = gs_core_origin(world->nodes[B].core);
     world->nodes[B].paused_until_ms = world->now_ms + 1000;
     step_for(world, &client, 200);
-    const struct gs_turn *turn = &core->turns.list[0];
+    const struct gs_turn *turn = &core->turns->list[0];
     struct gs_head own = *gs_vector_find(gs_core_applied(core), &origin);
     assert_non_null(gs_turn_find_unconfirmed(core, turn));
     assert_int_equal(gs_vector_set(told, gs_vector_find(gs_core_stored(core), &turn->origin)), 0);

@@ -2,6 +2,7 @@
 
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
+#include "node/core/rules/rules.h"
 #include "node/verdicts/judge.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/log_reader.h"

@@ -3,7 +3,7 @@
 #include "node/base/table.h"
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 #include "tests/simulation/checks.h"
@@ -223,7 +223,7 @@ static void end_periodic_comparisons(struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         struct gs_core *core = world->nodes[i].core;
         core->config.verify_interval_ms = 0;
-        while (!world->failed && core->jobs.active > 0 && world->now_ms < until) {
+        while (!world->failed && core->jobs->active > 0 && world->now_ms < until) {
             sim_run_for(world, JOB_LOOK_EVERY_MS);
         }
     }
@@ -254,9 +254,9 @@ void sim_check_repair(struct sim_world *world) {
                             gs_aggregate_exists(cell->aggregate) ? cell->aggregate : NULL, false);
     world->flipped = true;
     sim_judged(world, SIM_CHECK_REPAIR);
-    damaged->core->digest.looked[0].changes = damaged->core->digest.changes; /* as if all had been written long ago */
-    damaged->core->digest.looked[1].changes = damaged->core->digest.changes;
-    damaged->core->digest.scrubbed_mono_ms = 0;
+    damaged->core->digest->looked[0].changes = damaged->core->digest->changes; /* as if all had been written long ago */
+    damaged->core->digest->looked[1].changes = damaged->core->digest->changes;
+    damaged->core->digest->scrubbed_mono_ms = 0;
     if (damaged->core->config.verify_interval_ms > 0) {
         await_periodic_repair(world, damaged);
     } else {

@@ -4,7 +4,7 @@
  *
  * In one more aggregate, the lobby, a server at the first node replaces the only member again and again, while that
  * member writes at every node. A member who was replaced at a node must never return there. */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/simulation/checks.h"
 
@@ -42,7 +42,7 @@ static void declare(struct sim_world *world, struct sim_node *node) {
     struct gs_problem problem;
     struct gs_slice name = gs_slice_make("schema", 6);
     bool able = node->index == 0 && !core->mode.waiting_for_peers && !core->mode.store_away && !core->mode.halted &&
-                !core->mode.must_reload && !core->bootstrap.active;
+                !core->mode.must_reload && !core->bootstrap->active;
     if (!able || gs_json_parse(schema, strlen(schema), GS_VALUE_DEPTH_MAX, &value, &problem) != 0) {
         return;
     }
@@ -194,7 +194,7 @@ void sim_volatile_look(struct sim_world *world) {
     uint64_t ways_ms = (uint64_t)world->plan.nodes * 2 * world->plan.delay_ms_max + 100;
     for (uint32_t i = 0; i < world->plan.nodes && world->plan.volatiles; i++) {
         const struct gs_core *core = world->nodes[i].core;
-        for (const struct gs_volatile_cell *cell = core != NULL ? core->volatiles.oldest : NULL; cell != NULL;
+        for (const struct gs_volatile_cell *cell = core != NULL ? core->volatiles->oldest : NULL; cell != NULL;
              cell = cell->newer) {
             if (cell->aggregate != NULL && cell->until_mono_ms > world->now_ms &&
                 sim_judges(world, SIM_CHECK_VOLATILE, NULL) &&
@@ -207,14 +207,14 @@ void sim_volatile_look(struct sim_world *world) {
 }
 
 static bool same(const struct gs_core *a, const struct gs_core *b) {
-    for (const struct gs_volatile_cell *cell = a->volatiles.oldest; cell != NULL; cell = cell->newer) {
+    for (const struct gs_volatile_cell *cell = a->volatiles->oldest; cell != NULL; cell = cell->newer) {
         const struct gs_volatile_cell *other = gs_volatile_find(b, cell->type, cell->id);
         if (other == NULL || other->clock != cell->clock || !gs_origin_equal(&other->origin, &cell->origin) ||
             other->version != cell->version) {
             return false;
         }
     }
-    return a->volatiles.cells.count == b->volatiles.cells.count;
+    return a->volatiles->cells.count == b->volatiles->cells.count;
 }
 
 void sim_volatile_check(struct sim_world *world) {
@@ -234,7 +234,7 @@ void sim_volatile_check(struct sim_world *world) {
         sim_run_for(world, TTL_MS);
     }
     for (uint32_t i = 0; i < world->plan.nodes && !world->failed; i++) {
-        if (world->nodes[i].core->volatiles.cells.count > 0) {
+        if (world->nodes[i].core->volatiles->cells.count > 0) {
             sim_fail(world, "volatile: node %u has some left", i);
         }
     }

@@ -10,7 +10,7 @@
 #include "node/core/identity/numbered.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/standbys.h"
 
@@ -56,8 +56,8 @@ static bool is_overtaken(const struct gs_core *core) {
 static bool is_sound(const struct sim_world *world, const struct gs_core *core) {
     struct gs_numbered numbered;
     return !sim_has_guest(world) && !world->plan.clones && !world->plan.wiped_disks && !world->plan.asides &&
-           !world->plan.wrong_clocks && !core->mode.waiting_for_peers && !core->decisions.must_cut &&
-           !core->left_behind.must_set_aside && !core->mode.retired && core->decisions.count == 0 &&
+           !world->plan.wrong_clocks && !core->mode.waiting_for_peers && !core->decisions->must_cut &&
+           !core->left_behind->must_set_aside && !core->mode.retired && core->decisions->count == 0 &&
            !is_overtaken(core) && !core->origins.self->forked && !gs_closing_begun(core, &core->origins.self->origin) &&
            gs_core_get_numbered(core, &numbered) && numbered.stored.seq > 0;
 }
@@ -84,7 +84,7 @@ void sim_witness_move(struct sim_node *node) {
 /* A peer has reported a later incarnation of the node's key, which its restored disk lacks (see is_overtaken). */
 static bool was_overtaken(const struct gs_core *core, const gs_origin *life) {
     const struct gs_origin_state *old = gs_registry_find(core, life);
-    return old != NULL && memcmp(core->incarnation.latest_told.bytes, old->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
+    return old != NULL && memcmp(core->incarnation->latest_told.bytes, old->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
 }
 
 void sim_witness_look(struct sim_world *world) {

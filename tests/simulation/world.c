@@ -1,6 +1,7 @@
 #include "node/core/check.h"
 #include "node/core/forks/fork_decision.h"
-#include "node/core/replica.h"
+#include "node/core/receive/causal.h"
+#include "node/core/storage.h"
 #include "tests/simulation/byzantine.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
@@ -394,7 +395,7 @@ static void print_vectors(const struct sim_world *world) {
                    gs_closing_find(core, &of->origin) != NULL ? " closed" : "",
                    decision != NULL ? (int)decision->state : -1, decision != NULL ? (int)decision->seq : -1);
         }
-        for (const struct gs_held *held = core != NULL ? core->quarantine.oldest : NULL; held != NULL;
+        for (const struct gs_held *held = core != NULL ? core->quarantine->oldest : NULL; held != NULL;
              held = held->next) {
             printf("  holds %02x%02x:%llu: %s\n", held->origin.bytes[0], held->origin.bytes[1],
                    (unsigned long long)held->first_seq, gs_error_name(held->reason));

@@ -1,7 +1,7 @@
 /* The log behind a snapshot: shown whole, or not believed. */
 #include "node/core/core.h"
-#include "node/core/replica.h"
 #include "node/core/snapshot/behind.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 enum { AUTHORS = 2, BATCHES = 3, EVENTS = 4 };
@@ -16,7 +16,7 @@ struct world {
 static void world_open(struct world *world) {
     core_open(&world->fixture, 1);
     assert_int_equal(core_start(&world->fixture), 0);
-    world->fixture.core->base.vector = (struct gs_vector){0};
+    world->fixture.core->base->vector = (struct gs_vector){0};
     for (uint32_t i = 0; i < AUTHORS; i++) {
         test_author_init(&world->authors[i], i + 1);
         world->authors[i].cluster = world->fixture.config.cluster;
@@ -24,7 +24,7 @@ static void world_open(struct world *world) {
             test_author_batch(&world->authors[i], EVENTS, 0, &world->records[i][j]);
         }
         const struct gs_head head = test_author_head(&world->authors[i]);
-        assert_int_equal(gs_vector_set(&world->fixture.core->base.vector, &head), 0);
+        assert_int_equal(gs_vector_set(&world->fixture.core->base->vector, &head), 0);
     }
     assert_int_equal(gs_behind_begin(world->fixture.core, &world->behind), 0);
     assert_int_equal(world->behind.total, AUTHORS * BATCHES * EVENTS);

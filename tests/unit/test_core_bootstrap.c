@@ -4,8 +4,8 @@
 #include "gossip/snapshot.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/replica.h"
 #include "node/core/snapshot/giving.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
@@ -59,7 +59,7 @@ static void say(struct world *world, uint32_t author, struct gs_snapshot *snapsh
 /* So many aggregates, and a root over them that the liar has signed. */
 static void make_snapshot(struct world *world, uint32_t leaves) {
     const struct test_author *liar = &world->fixture.authors[LIAR];
-    memcpy(world->tree.key, world->fixture.core->digest.tree.key, sizeof world->tree.key);
+    memcpy(world->tree.key, world->fixture.core->digest->tree.key, sizeof world->tree.key);
     gs_write_array(&world->chunk, 4 * leaves);
     for (uint32_t i = 0; i < leaves; i++) {
         char *name = world->names[i];
@@ -92,8 +92,8 @@ static int open_world(void **state) {
     core_tell(&world->fixture, LIAR, GS_VECTOR_TELL, &world->head, 1);
     core_link(&world->fixture, OTHER, &world->head, 1);
     core_tell(&world->fixture, OTHER, GS_VECTOR_TELL, &world->head, 1);
-    assert_true(world->fixture.core->bootstrap.active);
-    world->session = world->fixture.core->bootstrap.session;
+    assert_true(world->fixture.core->bootstrap->active);
+    world->session = world->fixture.core->bootstrap->session;
     *state = world;
     return 0;
 }
@@ -109,7 +109,7 @@ static int close_world(void **state) {
 
 /* The liar is dropped and named, nothing is installed, and the other one is asked. */
 static void assert_caught(struct world *world, const char *why) {
-    const struct gs_bootstrap *bootstrap = &world->fixture.core->bootstrap;
+    const struct gs_bootstrap *bootstrap = world->fixture.core->bootstrap;
     assert_true(core_dropped(&world->fixture, LIAR));
     assert_null(world->fixture.update.install);
     if (strstr(bootstrap->trouble, why) == NULL || strstr(bootstrap->trouble, "region-0") == NULL) {
@@ -118,7 +118,7 @@ static void assert_caught(struct world *world, const char *why) {
     assert_int_equal(core_stats(&world->fixture).snapshots_refused, 1);
     assert_false(core_stats(&world->fixture).started);
     core_tick(&world->fixture, 1);
-    assert_int_equal(world->fixture.core->bootstrap.link, OTHER + 1);
+    assert_int_equal(world->fixture.core->bootstrap->link, OTHER + 1);
     assert_int_equal(core_stats(&world->fixture).aggregates, 0);
 }
 
@@ -205,7 +205,7 @@ static void test_aggregate_in_parts(void **state) {
     give_leaf(world, world->root.part_count, 0);
     assert_int_equal(world->fixture.update.stage_count, 1);
     assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_PART); /* of what a start needs */
-    assert_int_equal(world->fixture.core->bootstrap.phase, GS_BOOTSTRAP_BESIDES);
+    assert_int_equal(world->fixture.core->bootstrap->phase, GS_BOOTSTRAP_BESIDES);
 }
 
 static void test_aggregate_in_forged_parts(void **state) {
@@ -236,7 +236,7 @@ static void test_aggregate_too_large_for_sender(void **state) {
     begin_with_parts(world);
     say(world, LIAR, &busy);
     assert_true(core_stats(&world->fixture).started);
-    assert_false(world->fixture.core->bootstrap.active);
+    assert_false(world->fixture.core->bootstrap->active);
 }
 
 /* What hashes up to the root is staged; what a start needs besides does not let one begin. */
@@ -248,7 +248,7 @@ static void test_besides_are_tried(void **state) {
     assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_PART);
     struct gs_snapshot part = {.op = GS_SNAPSHOT_CORE, .body = gs_slice_make("nothing that a start knows", 26)};
     say(world, LIAR, &part);
-    assert_int_equal(world->fixture.core->bootstrap.phase,
+    assert_int_equal(world->fixture.core->bootstrap->phase,
                      GS_BOOTSTRAP_CONFIRMING); /* the other one's word is missing */
     assert_null(world->fixture.update.install);
     core_step(&world->fixture, (struct gs_core_event){.type = GS_CORE_PEER_DOWN, .peer = {.peer = OTHER + 1}});
@@ -313,7 +313,7 @@ static void second_says(struct world *world, const struct gs_compare *word) {
 /* Its root at the cut may take the other member long: it is not asked again while it works on it. */
 static void test_second_is_given_time(void **state) {
     struct world *world = *state;
-    struct gs_bootstrap *bootstrap = &world->fixture.core->bootstrap;
+    struct gs_bootstrap *bootstrap = world->fixture.core->bootstrap;
     core_tick(&world->fixture, 2000);
     begin(world);
     uint64_t first = bootstrap->second_session;
@@ -339,8 +339,8 @@ static void test_contradicted(void **state) {
     struct world *world = *state;
     core_tick(&world->fixture, 2000);
     begin(world);
-    uint64_t session = world->fixture.core->bootstrap.second_session;
-    assert_int_equal(world->fixture.core->bootstrap.second_link, OTHER + 1);
+    uint64_t session = world->fixture.core->bootstrap->second_session;
+    assert_int_equal(world->fixture.core->bootstrap->second_link, OTHER + 1);
     struct gs_compare word = {.op = GS_COMPARE_ROOT,
                               .session = session,
                               .vector = {.heads = &world->head, .count = 1},
@@ -364,7 +364,7 @@ static void test_nobody_left(void **state) {
     say(world, LIAR, &root);
     core_tick(&world->fixture, 10);
     assert_true(core_stats(&world->fixture).started);
-    assert_false(world->fixture.core->bootstrap.active);
+    assert_false(world->fixture.core->bootstrap->active);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)

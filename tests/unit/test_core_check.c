@@ -3,7 +3,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/check.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -52,7 +52,7 @@ static void test_each_is_named(void **state) {
     BREAK(core->stats.held, 1, "held-are-counted");
     BREAK(core->stats.aggregates, 0, "cells-are-counted");
     BREAK(core->stats.aggregate_bytes, 0, "cells-are-counted");
-    BREAK(core->idempotency.table.count, core->idempotency.table.count + 1, "requests-are-chained");
+    BREAK(core->idempotency->table.count, core->idempotency->table.count + 1, "requests-are-chained");
     BREAK(core->log.stored.heads[0].seq, UINT64_MAX, "stored-is-applied");
     BREAK(core->origins.applied.heads[0].seq, 0, "stored-is-applied");
 }

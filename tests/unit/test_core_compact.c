@@ -1,6 +1,6 @@
 /* Bookkeeping of what was cancelled goes out of memory once every origin that may still write has applied that, and
  * not before. */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 /* Of the authors the first alone is trusted. */

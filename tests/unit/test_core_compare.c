@@ -4,7 +4,7 @@
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "tests/unit/core_fixture.h"
 
@@ -70,7 +70,7 @@ static void answer_root(struct core_fixture *fixture, struct gs_compare *ask, ui
 static void agree(struct core_fixture *fixture, struct gs_compare *ask) {
     struct gs_compare root = {.op = GS_COMPARE_ROOT, .session = ask->session, .vector = ask->vector};
     core_tell(fixture, LIAR, GS_VECTOR_TELL, ask->vector.heads, ask->vector.count);
-    gs_digest_tree_root(&fixture->core->digest.tree, &root.root, &root.leaves);
+    gs_digest_tree_root(&fixture->core->digest->tree, &root.root, &root.leaves);
     say_root(fixture, &root, false);
 }
 
@@ -86,7 +86,7 @@ static void assert_failed(struct core_fixture *fixture, const char *id, const ch
     assert_true(result.over);
     free(text);
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        assert_null(fixture->core->compares.sessions[i]);
+        assert_null(fixture->core->compares->sessions[i]);
     }
     assert_shows(fixture, "a", "{'name':'Ada'}");
     assert_shows(fixture, "b", "{'name':'Bob'}");
@@ -185,7 +185,7 @@ static void test_state_that_was_not_claimed(void **state) {
     struct gs_compare want;
     struct gs_compare_children lie = {0};
     struct gs_slice name = gs_slice_make("t/a", 3);
-    gs_digest_path path = gs_digest_path_of(fixture->core->digest.tree.key, name);
+    gs_digest_path path = gs_digest_path_of(fixture->core->digest->tree.key, name);
     uint8_t at = gs_digest_nibble(&path, 0);
     begin(fixture, GS_SYNC_FULL, id, &ask);
     answer_root(fixture, &ask, 2, false);
@@ -306,7 +306,7 @@ static void test_asker_is_bounded(void **state) {
         assert_int_equal(busy, ask.session > GS_COMPARES_PER_PEER);
     }
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        held += fixture->core->compares.sessions[i] != NULL ? 1 : 0;
+        held += fixture->core->compares->sessions[i] != NULL ? 1 : 0;
     }
     assert_int_equal(held, GS_COMPARES_PER_PEER);
     struct gs_compare_prefix deep = {.depth = GS_COMPARE_DEPTH_MAX};
@@ -331,7 +331,7 @@ static void test_asker_is_bounded(void **state) {
         core_tick(fixture, 5000);
     }
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        assert_null(fixture->core->compares.sessions[i]); /* nobody went on with them */
+        assert_null(fixture->core->compares->sessions[i]); /* nobody went on with them */
     }
 }
 

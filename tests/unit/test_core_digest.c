@@ -5,7 +5,7 @@
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "tests/unit/core_fixture.h"
 
@@ -276,7 +276,7 @@ static void test_statement_is_signed(void **state) {
 /* Only what was not hashed for minutes is hashed again. */
 static void test_scrubbing_is_for_what_is_old(void **state) {
     struct core_fixture *fixture = *state;
-    const struct gs_digest *digest = &fixture->core->digest;
+    const struct gs_digest *digest = fixture->core->digest;
     core_write(fixture, "a", "[{'op':'increment','path':'/n','by':1}]");
     assert_int_equal(gs_scrub_begin(fixture->core), 0);
     for (uint32_t ms = 0; ms < GS_SCRUB_FRESH_MS; ms += GS_SCRUB_FRESH_MS / 2) {
@@ -314,7 +314,7 @@ static void write_players(struct core_fixture *fixture) {
 
 static void test_players_are_hashed_on_demand_in_steps(void **state) {
     struct core_fixture *fixture = *state;
-    const struct gs_digest *digest = &fixture->core->digest;
+    const struct gs_digest *digest = fixture->core->digest;
     int answered = 0;
     write_players(fixture);
     core_tick(fixture, 1);
@@ -339,7 +339,7 @@ static void test_a_digest_is_answered_although_the_backlog_stays(void **state) {
     struct gs_command *command = ask_digest(fixture, &answered);
     for (int tick = 0; tick < PLAYERS && answered == 0; tick++) {
         for (int i = 0; i < PLAYERS + 1; i++) {
-            gs_digest_changed(fixture->core, fixture->core->digest.oldest);
+            gs_digest_changed(fixture->core, fixture->core->digest->oldest);
         }
         core_tick(fixture, 1);
         core_settle(fixture);

@@ -1,8 +1,8 @@
 /* Aggregates that end: who deletes them, when, and what may come in between. */
 #include "tests/unit/core_fixture.h"
 
-#include "node/core/replica.h"
 #include "node/core/state/expiry.h"
+#include "node/core/storage.h"
 
 #include <stdio.h>
 
@@ -27,7 +27,7 @@ static void assert_gone(struct core_fixture *fixture, const char *id) {
 }
 
 static uint32_t scheduled(const struct core_fixture *fixture) {
-    return fixture->core->expiries.upcoming.count + fixture->core->expiries.overdue.count;
+    return fixture->core->expiries->upcoming.count + fixture->core->expiries->overdue.count;
 }
 
 /* Many at once, in no order; each goes when it is due, and no sooner. */

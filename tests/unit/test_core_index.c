@@ -1,9 +1,9 @@
 /* A core's indexes: what is found is what is there, however it came about; and questions that cannot be answered. */
 #include "node/core/index/follow.h"
 #include "node/core/index/key.h"
-#include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 #include <globalstate/json.h>
@@ -155,10 +155,10 @@ static void test_large_set(void **state) {
     (void)author_event(&fixture, 0, "a", "[{'op':'add','path':'/tags','value':1},{'op':'set','path':'/n','value':1}]",
                        &change, &arena);
     const struct gs_cell *cell = gs_cell_find(fixture.core, text_of("t"), text_of("a"));
-    fixture.core->indexes.value_count = 0;
+    fixture.core->indexes->value_count = 0;
     assert_int_equal(gs_indexes_follow_delta(fixture.core, text_of("t"), text_of("a"), cell->aggregate, &change.delta),
                      0);
-    assert_int_equal(fixture.core->indexes.value_count, 0);
+    assert_int_equal(fixture.core->indexes->value_count, 0);
     gs_arena_close(&arena);
     core_close(&fixture);
 }

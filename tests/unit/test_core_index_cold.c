@@ -1,8 +1,8 @@
 /* An index against a scan of the same type, after seeded random histories: writes, deletions, expiry and changes of
  * schema while the index is being built, with restarts, eviction, and loads that are late, reordered or fail. */
 #include "node/base/rng.h"
-#include "node/core/replica.h"
 #include "node/core/rules/rules.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>

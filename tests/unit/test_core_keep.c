@@ -1,6 +1,6 @@
 /* What makes a start short: states are kept, the more at once the more it would have to replay, and what can be done
  * while the node serves is done then. */
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
@@ -98,22 +98,22 @@ static void test_states_with_neighboring_names_share_a_checkpoint(void **state) 
         total += count;
     }
     assert_in_range(total, AGGREGATES, AGGREGATES + 1); /* each once, and the region's own record */
-    assert_null(fixture->core->keep.behind_oldest);
+    assert_null(fixture->core->keep->behind_oldest);
 }
 
 static void test_replayed_leaves_follow_a_start(void **state) {
     struct core_fixture *fixture = *state;
     core_restart(fixture);
-    uint64_t left = fixture->core->digest.dirty_count;
+    uint64_t left = fixture->core->digest->dirty_count;
     assert_in_range(left, AGGREGATES, AGGREGATES + 1);
     for (int i = 0; i < 2; i++) {
         assert_in_range(fixture->update.next_mono_ms, fixture->mono_ms, fixture->mono_ms + 5);
         core_tick(fixture, 5);
-        assert_true(fixture->core->digest.dirty_count < left);
-        left = fixture->core->digest.dirty_count;
+        assert_true(fixture->core->digest->dirty_count < left);
+        left = fixture->core->digest->dirty_count;
     }
     assert_int_equal(left, 0);
-    assert_false(fixture->core->digest.hurries);
+    assert_false(fixture->core->digest->hurries);
 }
 
 static int try_restart(struct core_fixture *fixture) {
@@ -164,7 +164,7 @@ static void test_states_with_many_events_are_bounded_by_bytes(void **state) {
         core_write_set(command, i, ids[i], ops);
     }
     fixture->core->config.keep.spacing = 2;
-    fixture->core->keep.next_mono_ms = fixture->mono_ms + 1;
+    fixture->core->keep->next_mono_ms = fixture->mono_ms + 1;
     core_ask(fixture, command);
     core_settle(fixture);
     gs_command_free(command);
@@ -184,14 +184,14 @@ static void test_an_attested_checkpoint_waits_for_the_digest(void **state) {
     core->config.keep.behind_events = 1;
     assert_int_equal(gs_keep_consider(core, &fixture->update), 0);
     assert_null(fixture->update.keep);
-    assert_in_range(core->digest.dirty_count, AGGREGATES, AGGREGATES + 1);
+    assert_in_range(core->digest->dirty_count, AGGREGATES, AGGREGATES + 1);
     assert_true(gs_keep_deadline(core) > fixture->mono_ms);
     for (int i = 0; i < 100 && fixture->update.keep == NULL; i++) {
         core_tick(fixture, 2);
     }
     core_keep(fixture);
     assert_int_equal(try_restart(fixture), 0);
-    assert_true(fixture->core->base.attested);
+    assert_true(fixture->core->base->attested);
 }
 
 int main(void) {

@@ -3,8 +3,8 @@
 #include "node/core/digest/digest.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/keeping.h"
-#include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/storage.h"
 #include "tests/unit/core_fixture.h"
 
 #include <stdio.h>
@@ -60,7 +60,7 @@ static gs_hash take_root(struct core_fixture *fixture) {
 
 static int hash_by_ticks(struct core_fixture *fixture) {
     int ticks = 0;
-    for (; fixture->core->digest.dirty_count > 0; ticks++) {
+    for (; fixture->core->digest->dirty_count > 0; ticks++) {
         assert_in_range(ticks, 0, 100);
         core_tick(fixture, 20);
     }
@@ -95,13 +95,13 @@ static void test_digests_wait_but_for_who_asks(void **state) {
     take_root(fixture);
     write_texts(fixture, 0, 2);
     core_tick(fixture, 1);
-    assert_int_equal(fixture->core->digest.dirty_count, 0);
+    assert_int_equal(fixture->core->digest->dirty_count, 0);
     write_texts(fixture, 2, 1);
     change_both(fixture);
     core_tick(fixture, 10);
-    assert_int_equal(fixture->core->digest.dirty_count, 1);
+    assert_int_equal(fixture->core->digest->dirty_count, 1);
     gs_hash asked = take_root(fixture);
-    assert_int_equal(fixture->core->digest.dirty_count, 0);
+    assert_int_equal(fixture->core->digest->dirty_count, 0);
     core_restart(fixture);
     core_settle(fixture);
     gs_hash anew = take_root(fixture);
@@ -109,7 +109,7 @@ static void test_digests_wait_but_for_who_asks(void **state) {
     write_texts(fixture, 3, 1);
     core_tick(fixture, 60000);
     core_tick(fixture, 60000);
-    assert_int_equal(fixture->core->digest.dirty_count, 0);
+    assert_int_equal(fixture->core->digest->dirty_count, 0);
 }
 
 static bool is_kept(const struct core_fixture *fixture, const char *id) {
@@ -139,10 +139,10 @@ static void test_kept_states_wait(void **state) {
     assert_memory_equal(before.bytes, after.bytes, GS_HASH_SIZE);
     fixture->core->config.keep.behind_ms = KEEP_MS;
     core_write(fixture, "large", "[{'op':'score','path':'/b','member':'m7','by':1}]");
-    fixture->core->digest.large_mono_ms = UINT64_MAX;
+    fixture->core->digest->large_mono_ms = UINT64_MAX;
     core_tick(fixture, 60000);
     assert_true(is_kept(fixture, "large"));
-    assert_int_equal(fixture->core->digest.dirty_count, 0); /* it was hashed for that */
+    assert_int_equal(fixture->core->digest->dirty_count, 0); /* it was hashed for that */
     core_keep(fixture);
     before = take_root(fixture);
     core_restart(fixture);
@@ -158,7 +158,7 @@ static void test_kept_states_wait_without_room(void **state) {
     core_keep(fixture);
     change_both(fixture);
     fixture->core->mono_ms += KEEP_MS;
-    fixture->core->cold.is_pressed = true;
+    fixture->core->cold->is_pressed = true;
     assert_int_equal(gs_keep_consider(fixture->core, &fixture->update), 0);
     assert_true(is_kept(fixture, "small"));
     assert_false(is_kept(fixture, "large"));
@@ -217,7 +217,7 @@ static void test_what_an_older_version_attested_opens(void **state) {
     gs_digest_tree_close(&tree);
     core_keep(fixture);
     core_restart(fixture);
-    assert_true(fixture->core->base.attested);
+    assert_true(fixture->core->base->attested);
 }
 
 /* A board that is emptied by more than one event can hold lets others write in between. */

@@ -5,7 +5,7 @@
 #include "node/core/core.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 

@@ -1,6 +1,6 @@
 /* A region that others' logs no longer reach begins anew, if what it has is elsewhere, and not otherwise. */
-#include "node/core/replica.h"
 #include "node/core/show/trouble.h"
+#include "node/core/storage.h"
 #include "node/core/write/write.h"
 #include "tests/unit/core_fixture.h"
 
@@ -164,7 +164,7 @@ static void test_clients_cannot_keep_the_snapshot_away(void **state) {
     assert_false(is_ready(fixture));
     core_link(fixture, 0, heads, 1);
     core_deliver(fixture, 0, GS_BATCHES_GONE, NULL, 0);
-    assert_true(fixture->core->bootstrap.active);
+    assert_true(fixture->core->bootstrap->active);
 }
 
 static void test_writes_wait_until_the_region_has_caught_up(void **state) {
@@ -199,8 +199,8 @@ static void test_a_stale_node_writes_nothing_of_its_own(void **state) {
     struct core_fixture *fixture = *state;
     become_stale(fixture);
     uint64_t seq = our_head(fixture).seq;
-    fixture->core->ack.due = true;
-    fixture->core->ack.mono_ms = 0;
+    fixture->core->ack->due = true;
+    fixture->core->ack->mono_ms = 0;
     assert_int_equal(gs_write_own(fixture->core, &(struct gs_write){.internal = true}), GS_EBUSY);
     assert_int_equal(write_after_gone(fixture, our_head(fixture)), GS_EBUSY);
     core_settle(fixture);
@@ -231,7 +231,7 @@ static void test_two_regions_that_each_lack_something_go_on(void **state) {
     struct core_fixture *fixture = *state;
     struct gs_head theirs = our_head(fixture);
     assert_int_equal(try_write(fixture), 0);
-    assert_int_equal(gs_vector_copy(&fixture->core->base.vector, gs_core_stored(fixture->core)), 0);
+    assert_int_equal(gs_vector_copy(&fixture->core->base->vector, gs_core_stored(fixture->core)), 0);
     for (int i = 0; i < 20; i++) {
         assert_int_equal(write_after_gone(fixture, theirs), 0);
         core_settle(fixture);

@@ -2,7 +2,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/core/check.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 
 #include <stdio.h>
 

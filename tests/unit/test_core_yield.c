@@ -2,7 +2,7 @@
 #include "tests/unit/core_fixture.h"
 
 #include "node/base/time_slice.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 
 enum { WRITES = 6 };
 
@@ -90,7 +90,7 @@ static void test_a_begun_batch_is_uncertain_when_a_later_commit_fails(void **sta
         struct gs_command *in_flight = ask_atomic(&fixture, 1, &answered[1]);
         struct gs_command *filler = ask_atomic(&fixture, is_full ? GS_BATCH_EVENTS_MAX - 1 : 1, &answered[2]);
         core_tick(&fixture, 1);
-        assert_int_equal(fixture.core->backlog.count, is_full);
+        assert_int_equal(fixture.core->backlog->count, is_full);
         core_store(&fixture, GS_EIO);
         assert_int_equal(answered[0] + answered[1] + answered[2], 3);
         assert_int_equal(batch->error, GS_EUNCERTAIN);
@@ -137,10 +137,10 @@ static void test_expired_aggregates_are_deleted_in_slices(void **state) {
     fixture.core->config.busy_us = busy_us;
     core_tick(&fixture, 11000);
     core_settle(&fixture);
-    assert_int_equal(fixture.core->expiries.overdue.count, WRITES - 3);
+    assert_int_equal(fixture.core->expiries->overdue.count, WRITES - 3);
     core_tick(&fixture, 1);
     core_settle(&fixture);
-    assert_int_equal(fixture.core->expiries.overdue.count, 0);
+    assert_int_equal(fixture.core->expiries->overdue.count, 0);
     core_close(&fixture);
 }
 

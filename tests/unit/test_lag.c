@@ -1,6 +1,6 @@
 /* The lag of a peer: never less than the truth, and close to it, however many commits there were. */
 #include "node/core/log/lag.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +12,7 @@ enum { COMMITS = 50000, EVENTS_EACH = 3, BYTES_EACH = 100, MS_EACH = 7, FEW = 30
 
 /* A core of which only the memory of commits is used. */
 static struct gs_core *with_commits(uint32_t count) {
-    struct gs_core *core = calloc(1, sizeof *core);
+    struct gs_core *core = gs_core_allocate();
     assert_non_null(core);
     for (uint32_t i = 0; i < count; i++) {
         core->now_ms = 1000 + (uint64_t)i * MS_EACH;
@@ -36,7 +36,7 @@ static void test_never_too_little(void **state) {
     (void)state;
     for (uint32_t commits = 1; commits <= COMMITS; commits = commits * 3 + 1) {
         struct gs_core *core = with_commits(commits);
-        assert_true(core->lag.count < COMMITS_KEPT / 2);
+        assert_true(core->lag->count < COMMITS_KEPT / 2);
         for (uint64_t seq = 0; seq < (uint64_t)commits * EVENTS_EACH; seq++) {
             check(core, commits, seq);
         }

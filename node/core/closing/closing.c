@@ -1,5 +1,6 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/private.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/log/base.h"
@@ -84,8 +85,8 @@ struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *
 }
 
 const struct gs_closed *gs_closing_find(const struct gs_core *core, const gs_origin *origin) {
-    const struct gs_origin_state *state = core->closings.closed_count > 0 ? gs_registry_find(core, origin) : NULL;
-    return state != NULL && state->closed > 0 ? &core->closings.closed[state->closed - 1] : NULL;
+    const struct gs_origin_state *state = core->closings->closed_count > 0 ? gs_registry_find(core, origin) : NULL;
+    return state != NULL && state->closed > 0 ? &core->closings->closed[state->closed - 1] : NULL;
 }
 
 bool gs_closing_begun(const struct gs_core *core, const gs_origin *origin) {
@@ -95,33 +96,33 @@ bool gs_closing_begun(const struct gs_core *core, const gs_origin *origin) {
 
 /* The proposals of an origin that has been closed: the one that led there needs no more votes. */
 static void settle_proposals(struct gs_core *core, const struct gs_closed *closed) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        struct gs_proposal *proposal = &core->closings->proposals[i];
         proposal->over = proposal->over ||
                          (gs_origin_equal(&proposal->of, &closed->of) && gs_origin_equal(&proposal->by, &closed->by));
     }
 }
 
 void gs_closing_restored(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        struct gs_origin_state *of = gs_registry_find(core, &core->closings.proposals[i].of);
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        struct gs_origin_state *of = gs_registry_find(core, &core->closings->proposals[i].of);
         if (of != NULL) {
             of->closing = true;
         }
     }
-    for (uint32_t i = 0; i < core->closings.closed_count; i++) {
-        struct gs_origin_state *of = gs_registry_find(core, &core->closings.closed[i].of);
+    for (uint32_t i = 0; i < core->closings->closed_count; i++) {
+        struct gs_origin_state *of = gs_registry_find(core, &core->closings->closed[i].of);
         if (of != NULL && of->closed == 0) {
             of->closed = i + 1;
         }
-        settle_proposals(core, &core->closings.closed[i]);
+        settle_proposals(core, &core->closings->closed[i]);
     }
-    core->closings.look_for_rights = core->closings.closed_count > 0;
+    core->closings->look_for_rights = core->closings->closed_count > 0;
 }
 
 bool gs_closing_is_retired(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->closings.retired_count; i++) {
-        if (memcmp(&core->closings.retired[i].key, key, sizeof *key) == 0) {
+    for (uint32_t i = 0; i < core->closings->retired_count; i++) {
+        if (memcmp(&core->closings->retired[i].key, key, sizeof *key) == 0) {
             return true;
         }
     }
@@ -144,9 +145,9 @@ bool gs_closing_is_ended(const struct gs_core *core, const gs_public_key *key) {
 }
 
 bool gs_closing_is_handed_on(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_origin_state *of = gs_registry_find(core, &core->closings.proposals[i].of);
-        const struct gs_origin_state *by = gs_registry_find(core, &core->closings.proposals[i].by);
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_origin_state *of = gs_registry_find(core, &core->closings->proposals[i].of);
+        const struct gs_origin_state *by = gs_registry_find(core, &core->closings->proposals[i].by);
         if (of != NULL && by != NULL && memcmp(&of->key, &core->config.keys.public_key, sizeof of->key) == 0 &&
             memcmp(&by->key, &of->key, sizeof by->key) != 0) {
             return true;
@@ -168,8 +169,8 @@ bool gs_closing_is_over(const struct gs_core *core, const gs_public_key *key) {
 
 /* True if the peer has told that it has the decision to retire the key. */
 static bool knows_retirement(const struct gs_core *core, const struct gs_peer_state *peer, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->closings.retired_count; i++) {
-        const struct gs_retired *retired = &core->closings.retired[i];
+    for (uint32_t i = 0; i < core->closings->retired_count; i++) {
+        const struct gs_retired *retired = &core->closings->retired[i];
         if (memcmp(&retired->key, key, sizeof *key) == 0 && gs_vector_seq(&peer->told, &retired->by) >= retired->seq) {
             return true;
         }
@@ -191,7 +192,7 @@ bool gs_closing_ends_link(const struct gs_core *core, const struct gs_peer_state
 
 bool gs_closing_inherits(const struct gs_core *core, const gs_origin *origin, const gs_origin *heir) {
     const struct gs_closed *closed = gs_closing_find(core, origin);
-    for (uint32_t i = 0; closed != NULL && i < core->closings.closed_count; i++) {
+    for (uint32_t i = 0; closed != NULL && i < core->closings->closed_count; i++) {
         if (gs_origin_equal(&closed->by, heir)) {
             return true;
         }
@@ -202,8 +203,8 @@ bool gs_closing_inherits(const struct gs_core *core, const gs_origin *origin, co
 
 const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
                                                    const gs_origin *by) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
         if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, by)) {
             return proposal;
         }
@@ -238,7 +239,7 @@ static uint64_t find_limit(const struct gs_core *core, const struct gs_origin_st
 }
 
 static bool lies_beyond(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
-    const struct gs_closed *closed = core->closings.closed_count > 0 ? gs_closing_find(core, origin) : NULL;
+    const struct gs_closed *closed = core->closings->closed_count > 0 ? gs_closing_find(core, origin) : NULL;
     return closed != NULL && seq > closed->final;
 }
 
@@ -250,7 +251,7 @@ static bool has_left(const struct gs_core *core) {
 }
 
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head) {
-    for (uint32_t i = 0; i < head->dep_count && core->closings.closed_count > 0; i++) {
+    for (uint32_t i = 0; i < head->dep_count && core->closings->closed_count > 0; i++) {
         struct gs_head dep;
         gs_batch_dep(head, i, &dep);
         if (lies_beyond(core, &dep.origin, dep.seq)) {
@@ -263,7 +264,7 @@ int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *hea
     if (has_left(core)) {
         return GS_EBUSY;
     }
-    if (core->closings.proposal_count == 0 || gs_closing_find(core, &head->origin) != NULL) {
+    if (core->closings->proposal_count == 0 || gs_closing_find(core, &head->origin) != NULL) {
         return 0;
     }
     const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
@@ -312,7 +313,7 @@ void gs_closing_abandon(struct gs_core *core, const gs_origin *origin, uint64_t 
 }
 
 static int add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     struct gs_origin_state *origin = gs_registry_find(core, of);
     if (gs_closing_find_proposal(core, of, by) != NULL) {
         return 0;
@@ -334,7 +335,7 @@ static int add_proposal(struct gs_core *core, const gs_origin *by, const struct 
 
 static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
                       const struct gs_closing_decision *decision) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     if (gs_closing_find(core, &decision->of) != NULL) {
         return 0;
     }
@@ -360,7 +361,7 @@ static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs
 
 static int add_retired(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
                        const struct gs_closing_decision *decision) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     if (gs_array_reserve((void **)&closings->retired, &closings->retired_capacity, closings->retired_count,
                          sizeof *closings->retired) != 0) {
         return GS_ENOMEM;
@@ -407,8 +408,8 @@ static int add_vote(struct gs_proposal *proposal, const gs_origin *by, uint64_t 
 
 int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->closings.proposal_count; i++) {
-        struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; error == 0 && i < core->closings->proposal_count; i++) {
+        struct gs_proposal *proposal = &core->closings->proposals[i];
         if (!proposal->over && gs_vector_seq(&origin->witnessed, &proposal->by) >= proposal->seq) {
             error = add_vote(proposal, &origin->origin, gs_batch_last_seq(head));
         }
@@ -417,7 +418,7 @@ int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, 
 }
 
 void gs_closing_close(struct gs_core *core) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
         free(closings->proposals[i].votes);
     }
@@ -428,10 +429,10 @@ void gs_closing_close(struct gs_core *core) {
 }
 
 void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta) {
-    for (uint32_t i = 0; core->closings.closed_count > 0 && i < delta->count; i++) {
+    for (uint32_t i = 0; core->closings->closed_count > 0 && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         if (change->kind == GS_OP_TRANSFER && gs_closing_find(core, &change->target) != NULL) {
-            core->closings.look_for_rights = true;
+            core->closings->look_for_rights = true;
         }
     }
 }

@@ -65,26 +65,6 @@ struct gs_retired {
     uint64_t seq;
 };
 
-/* What the log has decided; all in the order of application. */
-struct gs_closings {
-    struct gs_proposal *proposals; /* owned */
-    uint32_t proposal_count, proposal_capacity;
-    struct gs_closed *closed; /* owned */
-    uint32_t closed_count, closed_capacity;
-    struct gs_retired *retired; /* owned */
-    uint32_t retired_count, retired_capacity;
-    uint32_t folded_count; /* of the closed ones, that are folded */
-    uint64_t fold_mono_ms; /* when that was last looked at */
-    uint64_t
-        orphan_mono_ms;     /* since when there is something that nobody else has, nor will (gs_proof_is_orphaned); 0 */
-    uint64_t rival_mono_ms; /* when a peer has last said that another run with our key lives; 0: never */
-    bool look_for_rights;   /* an origin that has been closed may hold some */
-    bool is_looking;        /* … and somebody is on the way through all aggregates */
-    size_t looked;          /* … so many buckets of core->cells.table */
-    bool self_ended;        /* our own origin is to be closed: it writes nothing more */
-    bool key_ended;         /* another key closes what ours has written: ours has given way to it, or is retired */
-};
-
 /* What a batch depends on: all that its origin had applied. `head` NULL: all that is applied here. */
 struct gs_past {
     const struct gs_origin_state *origin;

@@ -4,6 +4,8 @@
  * on that wait but how much a closing leaves behind. A closing waits until it is proved by what is applied here. */
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/closing/private.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
@@ -55,8 +57,8 @@ static int write_decision(struct gs_core *core, const gs_origin *of, const char 
 }
 
 static const struct gs_proposal *find_own(const struct gs_core *core, const gs_origin *of) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
         if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, &core->origins.self->origin)) {
             return proposal;
         }
@@ -149,8 +151,8 @@ static bool is_overtaken(const struct gs_core *core) {
 /* True if somebody waits for our vote. An acknowledgement brings it; a node that has restarted may have forgotten that
  * it owes one. */
 static bool owes_vote(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
         const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
         bool voted = proposal->over || by == NULL || memcmp(&by->key, &core->origins.self->key, sizeof by->key) == 0 ||
                      gs_closing_find(core, &proposal->of) != NULL;
@@ -168,7 +170,7 @@ static bool owes_vote(const struct gs_core *core) {
 /* A closed origin leaves the vectors that people see once every live member has applied the closing: whoever has that
  * has all of the origin, so its number says nothing any more. */
 static int fold(struct gs_core *core) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     struct gs_vector stable = {0};
     if (closings->folded_count == closings->closed_count || core->mono_ms - closings->fold_mono_ms < FOLD_MS) {
         return 0;
@@ -189,17 +191,17 @@ static int fold(struct gs_core *core) {
 
 /* Our disk was thought lost, and others are closing, or would close, a life of ours below what is here. */
 static void abandon_orphans(struct gs_core *core) {
-    uint64_t since = core->closings.orphan_mono_ms;
-    core->closings.orphan_mono_ms = 0;
-    for (uint32_t i = 0; i < core->closings.proposal_count && !gs_fork_must_discard(core); i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
+    uint64_t since = core->closings->orphan_mono_ms;
+    core->closings->orphan_mono_ms = 0;
+    for (uint32_t i = 0; i < core->closings->proposal_count && !gs_fork_must_discard(core); i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
         uint64_t seq = 0;
         if (gs_closing_find(core, &proposal->of) != NULL || !gs_proof_is_orphaned(core, proposal, &seq) ||
             !nobody_has(core, &proposal->of, seq)) {
             continue;
         }
-        core->closings.orphan_mono_ms = since != 0 ? since : core->mono_ms;
-        if (core->mono_ms - core->closings.orphan_mono_ms >= ORPHAN_MS) {
+        core->closings->orphan_mono_ms = since != 0 ? since : core->mono_ms;
+        if (core->mono_ms - core->closings->orphan_mono_ms >= ORPHAN_MS) {
             gs_closing_abandon(core, &proposal->of, seq);
         }
     }
@@ -207,7 +209,7 @@ static void abandon_orphans(struct gs_core *core) {
 
 int gs_closing_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    if (core->mode.waiting_for_peers || core->mode.store_away || core->closings.self_ended || core->mode.retired ||
+    if (core->mode.waiting_for_peers || core->mode.store_away || core->closings->self_ended || core->mode.retired ||
         core->mode.must_reload || core->mode.halted) {
         return 0;
     }
@@ -233,14 +235,14 @@ int gs_closing_end_self(struct gs_core *core) {
         return 0;
     }
     core->mode.retired =
-        core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) || core->closings.key_ended;
-    if (!core->closings.self_ended) {
+        core->mode.retired || gs_closing_is_retired(core, &core->config.keys.public_key) || core->closings->key_ended;
+    if (!core->closings->self_ended) {
         return 0;
     }
-    core->closings.self_ended = false;
+    core->closings->self_ended = false;
     return core->mode.retired ? 0 : gs_core_reincarnate(core);
 }
 
 uint64_t gs_closing_deadline(const struct gs_core *core) {
-    return core->closings.is_looking && !gs_drain_is_on(core) ? core->mono_ms + 1 : UINT64_MAX;
+    return core->closings->is_looking && !gs_drain_is_on(core) ? core->mono_ms + 1 : UINT64_MAX;
 }

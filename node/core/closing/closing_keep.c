@@ -5,6 +5,7 @@
  * seq]
  */
 #include "node/core/closing/closing.h"
+#include "node/core/closing/private.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 
@@ -15,7 +16,7 @@ static void write_origin(const gs_origin *origin, struct gs_buffer *out) {
 }
 
 void gs_closing_write(const struct gs_core *core, struct gs_buffer *out) {
-    const struct gs_closings *closings = &core->closings;
+    const struct gs_closings *closings = core->closings;
     gs_write_array(out, 3);
     gs_write_array(out, closings->proposal_count);
     for (uint32_t i = 0; i < closings->proposal_count; i++) {
@@ -102,7 +103,7 @@ static int read_closed(struct gs_reader *reader, struct gs_closings *closings) {
 }
 
 int gs_closing_read(struct gs_core *core, struct gs_reader *reader) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     gs_read_array_exact(reader, 3);
     int error = reader->error != 0 ? reader->error : read_proposals(reader, closings);
     error = error != 0 ? error : read_closed(reader, closings);

@@ -1,6 +1,7 @@
 /* Whether what a batch depends on bears out that an origin is closed. Everything here is asked of a past, never of what
  * happens to be applied at a node, so that all nodes come to the same. */
 #include "node/core/closing/closing.h"
+#include "node/core/closing/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/peers/forms.h"
@@ -33,8 +34,8 @@ static bool is_closed(const struct gs_core *core, const struct gs_past *past, co
 
 static const struct gs_retired *find_retired(const struct gs_core *core, const struct gs_past *past,
                                              const gs_public_key *key, const gs_public_key *heir) {
-    for (uint32_t i = 0; i < core->closings.retired_count; i++) {
-        const struct gs_retired *retired = &core->closings.retired[i];
+    for (uint32_t i = 0; i < core->closings->retired_count; i++) {
+        const struct gs_retired *retired = &core->closings->retired[i];
         if (same_key(&retired->key, key) && (heir == NULL || same_key(&retired->heir, heir)) &&
             is_past(core, past, &retired->by, retired->seq)) {
             return retired;
@@ -115,8 +116,8 @@ static bool all_voted(const struct gs_core *core, const struct gs_past *past, co
 
 /* True if nothing of the origin can be taken any more that the past does not have. */
 static bool is_settled(const struct gs_core *core, const struct gs_past *past, const gs_origin *origin) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
         if (gs_origin_equal(&proposal->of, origin) && is_past(core, past, &proposal->by, proposal->seq) &&
             all_voted(core, past, proposal)) {
             return true;
@@ -210,8 +211,8 @@ bool gs_proof_is_uncontested(const struct gs_core *core, const struct gs_past *p
     if (is_closed(core, past, &proposal->of)) {
         return false;
     }
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *other = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *other = &core->closings->proposals[i];
         if (other != proposal && gs_origin_equal(&other->of, &proposal->of) &&
             !gs_origin_equal(&other->by, &proposal->by) && is_past(core, past, &other->by, other->seq) &&
             !gives_way(core, past, other, proposal)) {

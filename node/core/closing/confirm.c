@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/private.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/away.h"
 #include "node/core/origins/registry.h"
@@ -17,7 +18,7 @@
 #include <string.h>
 
 int gs_confirm_remember(struct gs_core *core) {
-    struct gs_unconfirmed *unconfirmed = &core->unconfirmed;
+    struct gs_unconfirmed *unconfirmed = core->unconfirmed;
     struct gs_buffer note = {0};
     uint32_t count = 0;
     for (uint32_t i = 0; i < unconfirmed->count; i++) {
@@ -50,7 +51,7 @@ void gs_confirm_recover(struct gs_core *core, struct gs_slice note) {
         read.origins[i].seq = gs_read_uint(&reader);
     }
     if (reader.error == 0) {
-        core->unconfirmed = read;
+        *core->unconfirmed = read;
     }
 }
 
@@ -67,16 +68,16 @@ static bool is_contradicted(const struct gs_core *core, const struct gs_head *ou
 
 static bool is_listed(const struct gs_core *core, const gs_origin *origin) {
     bool listed = false;
-    for (uint32_t i = 0; i < core->unconfirmed.count; i++) {
-        listed = listed || gs_origin_equal(&core->unconfirmed.origins[i].origin, origin);
+    for (uint32_t i = 0; i < core->unconfirmed->count; i++) {
+        listed = listed || gs_origin_equal(&core->unconfirmed->origins[i].origin, origin);
     }
     return listed;
 }
 
 /* True if another proposal to close the origin may have precedence, and only votes can close its writer. */
 static bool is_left_to_another(const struct gs_core *core, const gs_origin *origin) {
-    for (uint32_t i = 0; i < core->closings.proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings.proposals[i];
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
+        const struct gs_proposal *proposal = &core->closings->proposals[i];
         if (gs_origin_equal(&proposal->of, origin) && !gs_origin_equal(&proposal->by, &core->origins.self->origin) &&
             gs_closing_find(core, &proposal->by) == NULL && !is_listed(core, &proposal->by)) {
             return true;
@@ -98,8 +99,8 @@ static bool is_confirmable(const struct gs_core *core, const struct gs_unconfirm
 }
 
 const char *gs_confirm_awaited(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->unconfirmed.count && !core->mode.retired; i++) {
-        if (is_confirmable(core, &core->unconfirmed.origins[i])) {
+    for (uint32_t i = 0; i < core->unconfirmed->count && !core->mode.retired; i++) {
+        if (is_confirmable(core, &core->unconfirmed->origins[i])) {
             return gs_closing_find_unlinked(core);
         }
     }
@@ -107,8 +108,8 @@ const char *gs_confirm_awaited(const struct gs_core *core) {
 }
 
 bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state *origin) {
-    for (uint32_t i = 0; i < core->unconfirmed.count; i++) {
-        const struct gs_unconfirmed_origin *entry = &core->unconfirmed.origins[i];
+    for (uint32_t i = 0; i < core->unconfirmed->count; i++) {
+        const struct gs_unconfirmed_origin *entry = &core->unconfirmed->origins[i];
         if (entry->is_confirmed && gs_origin_equal(&entry->origin, &origin->origin)) {
             return is_confirmable(core, entry) && gs_forms_may_write(core, GS_FORM_CONFIRMATIONS);
         }
@@ -126,8 +127,8 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
     }
     bool open = false;
     bool closed = false;
-    for (uint32_t i = 0; i < core->unconfirmed.count; i++) {
-        struct gs_unconfirmed_origin *entry = &core->unconfirmed.origins[i];
+    for (uint32_t i = 0; i < core->unconfirmed->count; i++) {
+        struct gs_unconfirmed_origin *entry = &core->unconfirmed->origins[i];
         if (!is_confirmable(core, entry)) {
             closed = closed || (entry->is_confirmed && gs_closing_find(core, &entry->origin) != NULL);
         } else if (gs_forms_may_write(core, GS_FORM_CONFIRMATIONS)) {
@@ -144,7 +145,7 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
                               "there is nothing to confirm: no earlier incarnation is waiting to be closed, or this "
                               "disk is known to be restored, moved or outdated");
     }
-    *ret_done = !open && !core->closings.look_for_rights && !core->closings.is_looking;
+    *ret_done = !open && !core->closings->look_for_rights && !core->closings->is_looking;
     return 0;
 }
 
@@ -174,8 +175,8 @@ static bool was_confirmed(const struct gs_core *core, const gs_origin *origin) {
 const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, const struct gs_origin_state *origin) {
     const struct gs_origin_state *first = origin;
     /* Newest first: an incarnation closes others before it is closed itself. */
-    for (uint32_t i = core->closings.closed_count; i > 0; i--) {
-        const struct gs_closed *closed = &core->closings.closed[i - 1];
+    for (uint32_t i = core->closings->closed_count; i > 0; i--) {
+        const struct gs_closed *closed = &core->closings->closed[i - 1];
         if (!gs_origin_equal(&closed->by, &origin->origin) && !gs_origin_equal(&closed->by, &first->origin)) {
             continue;
         }
@@ -191,7 +192,7 @@ const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, co
 
 /* Two runs with one key take each other's links: that nothing comes of the other does not mean that it has ended. */
 bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
-    uint64_t told = core->closings.rival_mono_ms;
+    uint64_t told = core->closings->rival_mono_ms;
     return told != 0 && core->mono_ms - told < core->config.close_after_ms &&
            memcmp(&of->key, &core->origins.self->key, sizeof of->key) == 0;
 }

@@ -33,16 +33,6 @@ struct gs_update;
 
 enum { GS_UNCONFIRMED_MAX = 32 /* reboots during one outage; later incarnations wait for the votes */ };
 
-/* Incarnations of this key that ended because a member did not answer at a start. A note has them across restarts. */
-struct gs_unconfirmed {
-    struct gs_unconfirmed_origin {
-        gs_origin origin;
-        uint64_t seq;      /* its last event on this disk at that start */
-        bool is_confirmed; /* by an operator, since this process started */
-    } origins[GS_UNCONFIRMED_MAX];
-    uint32_t count;
-};
-
 /* Records that the present incarnation is about to end for one of those two reasons. 0 or GS_ENOMEM. */
 int gs_confirm_remember(struct gs_core *core);
 /* Reads the note at a start. One that is malformed is ignored. */

@@ -6,6 +6,9 @@
  * memory. */
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
+#include "node/core/closing/private.h"
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/replica.h"
 #include "node/core/write/write.h"
 
@@ -51,7 +54,7 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
             taking->ops = gs_arena_alloc(&taking->arena, GS_OPS_PER_EVENT_MAX * sizeof *taking->ops);
         }
         if (taking->ops == NULL || taking->count == GS_OPS_PER_EVENT_MAX) {
-            taking->core->closings.look_for_rights = true; /* the rest another time */
+            taking->core->closings->look_for_rights = true; /* the rest another time */
             return taking->ops == NULL ? GS_ENOMEM : 0;
         }
         error = add_op(taking, &rights->path, holder);
@@ -82,8 +85,8 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
 /* The events that take over stand behind the batch with the closing. */
 static bool are_closings_stored(const struct gs_core *core) {
     uint64_t stored = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
-    for (uint32_t i = 0; i < core->closings.closed_count; i++) {
-        const struct gs_closed *closed = &core->closings.closed[i];
+    for (uint32_t i = 0; i < core->closings->closed_count; i++) {
+        const struct gs_closed *closed = &core->closings->closed[i];
         if (gs_origin_equal(&closed->by, &core->origins.self->origin) && closed->seq > stored) {
             return false;
         }
@@ -97,10 +100,10 @@ static bool is_to_come(const struct gs_cell *cell) {
 
 /* States that the walk comes to soon, if they may hold rights. */
 static int ask_ahead(struct gs_core *core) {
-    size_t end = core->closings.looked + BUCKETS_AHEAD;
+    size_t end = core->closings->looked + BUCKETS_AHEAD;
     int error = 0;
     end = end < core->cells.table.bucket_count ? end : core->cells.table.bucket_count;
-    for (size_t i = core->closings.looked, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
+    for (size_t i = core->closings->looked, asked = 0; error == 0 && i < end && asked < AHEAD; i++) {
         for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
              it = it->next) {
             if (is_to_come((struct gs_cell *)it)) {
@@ -114,7 +117,7 @@ static int ask_ahead(struct gs_core *core) {
 
 /* Looks into the next bucket. `ret_waits`: something of it has to be loaded first. */
 static int look(struct gs_core *core, bool *ret_waits) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     size_t names = core->cells.table.count;
     struct gs_table_entry *it = gs_table_bucket(&core->cells.table, closings->looked);
     for (; it != NULL && names == core->cells.table.count; it = it->next) {
@@ -135,7 +138,7 @@ static int look(struct gs_core *core, bool *ret_waits) {
 }
 
 int gs_takeover_tick(struct gs_core *core) {
-    struct gs_closings *closings = &core->closings;
+    struct gs_closings *closings = core->closings;
     bool waits = false;
     int error = 0;
     if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core) || gs_drain_is_on(core)) {

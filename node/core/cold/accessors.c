@@ -2,55 +2,56 @@
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/base/assertion.h"
 #include "node/core/cold/cold.h"
+#include "node/core/cold/private.h"
 #include "node/core/replica.h"
 
 uint32_t gs_cold_waiting_count(const struct gs_core *core) {
-    return core->cold.wait_count;
+    return core->cold->wait_count;
 }
 
 const struct gs_command *gs_cold_waiting_command(const struct gs_core *core, uint32_t index) {
-    GS_ASSERT(index < core->cold.wait_count);
-    return core->cold.waits[index].command;
+    GS_ASSERT(index < core->cold->wait_count);
+    return core->cold->waits[index].command;
 }
 
 uint32_t gs_cold_pending_loads(const struct gs_core *core) {
-    return core->cold.under_way + core->cold.wanted_count;
+    return core->cold->under_way + core->cold->wanted_count;
 }
 
 bool gs_cold_is_under_pressure(const struct gs_core *core) {
-    return core->cold.is_pressed;
+    return core->cold->is_pressed;
 }
 
 bool gs_cold_is_over_budget(const struct gs_core *core) {
-    return core->stats.aggregate_bytes > core->cold.room;
+    return core->stats.aggregate_bytes > core->cold->room;
 }
 
 uint64_t gs_cold_next_checkpoint(const struct gs_core *core) {
-    return core->cold.keeps + 1;
+    return core->cold->keeps + 1;
 }
 
 void gs_cold_note_checkpoint_begun(struct gs_core *core) {
-    core->cold.keeps++;
+    core->cold->keeps++;
 }
 
 void gs_cold_note_checkpoint_stored(struct gs_core *core) {
-    GS_ASSERT(core->cold.written < core->cold.keeps);
-    core->cold.written = core->cold.keeps;
+    GS_ASSERT(core->cold->written < core->cold->keeps);
+    core->cold->written = core->cold->keeps;
 }
 
 uint32_t gs_cold_arrival_count(const struct gs_core *core) {
-    return core->cold.arrivals;
+    return core->cold->arrivals;
 }
 
 void gs_cold_note_batches_retried(struct gs_core *core) {
-    core->cold.batches_wait = false;
+    core->cold->batches_wait = false;
 }
 
 bool gs_cold_has_lost_state(const struct gs_core *core) {
-    return core->cold.lost.cell != NULL;
+    return core->cold->lost.cell != NULL;
 }
 
 void gs_cold_resize(struct gs_core *core, struct gs_cell *cell, size_t bytes) {
     GS_ASSERT(cell->warm->recent.queue != 0);
-    gs_evict_resize(cell->is_passing ? &core->cold.passing : &core->cold.recent, &cell->warm->recent, bytes);
+    gs_evict_resize(cell->is_passing ? &core->cold->passing : &core->cold->recent, &cell->warm->recent, bytes);
 }

@@ -1,11 +1,14 @@
 /* Who stays in memory, and what a cell keeps of a state that has left. */
 #include "node/core/cold/cold.h"
+#include "node/core/cold/private.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
+#include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
 #include "node/core/write/backlog.h"
 #include "node/model/actor.h"
@@ -38,7 +41,7 @@ static struct gs_cell *cell_of(struct gs_evict_entry *entry) {
 }
 
 static struct gs_evict *place_of(struct gs_core *core, const struct gs_cell *cell) {
-    return cell->is_passing ? &core->cold.passing : &core->cold.recent;
+    return cell->is_passing ? &core->cold->passing : &core->cold->recent;
 }
 
 void gs_cold_use(struct gs_core *core, struct gs_cell *cell) {
@@ -46,9 +49,9 @@ void gs_cold_use(struct gs_core *core, struct gs_cell *cell) {
         gs_evict_use(&cell->warm->recent);
         return;
     }
-    gs_evict_remove(&core->cold.passing, &cell->warm->recent, 0);
+    gs_evict_remove(&core->cold->passing, &cell->warm->recent, 0);
     cell->is_passing = false;
-    gs_evict_add(&core->cold.recent, &cell->warm->recent, cell->entry.hash, gs_aggregate_bytes(cell->aggregate));
+    gs_evict_add(&core->cold->recent, &cell->warm->recent, cell->entry.hash, gs_aggregate_bytes(cell->aggregate));
 }
 
 void gs_cold_follow(struct gs_core *core, struct gs_cell *cell) {
@@ -73,7 +76,7 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
 
 /* All of it is on the disk, and who waited for it has had his turn. */
 static bool may_leave(const struct gs_core *core, const struct gs_cell *cell) {
-    const struct gs_cold *cold = &core->cold;
+    const struct gs_cold *cold = core->cold;
     bool others = cold->wait_count > 0 || cold->batches_wait || gs_backlog_count(core) > 0;
     uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
     bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
@@ -119,7 +122,7 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
         if (may_leave(core, cell)) {
             let_go(core, cell);
         } else {
-            core->cold.is_pressed = core->cold.is_pressed || cell->behind;
+            core->cold->is_pressed = core->cold->is_pressed || cell->behind;
             if (cell->dirty && !cell->behind) { /* no checkpoint is going to hash it */
                 gs_digest_expedite(core, cell);
             }
@@ -130,7 +133,7 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
 }
 
 void gs_cold_make_room(struct gs_core *core) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     uint32_t looks = LOOKS_PER_STEP;
     cold->is_pressed = false;
     if (gs_cold_is_off(core) || core->stats.aggregate_bytes <= cold->spare) {

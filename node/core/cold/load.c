@@ -2,13 +2,17 @@
 #include "node/base/order.h"
 #include "node/base/table.h"
 #include "node/core/cold/cold.h"
+#include "node/core/cold/private.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/index/indexes.h"
 #include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
+#include "node/core/state/expiry.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +35,7 @@ static struct gs_core_load describe(const struct gs_cell *cell) {
 }
 
 int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     cell->asked_by_index = false;
     if (cell->aggregate != NULL || cell->asked) {
         return 0;
@@ -46,7 +50,7 @@ int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
 }
 
 static int hand_out(struct gs_core *core, struct gs_update *update) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     uint32_t taken = 0;
     for (; taken < cold->wanted_count && cold->under_way < GS_COLD_LOADS_MAX; taken++) {
         const struct gs_core_load load = describe(cold->wanted[taken]);
@@ -70,12 +74,12 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
 int gs_cold_step(struct gs_core *core, struct gs_update *update) {
     gs_lost_step(core, update);
     gs_cold_make_room(core);
-    return core->cold.wanted_count > 0 ? hand_out(core, update) : 0;
+    return core->cold->wanted_count > 0 ? hand_out(core, update) : 0;
 }
 
 uint64_t gs_cold_deadline(const struct gs_core *core) {
-    uint64_t again = core->cold.again_mono_ms != 0 ? core->cold.again_mono_ms : UINT64_MAX;
-    uint64_t retry = core->cold.retry_mono_ms != 0 ? core->cold.retry_mono_ms : UINT64_MAX;
+    uint64_t again = core->cold->again_mono_ms != 0 ? core->cold->again_mono_ms : UINT64_MAX;
+    uint64_t retry = core->cold->retry_mono_ms != 0 ? core->cold->retry_mono_ms : UINT64_MAX;
     return again < retry ? again : retry;
 }
 
@@ -139,7 +143,7 @@ static void answer_error(struct gs_command *command, int error, struct gs_update
 /* True: the command is taken. */
 static bool hold(struct gs_core *core, struct gs_command *command, const struct gs_cell *missing,
                  struct gs_update *update) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     if (missing == NULL) {
         return false;
     }
@@ -154,8 +158,8 @@ static bool hold(struct gs_core *core, struct gs_command *command, const struct 
 
 void gs_cold_retry_in(struct gs_core *core, uint64_t ms) {
     uint64_t soon = core->mono_ms + ms;
-    bool is_set = core->cold.retry_mono_ms != 0 && core->cold.retry_mono_ms < soon;
-    core->cold.retry_mono_ms = is_set ? core->cold.retry_mono_ms : soon;
+    bool is_set = core->cold->retry_mono_ms != 0 && core->cold->retry_mono_ms < soon;
+    core->cold->retry_mono_ms = is_set ? core->cold->retry_mono_ms : soon;
 }
 
 void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
@@ -253,12 +257,12 @@ bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uin
             *ret_error = look(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), &missing);
         }
     }
-    core->cold.batches_wait = core->cold.batches_wait || missing != NULL;
+    core->cold->batches_wait = core->cold->batches_wait || missing != NULL;
     return missing == NULL;
 }
 
 static void fail_waits(struct gs_core *core, const struct gs_cell *missing, int error, struct gs_update *update) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     uint32_t left = 0;
     for (uint32_t i = 0; i < cold->wait_count; i++) {
         if (missing == NULL || cold->waits[i].missing == missing) {
@@ -275,7 +279,7 @@ void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update)
 }
 
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     cold->arrivals++;
     for (uint32_t i = 0; i < event->loaded.count; i++) {
         const struct gs_core_loaded *item = &event->loaded.items[i];
@@ -307,7 +311,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
 }
 
 int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update) {
-    struct gs_cold *cold = &core->cold;
+    struct gs_cold *cold = core->cold;
     struct gs_cold_wait *waits = cold->waits;
     uint32_t count = cold->wait_count;
     int error = 0;
@@ -327,11 +331,11 @@ int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_upda
 }
 
 void gs_cold_close(struct gs_core *core) {
-    gs_evict_close(&core->cold.recent);
-    gs_evict_close(&core->cold.passing);
-    free(core->cold.wanted);
-    free(core->cold.waits);
-    core->cold = (struct gs_cold){0};
+    gs_evict_close(&core->cold->recent);
+    gs_evict_close(&core->cold->passing);
+    free(core->cold->wanted);
+    free(core->cold->waits);
+    *core->cold = (struct gs_cold){0};
 }
 
 int gs_core_visit(const struct gs_core *core, gs_core_aggregate_fn visit, void *context) {

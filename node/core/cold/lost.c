@@ -1,17 +1,18 @@
 #include "node/core/cold/lost.h"
 
+#include "node/core/cold/private.h"
 #include "node/core/jobs/damage_wait.h"
 #include "node/core/log/base.h"
 #include "node/core/replica.h"
 
 void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error) {
-    if ((error == GS_ECORRUPT || error == GS_EGONE) && core->cold.lost.cell == NULL) {
-        core->cold.lost = (struct gs_lost){.cell = cell, .stage = GS_LOST_FOUND};
+    if ((error == GS_ECORRUPT || error == GS_EGONE) && core->cold->lost.cell == NULL) {
+        core->cold->lost = (struct gs_lost){.cell = cell, .stage = GS_LOST_FOUND};
     }
 }
 
 void gs_lost_scanned(struct gs_core *core, bool is_intact) {
-    struct gs_lost *lost = &core->cold.lost;
+    struct gs_lost *lost = &core->cold->lost;
     if (lost->stage == GS_LOST_SCANNING && is_intact) {
         lost->stage = GS_LOST_CONFIRMED;
     } else if (lost->stage == GS_LOST_SCANNING) {
@@ -39,7 +40,7 @@ static bool can_recover(const struct gs_core *core) {
 }
 
 void gs_lost_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_lost *lost = &core->cold.lost;
+    struct gs_lost *lost = &core->cold->lost;
     if (lost->cell == NULL) {
         return;
     }
@@ -54,5 +55,5 @@ void gs_lost_step(struct gs_core *core, struct gs_update *update) {
 }
 
 bool gs_lost_is_reloading(const struct gs_core *core) {
-    return core->cold.lost.stage == GS_LOST_RELOADING;
+    return core->cold->lost.stage == GS_LOST_RELOADING;
 }

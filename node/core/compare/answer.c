@@ -1,10 +1,12 @@
 /* The side of a comparison that answers; see compare.h. It says what its tree says, and never believes anything. */
 #include "gossip/attestation.h"
 #include "node/core/compare/compare.h"
+#include "node/core/compare/private.h"
 #include "node/core/compare/session.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/replica.h"
+#include "node/core/state/erasure.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +34,7 @@ static bool make_room(struct gs_core *core, gs_peer peer) {
     struct gs_comparison *idle = NULL;
     uint32_t count = 0;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = core->compares->sessions[i];
         if (c == NULL || c->peer != peer || c->verify != NULL) {
             continue;
         }

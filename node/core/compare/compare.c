@@ -1,6 +1,7 @@
 /* What both sides of a comparison share; see compare.h. */
 #include "node/core/compare/compare.h"
 #include "node/base/rng.h"
+#include "node/core/compare/private.h"
 #include "node/core/compare/session.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
@@ -27,18 +28,18 @@ static void close_session(struct gs_comparison *c) {
 
 void gs_compares_close(struct gs_core *core) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        if (core->compares.sessions[i] != NULL) {
-            close_session(core->compares.sessions[i]);
+        if (core->compares->sessions[i] != NULL) {
+            close_session(core->compares->sessions[i]);
         }
     }
-    free(core->compares.slots);
-    free(core->compares.free_slots);
+    free(core->compares->slots);
+    free(core->compares->free_slots);
 }
 
 struct gs_comparison *gs_comparison_find(struct gs_core *core, uint64_t id) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        if (core->compares.sessions[i] != NULL && core->compares.sessions[i]->id == id) {
-            return core->compares.sessions[i];
+        if (core->compares->sessions[i] != NULL && core->compares->sessions[i]->id == id) {
+            return core->compares->sessions[i];
         }
     }
     return NULL;
@@ -46,8 +47,8 @@ struct gs_comparison *gs_comparison_find(struct gs_core *core, uint64_t id) {
 
 void gs_comparison_end(struct gs_core *core, struct gs_comparison *comparison) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        if (core->compares.sessions[i] == comparison) {
-            core->compares.sessions[i] = NULL;
+        if (core->compares->sessions[i] == comparison) {
+            core->compares->sessions[i] = NULL;
         }
     }
     close_session(comparison);
@@ -55,19 +56,19 @@ void gs_comparison_end(struct gs_core *core, struct gs_comparison *comparison) {
 
 struct gs_comparison *gs_comparison_new(struct gs_core *core, gs_peer peer, uint64_t session, bool fresh) {
     int at = 0;
-    while (at < GS_COMPARES_MAX && core->compares.sessions[at] != NULL) {
+    while (at < GS_COMPARES_MAX && core->compares->sessions[at] != NULL) {
         at++;
     }
     struct gs_comparison *c = at < GS_COMPARES_MAX ? calloc(1, sizeof *c) : NULL;
     if (c != NULL) {
-        c->id = ++core->compares.ids;
+        c->id = ++core->compares->ids;
         c->peer = peer;
         c->session = session;
         c->fresh = fresh;
         c->stage = fresh ? GS_COMPARING_SCRUB : GS_COMPARING_TREE;
         c->scrub_passes = fresh ? gs_scrub_begin(core) : 0;
         c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
-        core->compares.sessions[at] = c;
+        core->compares->sessions[at] = c;
     }
     return c;
 }
@@ -179,7 +180,7 @@ static int reserve_slots(struct gs_compares *compares) {
 
 int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison, struct gs_rebuild_slot *slot,
                          struct gs_update *update) {
-    struct gs_compares *compares = &core->compares;
+    struct gs_compares *compares = core->compares;
     struct gs_core_rebuild rebuild = {.from_log = slot->use == GS_REBUILD_JUDGE || slot->use == GS_REBUILD_MEND,
                                       .has_cut = slot->use != GS_REBUILD_MEND,
                                       .cut = comparison->cut,
@@ -196,7 +197,7 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
 
 int gs_compares_rebuild(struct gs_core *core, struct gs_comparison *comparison, enum gs_rebuild_use use, uint32_t item,
                         struct gs_slice name, struct gs_update *update) {
-    struct gs_compares *compares = &core->compares;
+    struct gs_compares *compares = core->compares;
     int error = name.length <= GS_CORE_NAME_MAX ? reserve_slots(compares) : GS_EINVAL;
     if (error != 0) {
         return error;
@@ -287,7 +288,7 @@ static int give_way(struct gs_core *core, uint64_t id, int error, struct gs_upda
 }
 
 int gs_compares_rebuilt(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    struct gs_compares *compares = &core->compares;
+    struct gs_compares *compares = core->compares;
     uint32_t at = (uint32_t)(event->rebuilt.number % GS_REBUILDS_MAX);
     if (at >= compares->slot_count || compares->slots[at].number != event->rebuilt.number) {
         return 0;
@@ -348,7 +349,7 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
 bool gs_compares_want_whole(const struct gs_core *core) {
     bool wanted = false;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        const struct gs_comparison *c = core->compares.sessions[i];
+        const struct gs_comparison *c = core->compares->sessions[i];
         wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE && !c->fingerprints);
     }
     return wanted;
@@ -362,7 +363,7 @@ const struct gs_digest_tree *gs_comparison_choose(const struct gs_comparison *co
 int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, struct gs_update *update) {
     int error = 0;
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->stage == GS_COMPARING_TREE) {
             error = got_tree(core, c, gs_comparison_choose(c, trees), update);
         }
@@ -374,7 +375,7 @@ int gs_compares_take(struct gs_core *core, const struct gs_digest_trees *trees, 
 static int take_trees(struct gs_core *core, struct gs_update *update) {
     bool wanted = false;
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->stage == GS_COMPARING_SCRUB && gs_digest_scrub_passes(core) >= c->scrub_passes) {
             c->stage = GS_COMPARING_TREE;
         }
@@ -398,7 +399,7 @@ int gs_compares_tick(struct gs_core *core, struct gs_update *update) {
         error = take_trees(core, update);
     }
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = core->compares->sessions[i];
         if (c == NULL || core->mono_ms < c->deadline_mono_ms || c->stage == GS_COMPARING_SCRUB) {
             continue;
         }
@@ -413,7 +414,7 @@ int gs_compares_tick(struct gs_core *core, struct gs_update *update) {
 
 static struct gs_comparison *find_on_wire(struct gs_core *core, gs_peer peer, uint64_t session, bool asking) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->giving == NULL && c->peer == peer && c->session == session &&
             (c->verify != NULL) == asking) {
             return c;
@@ -460,7 +461,7 @@ int gs_compares_message(struct gs_core *core, struct gs_peer_state *peer, const 
 
 void gs_compares_peer_down(struct gs_core *core, gs_peer peer) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
-        struct gs_comparison *c = core->compares.sessions[i];
+        struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->peer == peer) {
             if (c->verify != NULL) {
                 gs_verify_lost(core, c);
@@ -472,7 +473,7 @@ void gs_compares_peer_down(struct gs_core *core, gs_peer peer) {
 }
 
 int gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update) {
-    struct gs_compares *compares = &core->compares;
+    struct gs_compares *compares = core->compares;
     for (uint32_t i = 0; i < compares->slot_count; i++) {
         struct gs_rebuild_slot *slot = &compares->slots[i];
         struct gs_comparison *c = slot->number != 0 && slot->waits ? gs_comparison_find(core, slot->comparison) : NULL;

@@ -95,16 +95,6 @@ struct gs_rebuild_slot {
     char name[GS_CORE_NAME_MAX + 1];
 };
 
-struct gs_compares {
-    struct gs_comparison *sessions[GS_COMPARES_MAX]; /* owned; NULL: free */
-    uint64_t ids;
-    uint64_t rebuild_numbers;
-    struct gs_rebuild_slot *slots; /* owned; a slot's number says where it is */
-    uint32_t slot_count, slot_capacity;
-    uint32_t *free_slots; /* owned; as large as `slots` */
-    uint32_t free_count;
-};
-
 void gs_compares_close(struct gs_core *core);
 int gs_compares_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update);

@@ -6,6 +6,7 @@
 #include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/state/erasure.h"
 
 #include <string.h>
 

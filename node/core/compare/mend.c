@@ -4,6 +4,8 @@
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
+#include "node/core/log/keeping.h"
+#include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 

@@ -2,6 +2,7 @@
 #include "gossip/attestation.h"
 #include "node/base/local_memory.h"
 #include "node/core/digest/digest_tree.h"
+#include "node/core/digest/private.h"
 #include "node/core/digest/whole.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
@@ -23,11 +24,11 @@ enum {
 };
 
 void gs_digest_open(struct gs_core *core) {
-    gs_digest_key(&core->config.cluster, core->digest.tree.key);
+    gs_digest_key(&core->config.cluster, core->digest->tree.key);
 }
 
 void gs_digest_close(struct gs_core *core) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     gs_digest_tree_close(&digest->tree);
     gs_digest_trees_close(&digest->sealed);
     free(digest->fingerprinted.cells);
@@ -60,7 +61,7 @@ static void put_newest(struct gs_digest *digest, struct gs_cell *cell) {
 }
 
 void gs_digest_leaves(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     struct gs_digest_gone *gone = &digest->gone[digest->gone_count++ % GS_DIGEST_GONE];
     digest->forgot_change = gone->changed > digest->forgot_change ? gone->changed : digest->forgot_change;
     *gone = (struct gs_digest_gone){.cell = cell, .changed = cell->warm->changed};
@@ -69,7 +70,7 @@ void gs_digest_leaves(struct gs_core *core, struct gs_cell *cell) {
 
 /* When it has changed is in `gone`: here it is as old as any. */
 void gs_digest_returned(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     struct gs_warm *warm = cell->warm;
     warm->changed = digest->oldest != NULL ? digest->oldest->warm->changed : digest->changes;
     warm->changed_older = NULL;
@@ -114,20 +115,20 @@ static void mark_dirty(struct gs_digest *digest, struct gs_cell *cell, bool is_d
 void gs_digest_changed(struct gs_core *core, struct gs_cell *cell) {
     uint16_t kib = gs_digest_cost_kib(cell);
     bool is_deferred = kib > PROMPT_KIB_MAX && gs_aggregate_bytes(cell->aggregate) < GS_LARGE_BYTES;
-    put_newest(&core->digest, cell);
+    put_newest(core->digest, cell);
     if (!cell->dirty || cell->warm->dirty_kib != kib || cell->warm->is_deferred != is_deferred) {
-        mark_dirty(&core->digest, cell, is_deferred);
+        mark_dirty(core->digest, cell, is_deferred);
     }
 }
 
 void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell) {
     if (cell->warm->is_deferred) {
-        mark_dirty(&core->digest, cell, false);
+        mark_dirty(core->digest, cell, false);
     }
 }
 
 int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool own) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     uint64_t at = digest->batch_count % GS_DIGEST_BATCHES;
     if (digest->batch_count >= GS_DIGEST_BATCHES) {
         struct gs_head old = {.origin = digest->batches[at].origin, .seq = digest->batches[at].last_seq};
@@ -169,7 +170,7 @@ int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree,
 }
 
 int gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     if (digest->restored_count == digest->restored_capacity) {
         size_t capacity = digest->restored_capacity == 0 ? 1024 : 2 * digest->restored_capacity;
         struct gs_digest_leaf *grown = realloc(digest->restored, capacity * sizeof *grown);
@@ -199,7 +200,7 @@ static int take_restored(struct gs_digest *digest) {
 }
 
 static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     gs_digest_path path = gs_digest_path_of(digest->tree.key, cell->entry.key);
     gs_hash hash;
     int error = gs_digest_hash_cell(core, &digest->tree, cell, &hash);
@@ -211,7 +212,7 @@ static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
 }
 
 int gs_digest_flush(struct gs_core *core) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     int error = digest->restored_count > 0 ? take_restored(digest) : 0;
     while (error == 0 && digest->dirty_count > 0) {
         error = update_leaf(core, digest->prompt.oldest != NULL ? digest->prompt.oldest : digest->deferred.oldest);
@@ -221,7 +222,7 @@ int gs_digest_flush(struct gs_core *core) {
 }
 
 bool gs_digest_prepare_flush(struct gs_core *core) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     if (digest->backlog_kib <= STEP_KIB && !digest->parts_left) {
         return true;
     }
@@ -234,13 +235,13 @@ bool gs_digest_prepare_flush(struct gs_core *core) {
 }
 
 int gs_digest_start(struct gs_core *core) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     (void)gs_digest_prepare_flush(core);
     return digest->restored_count > 0 ? take_restored(digest) : 0;
 }
 
 uint64_t gs_digest_deadline(const struct gs_core *core) {
-    const struct gs_digest *digest = &core->digest;
+    const struct gs_digest *digest = core->digest;
     bool may_offer = digest->wanted && !core->log.in_flight && gs_group_is_empty(core);
     if (may_offer || digest->cells_left || (digest->hurries && digest->hurry_kib > 0)) {
         return core->mono_ms + BUSY_MS;
@@ -250,7 +251,7 @@ uint64_t gs_digest_deadline(const struct gs_core *core) {
 
 /* 0 if a tick hashes the cell now; GS_EBUSY if a later one does. `spent`: what this one has done for parts. */
 static int take_turn(struct gs_core *core, struct gs_cell *cell, size_t *spent) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     bool waits = !digest->hurries && gs_cell_waits(core, cell, digest->large_mono_ms);
     if (waits && !gs_aggregate_has_parts(cell->aggregate)) {
         return GS_EBUSY;
@@ -276,7 +277,7 @@ struct tick_work {
 
 /* Hashes cells of the queue until the backlog is down to `goal_kib` or the tick's budget is used up. */
 static int hash_queue(struct gs_core *core, struct gs_dirty_queue *queue, uint64_t goal_kib, struct tick_work *work) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     struct gs_cell *cell = queue->oldest;
     while (cell != NULL && digest->backlog_kib > goal_kib && work->kib < STEP_KIB) {
         struct gs_cell *next = cell->warm->dirty_newer;
@@ -298,7 +299,7 @@ static int hash_queue(struct gs_core *core, struct gs_dirty_queue *queue, uint64
 
 int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     struct tick_work work = {0};
     int error = digest->restored_count > 0 ? take_restored(digest) : 0;
     digest->parts_left = false;
@@ -314,7 +315,7 @@ int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     int error = digest->restored_count > 0 ? take_restored(digest) : 0;
     if (!gs_aggregate_has_fingerprint(cell->aggregate)) {
         gs_cell_looked(core, cell, &digest->large_mono_ms);
@@ -323,7 +324,7 @@ int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
 }
 
 void gs_digest_take_tree(struct gs_core *core, struct gs_digest_tree *tree) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     gs_digest_tree_close(&digest->tree);
     digest->tree.root = tree->root;
     tree->root = NULL;
@@ -346,7 +347,7 @@ void gs_digest_trees_close(struct gs_digest_trees *trees) {
 
 /* The first change that may belong to a batch beyond the cut; what came before lies within it. */
 static uint64_t first_beyond(const struct gs_core *core, const struct gs_vector *cut) {
-    const struct gs_digest *digest = &core->digest;
+    const struct gs_digest *digest = core->digest;
     uint64_t first = core->log.writer.count > 0 ? digest->changes_own : digest->changes;
     uint64_t kept = digest->batch_count < GS_DIGEST_BATCHES ? digest->batch_count : GS_DIGEST_BATCHES;
     if (!gs_vector_covers(cut, &digest->forgot)) {
@@ -385,7 +386,7 @@ static bool is_listed(const struct gs_cell *cell, uint64_t after) {
 /* Those that were out of memory since they changed, and are not in the list for a later change. */
 static int visit_gone(const struct gs_core *core, uint64_t first, const struct gs_vector *cut, visit_fn visit,
                       void *context) {
-    const struct gs_digest *digest = &core->digest;
+    const struct gs_digest *digest = core->digest;
     uint64_t count = digest->gone_count < GS_DIGEST_GONE ? digest->gone_count : GS_DIGEST_GONE;
     int result = 0;
     if (first >= digest->forgot_change) {
@@ -409,7 +410,7 @@ static int visit_gone(const struct gs_core *core, uint64_t first, const struct g
 int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *cut, visit_fn visit, void *context) {
     uint64_t first = first_beyond(core, cut);
     int result = 0;
-    for (struct gs_cell *cell = core->digest.newest; result == 0 && cell != NULL && cell->warm->changed > first;
+    for (struct gs_cell *cell = core->digest->newest; result == 0 && cell != NULL && cell->warm->changed > first;
          cell = cell->warm->changed_older) {
         if (is_beyond(cell, cut)) {
             result = visit(context, cell);
@@ -426,7 +427,7 @@ int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tr
 }
 
 int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_fingerprinted *fingerprinted = &core->digest.fingerprinted;
+    struct gs_fingerprinted *fingerprinted = &core->digest->fingerprinted;
     if (cell->has_fingerprint) {
         return 0;
     }

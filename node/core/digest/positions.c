@@ -3,6 +3,7 @@
 #include "node/core/compare/compare.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
+#include "node/core/digest/private.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
@@ -14,12 +15,12 @@
 static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
     struct gs_digest_trees trees = {0};
     int error = gs_digest_flush(core);
-    bool is_free = core->digest.fingerprinted.count == 0;
+    bool is_free = core->digest->fingerprinted.count == 0;
     if (error == 0 && (is_free || gs_compares_want_whole(core) || gs_whole_is_common(core))) {
         error = gs_whole_tree(core, &trees.whole) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
     if (error == 0) {
-        gs_digest_tree_share(&trees.own, &core->digest.tree);
+        gs_digest_tree_share(&trees.own, &core->digest->tree);
         *ret_trees = trees;
     }
     return error;
@@ -27,14 +28,14 @@ static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
 
 int gs_digest_take(struct gs_core *core, struct gs_digest_trees *ret_trees) {
     if (core->log.in_flight || !gs_group_is_empty(core) || !gs_digest_prepare_flush(core)) {
-        core->digest.wanted = true;
+        core->digest->wanted = true;
         return GS_EBUSY;
     }
     return take_trees(core, ret_trees);
 }
 
 int gs_digest_sealed(struct gs_core *core) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     if (!digest->wanted || !gs_digest_prepare_flush(core)) {
         return 0;
     }
@@ -70,7 +71,7 @@ static int answer(struct gs_core *core, struct gs_command *command, const struct
 
 int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_DIGEST);
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     struct gs_digest_trees trees;
     int error = gs_digest_take(core, &trees);
     if (error == 0) {
@@ -93,7 +94,7 @@ int gs_digest_command(struct gs_core *core, struct gs_command *command, struct g
 }
 
 int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     struct gs_digest_trees trees = digest->sealed;
     int error = 0;
     if (digest->taken) {
@@ -121,7 +122,7 @@ int gs_digest_offer(struct gs_core *core, struct gs_update *update) {
 }
 
 void gs_digest_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    struct gs_digest *digest = &core->digest;
+    struct gs_digest *digest = core->digest;
     while (digest->waiting_count > 0) {
         struct gs_command *command = digest->waiting[--digest->waiting_count];
         command->error = error;

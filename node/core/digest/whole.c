@@ -1,5 +1,7 @@
 #include "node/core/digest/whole.h"
 
+#include "node/core/cold/cold.h"
+#include "node/core/digest/private.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -38,10 +40,10 @@ static int replace_leaf(const struct gs_core *core, struct gs_fingerprinted_cell
 }
 
 int gs_whole_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
-    const struct gs_fingerprinted *fingerprinted = &core->digest.fingerprinted;
+    const struct gs_fingerprinted *fingerprinted = &core->digest->fingerprinted;
     struct gs_digest_tree tree;
     int error = 0;
-    gs_digest_tree_share(&tree, &core->digest.tree);
+    gs_digest_tree_share(&tree, &core->digest->tree);
     tree.is_whole = true;
     for (uint32_t i = 0; error == 0 && i < fingerprinted->count; i++) {
         error = replace_leaf(core, &fingerprinted->cells[i], &tree);

@@ -1,6 +1,7 @@
 /* Follows the edges of drains and closings to the origin that acts for another one. drain.h has the argument. */
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
+#include "node/core/drain/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
@@ -63,7 +64,7 @@ static bool void_least(struct path *path, const gs_origin *start) {
 
 /* The end of the path, or NULL if it has none. */
 static const gs_origin *follow(struct path *path, const gs_origin *start) {
-    const uint32_t edges = path->core->drains.open_count + gs_closing_closed_count(path->core);
+    const uint32_t edges = path->core->drains->open_count + gs_closing_closed_count(path->core);
     const gs_origin *at = start;
     for (uint32_t steps = 0;; steps++) {
         const struct gs_drain *drain = NULL;
@@ -84,7 +85,7 @@ static const gs_origin *follow(struct path *path, const gs_origin *start) {
 
 /* The actor, if an open drain is on the path; otherwise NULL. */
 static const gs_origin *find_borrower(const struct gs_core *core, const gs_origin *origin) {
-    if (core->drains.open_count == 0) {
+    if (core->drains->open_count == 0) {
         return NULL;
     }
     struct path path = {.core = core};
@@ -100,7 +101,7 @@ const struct gs_origin_state *gs_drain_actor(const struct gs_core *core, const s
 
 bool gs_drain_is_lent(const struct gs_core *core, const gs_origin *origin) {
     struct path path = {.core = core};
-    if (core->drains.open_count > 0) {
+    if (core->drains->open_count > 0) {
         (void)follow(&path, origin);
     }
     return path.has_drain;
@@ -127,7 +128,7 @@ int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, co
     gs_origin *origins = NULL;
     uint32_t count = 0;
     uint32_t capacity = 0;
-    for (uint32_t i = 0; core->drains.open_count > 0 && i < core->origins.count; i++) {
+    for (uint32_t i = 0; core->drains->open_count > 0 && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (origin == core->origins.self || !gs_drain_may_spend(core, &origin->origin)) {
             continue;

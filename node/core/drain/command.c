@@ -2,12 +2,15 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
+#include "node/core/drain/private.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/log/away.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
@@ -128,9 +131,9 @@ static bool is_acknowledged(const struct gs_core *core, const struct gs_drain *d
 }
 
 static bool was_recalled(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->drains.count; i++) {
-        if (gs_origin_equal(&core->drains.list[i].of, &core->origins.self->origin)) {
-            return gs_drain_is_recalled(core, &core->drains.list[i]);
+    for (uint32_t i = 0; i < core->drains->count; i++) {
+        if (gs_origin_equal(&core->drains->list[i].of, &core->origins.self->origin)) {
+            return gs_drain_is_recalled(core, &core->drains->list[i]);
         }
     }
     return false;
@@ -199,8 +202,8 @@ static int recall(struct asking *asking) {
                        core->origins.self->region);
         return 0;
     }
-    for (uint32_t i = 0; i < core->drains.count; i++) {
-        const struct gs_drain *drain = &core->drains.list[i];
+    for (uint32_t i = 0; i < core->drains->count; i++) {
+        const struct gs_drain *drain = &core->drains->list[i];
         const struct gs_origin_state *of = gs_registry_find(core, &drain->of);
         if (of == NULL || (request->region.length > 0 && !gs_slice_is(request->region, of->region))) {
             continue;
@@ -237,9 +240,9 @@ int gs_drain_request(struct gs_core *core, const struct gs_drain_request *reques
 struct gs_drain_reports gs_drains_report(struct gs_report *report) {
     const struct gs_core *core = report->core;
     struct gs_drain_reports reports = {.items =
-                                           gs_report_array(report, core->drains.open_count, sizeof *reports.items)};
-    for (uint32_t i = 0; reports.items != NULL && i < core->drains.count; i++) {
-        const struct gs_drain *drain = &core->drains.list[i];
+                                           gs_report_array(report, core->drains->open_count, sizeof *reports.items)};
+    for (uint32_t i = 0; reports.items != NULL && i < core->drains->count; i++) {
+        const struct gs_drain *drain = &core->drains->list[i];
         const struct gs_origin_state *of = gs_registry_find(core, &drain->of);
         if (of != NULL && gs_drain_of_region(core, of->region) == drain) {
             reports.items[reports.count++] =

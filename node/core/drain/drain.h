@@ -59,15 +59,6 @@ struct gs_drain {
     uint32_t aims;
 };
 
-struct gs_drains {
-    struct gs_drain *list; /* owned; at most one for each origin */
-    uint32_t count, capacity;
-    uint32_t open_count;
-    bool changed;    /* since the last tick */
-    bool is_walking; /* through all aggregates, for dropped counters whose rights are now this node's to spend */
-    size_t walked;   /* buckets of core->cells.table */
-};
-
 /* records.c */
 /* A cell has changed that may hold a drain. 0 or GS_ENOMEM. */
 int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell);

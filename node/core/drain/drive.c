@@ -1,6 +1,8 @@
 /* Writes the events of drains, and does their background work. */
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
+#include "node/core/drain/private.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
@@ -173,7 +175,7 @@ static int drive(struct gs_core *core, struct gs_drain *drain) {
 /* A dropped counter stays until its rights are spent (node/core/write/spend.h), which the former actor may have left
  * undone. 0 or GS_ENOMEM. */
 static int walk(struct gs_core *core) {
-    struct gs_drains *drains = &core->drains;
+    struct gs_drains *drains = core->drains;
     int error = 0;
     for (int i = 0; error == 0 && i < BUCKETS_PER_TICK && drains->walked < core->cells.table.bucket_count; i++) {
         for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, drains->walked); error == 0 && it != NULL;
@@ -188,11 +190,11 @@ static int walk(struct gs_core *core) {
 }
 
 static bool may_write(const struct gs_core *core) {
-    return core->drains.count > 0 && !core->mode.store_away && gs_homes_may_decide(core);
+    return core->drains->count > 0 && !core->mode.store_away && gs_homes_may_decide(core);
 }
 
 int gs_drains_tick(struct gs_core *core, struct gs_update *update) {
-    struct gs_drains *drains = &core->drains;
+    struct gs_drains *drains = core->drains;
     int error = 0;
     (void)update;
     if (!may_write(core)) {
@@ -212,7 +214,7 @@ int gs_drains_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_drains_deadline(const struct gs_core *core) {
-    const struct gs_drains *drains = &core->drains;
+    const struct gs_drains *drains = core->drains;
     if (!may_write(core)) {
         return UINT64_MAX;
     }

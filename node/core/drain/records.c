@@ -1,6 +1,7 @@
 /* Reads the drains from the aggregates of their origins, and answers which regions are drained. */
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
+#include "node/core/drain/private.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
@@ -48,7 +49,7 @@ bool gs_drain_is_open(const struct gs_drain *drain) {
 }
 
 static int store(struct gs_core *core, const struct gs_drain *drain) {
-    struct gs_drains *drains = &core->drains;
+    struct gs_drains *drains = core->drains;
     uint32_t at = 0;
     while (at < drains->count && !gs_origin_equal(&drains->list[at].of, &drain->of)) {
         at++;
@@ -81,8 +82,8 @@ int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
         error = store(core, &drain);
     }
     gs_buffer_close(&value);
-    if (has_drain || core->drains.open_count > 0) { /* a closing changes paths, too */
-        core->drains.changed = true;
+    if (has_drain || core->drains->open_count > 0) { /* a closing changes paths, too */
+        core->drains->changed = true;
         gs_waits_wake(core);
         if (gs_homes_are_used(core)) {
             gs_cells_invalidate_views(core);
@@ -92,8 +93,8 @@ int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
 }
 
 const struct gs_drain *gs_drain_of_origin(const struct gs_core *core, const gs_origin *origin) {
-    for (uint32_t i = 0; core->drains.open_count > 0 && i < core->drains.count; i++) {
-        const struct gs_drain *drain = &core->drains.list[i];
+    for (uint32_t i = 0; core->drains->open_count > 0 && i < core->drains->count; i++) {
+        const struct gs_drain *drain = &core->drains->list[i];
         if (gs_drain_is_open(drain) && gs_origin_equal(&drain->of, origin)) {
             return drain;
         }
@@ -103,8 +104,8 @@ const struct gs_drain *gs_drain_of_origin(const struct gs_core *core, const gs_o
 
 const struct gs_drain *gs_drain_of_region(const struct gs_core *core, const char *region) {
     const struct gs_drain *found = NULL;
-    for (uint32_t i = 0; core->drains.open_count > 0 && i < core->drains.count; i++) {
-        const struct gs_drain *drain = &core->drains.list[i];
+    for (uint32_t i = 0; core->drains->open_count > 0 && i < core->drains->count; i++) {
+        const struct gs_drain *drain = &core->drains->list[i];
         const struct gs_origin_state *of = gs_drain_is_open(drain) ? gs_registry_find(core, &drain->of) : NULL;
         if (of != NULL && strcmp(of->region, region) == 0 && !gs_closing_is_retired(core, &of->key) &&
             (found == NULL || of->is_latest)) {
@@ -116,16 +117,16 @@ const struct gs_drain *gs_drain_of_region(const struct gs_core *core, const char
 
 uint32_t gs_drains_count_regions(const struct gs_core *core) {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < core->drains.count; i++) {
-        const struct gs_origin_state *of = gs_registry_find(core, &core->drains.list[i].of);
-        count += of != NULL && gs_drain_of_region(core, of->region) == &core->drains.list[i] ? 1 : 0;
+    for (uint32_t i = 0; i < core->drains->count; i++) {
+        const struct gs_origin_state *of = gs_registry_find(core, &core->drains->list[i].of);
+        count += of != NULL && gs_drain_of_region(core, of->region) == &core->drains->list[i] ? 1 : 0;
     }
     return count;
 }
 
 bool gs_drain_is_on(const struct gs_core *core) {
     const struct gs_origin_state *self = core->origins.self;
-    return core->drains.open_count > 0 && self != NULL &&
+    return core->drains->open_count > 0 && self != NULL &&
            (gs_drain_of_region(core, self->region) != NULL || gs_drain_of_origin(core, &self->origin) != NULL);
 }
 
@@ -153,8 +154,8 @@ int gs_drain_admit_write(const struct gs_core *core, struct gs_problem *problem)
 
 /* A recall of a drain also covers its renewal, which the recall's writer may not have applied. */
 bool gs_drain_is_recalled(const struct gs_core *core, const struct gs_drain *drain) {
-    for (uint32_t i = 0; i < core->drains.count; i++) {
-        const struct gs_drain *other = &core->drains.list[i];
+    for (uint32_t i = 0; i < core->drains->count; i++) {
+        const struct gs_drain *other = &core->drains->list[i];
         if (other->run == drain->run && other->since_ms == drain->since_ms && other->recalled >= other->number) {
             return true;
         }
@@ -165,6 +166,6 @@ bool gs_drain_is_recalled(const struct gs_core *core, const struct gs_drain *dra
 }
 
 void gs_drains_close(struct gs_core *core) {
-    free(core->drains.list);
-    core->drains = (struct gs_drains){0};
+    free(core->drains->list);
+    *core->drains = (struct gs_drains){0};
 }

@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/private.h"
 #include "node/core/log/base.h"
 #include "node/core/replica.h"
 
@@ -10,19 +11,19 @@
 
 void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq) {
     GS_ASSERT(gs_base_position(core) == 0);
-    core->decisions.must_cut = true;
-    core->decisions.cut = (struct gs_cut){.origin = *origin, .seq = seq, .found = true};
-    memcpy(core->decisions.cut.importer, core->origins.self->region, sizeof core->decisions.cut.importer);
+    core->decisions->must_cut = true;
+    core->decisions->cut = (struct gs_cut){.origin = *origin, .seq = seq, .found = true};
+    memcpy(core->decisions->cut.importer, core->origins.self->region, sizeof core->decisions->cut.importer);
 }
 
 bool gs_fork_must_discard(const struct gs_core *core) {
-    return core->decisions.must_cut;
+    return core->decisions->must_cut;
 }
 
 uint32_t gs_import_untried_count(const struct gs_core *core) {
-    return core->import.untried;
+    return core->import->untried;
 }
 
 bool gs_import_is_writing(const struct gs_core *core) {
-    return core->import.count > 0;
+    return core->import->count > 0;
 }

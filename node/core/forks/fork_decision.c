@@ -6,6 +6,7 @@
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/private.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
@@ -68,9 +69,9 @@ void gs_fork_verdict_write(const struct gs_fork_verdict *verdict, struct gs_buff
 }
 
 struct gs_decision *gs_decision_find(const struct gs_core *core, const gs_origin *origin) {
-    for (uint32_t i = 0; i < core->decisions.count; i++) {
-        if (gs_origin_equal(&core->decisions.list[i].origin, origin)) {
-            return &core->decisions.list[i];
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
+        if (gs_origin_equal(&core->decisions->list[i].origin, origin)) {
+            return &core->decisions->list[i];
         }
     }
     return NULL;
@@ -98,8 +99,8 @@ static int keep_note(const gs_origin *origin, const struct gs_decided *decided, 
 
 int gs_decisions_keep(const struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->decisions.count; i++) {
-        const struct gs_decision *decision = &core->decisions.list[i];
+    for (uint32_t i = 0; error == 0 && i < core->decisions->count; i++) {
+        const struct gs_decision *decision = &core->decisions->list[i];
         for (uint32_t j = 0; error == 0 && j < decision->count; j++) {
             const struct gs_decided *decided = &decision->decided[j];
             error = decided->record.length > 0 ? keep_note(&decision->origin, decided, true, update) : 0;
@@ -139,10 +140,10 @@ static struct gs_decided *find_place(struct gs_decision *decision, const struct 
 
 static struct gs_decision *find_or_add(struct gs_core *core, const gs_origin *origin) {
     struct gs_decision *decision = gs_decision_find(core, origin);
-    if (decision == NULL && core->decisions.count < GS_DECISIONS_MAX &&
-        gs_array_reserve((void **)&core->decisions.list, &core->decisions.capacity, core->decisions.count,
-                         sizeof *core->decisions.list) == 0) {
-        decision = &core->decisions.list[core->decisions.count++];
+    if (decision == NULL && core->decisions->count < GS_DECISIONS_MAX &&
+        gs_array_reserve((void **)&core->decisions->list, &core->decisions->capacity, core->decisions->count,
+                         sizeof *core->decisions->list) == 0) {
+        decision = &core->decisions->list[core->decisions->count++];
         *decision = (struct gs_decision){.origin = *origin};
         core->stats.decisions++;
     }
@@ -323,8 +324,8 @@ int gs_decisions_start(struct gs_core *core) {
          entry = gs_order_next(&core->cells.listed, &place)) {
         error = find_in_state(core, (struct gs_cell *)entry);
     }
-    for (uint32_t i = 0; i < core->decisions.count; i++) {
-        struct gs_origin_state *origin = gs_registry_find(core, &core->decisions.list[i].origin);
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
+        struct gs_origin_state *origin = gs_registry_find(core, &core->decisions->list[i].origin);
         if (origin != NULL) { /* until it is known which branch is ours */
             gs_forks_freeze(core, origin);
         }
@@ -344,12 +345,12 @@ static bool may_be_on_another_branch(const struct gs_core *core, const struct gs
 
 int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     bool first = peer->decisions_mono_ms == 0;
-    if (core->decisions.count == 0 || (!first && core->mono_ms - peer->decisions_mono_ms < TELL_AGAIN_MS)) {
+    if (core->decisions->count == 0 || (!first && core->mono_ms - peer->decisions_mono_ms < TELL_AGAIN_MS)) {
         return 0;
     }
     peer->decisions_mono_ms = core->mono_ms;
-    for (uint32_t i = 0; i < core->decisions.count; i++) {
-        const struct gs_decision *decision = &core->decisions.list[i];
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
+        const struct gs_decision *decision = &core->decisions->list[i];
         bool wanted =
             first || gs_forks_known_by(peer, &decision->origin) || may_be_on_another_branch(core, peer, decision);
         for (uint32_t j = 0; wanted && j < decision->count; j++) {
@@ -488,10 +489,10 @@ int gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, st
         follow(core, decision, gs_registry_find(core, of));
     } else {
         decision->state = GS_DECISION_CUT;
-        core->decisions.must_cut = true;
-        core->decisions.cut = (struct gs_cut){.origin = *of, .seq = decision->seq};
+        core->decisions->must_cut = true;
+        core->decisions->cut = (struct gs_cut){.origin = *of, .seq = decision->seq};
         const char *importer = importer_of(decision, &head.hash);
-        memcpy(core->decisions.cut.importer, importer, strlen(importer) + 1);
+        memcpy(core->decisions->cut.importer, importer, strlen(importer) + 1);
     }
     return 0;
 }
@@ -499,10 +500,10 @@ int gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, st
 /* What has waited without moving may wait for batches that were taken out of every log: it is let go, and asked for
  * again if anybody still has it. */
 static void drop_stuck(struct gs_core *core) {
-    if (core->mono_ms < core->decisions.stuck_mono_ms) {
+    if (core->mono_ms < core->decisions->stuck_mono_ms) {
         return;
     }
-    core->decisions.stuck_mono_ms = core->mono_ms + STUCK_MS;
+    core->decisions->stuck_mono_ms = core->mono_ms + STUCK_MS;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         struct gs_origin_state *origin = core->origins.list[i];
         if (origin->waiting != NULL && origin->waiting->first_seq == origin->stuck_seq) {
@@ -513,14 +514,14 @@ static void drop_stuck(struct gs_core *core) {
 }
 
 int gs_decisions_tick(struct gs_core *core, struct gs_update *update) {
-    if (core->decisions.count == 0) {
+    if (core->decisions->count == 0) {
         return 0;
     }
     int error = 0;
     drop_stuck(core);
-    for (uint32_t i = 0; error == 0 && i < core->decisions.count && !core->decisions.must_cut; i++) {
-        if (core->decisions.list[i].state == GS_DECISION_OPEN) {
-            error = consider(core, &core->decisions.list[i], update);
+    for (uint32_t i = 0; error == 0 && i < core->decisions->count && !core->decisions->must_cut; i++) {
+        if (core->decisions->list[i].state == GS_DECISION_OPEN) {
+            error = consider(core, &core->decisions->list[i], update);
         }
     }
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
@@ -532,8 +533,8 @@ int gs_decisions_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 bool gs_decisions_pending(const struct gs_core *core) {
-    for (uint32_t i = 0; i < core->decisions.count; i++) {
-        enum gs_decision_state state = core->decisions.list[i].state;
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
+        enum gs_decision_state state = core->decisions->list[i].state;
         if (state == GS_DECISION_OPEN || state == GS_DECISION_CUT) {
             return true;
         }
@@ -542,10 +543,10 @@ bool gs_decisions_pending(const struct gs_core *core) {
 }
 
 void gs_decisions_close(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->decisions.count; i++) {
-        for (uint32_t j = 0; j < core->decisions.list[i].count; j++) {
-            gs_buffer_close(&core->decisions.list[i].decided[j].record);
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
+        for (uint32_t j = 0; j < core->decisions->list[i].count; j++) {
+            gs_buffer_close(&core->decisions->list[i].decided[j].record);
         }
     }
-    free(core->decisions.list);
+    free(core->decisions->list);
 }

@@ -11,15 +11,6 @@ struct gs_origin_state;
 struct gs_peer_state;
 struct gs_update;
 
-struct gs_decisions {
-    struct gs_decision *list; /* owned */
-    uint32_t count;
-    uint32_t capacity;
-    uint64_t stuck_mono_ms; /* the next search for stuck causal queues */
-    bool must_cut;          /* the store has to remove a branch from the log */
-    struct gs_cut cut;      /* that branch; seq and origin are valid if must_cut is set */
-};
-
 /* The decision about an origin that counts, or NULL. */
 struct gs_decision *gs_decision_find(const struct gs_core *core, const gs_origin *origin);
 /* True if a decision says what to do with a record that contradicts what is applied: it is no new fork. */

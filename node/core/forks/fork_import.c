@@ -3,8 +3,12 @@
  * under one made of its dot: so it counts once, however often it is tried. One batch at a time. What is refused stays,
  * is shown, and is tried again: rights may arrive. */
 #include "node/core/forks/fork_import.h"
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/forks/private.h"
+#include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
@@ -14,6 +18,7 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/strip.h"
 #include "node/core/write/backlog.h"
@@ -65,7 +70,7 @@ static bool is_worth_writing(const struct gs_event *event) {
 }
 
 static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice bytes) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     struct gs_import_note *note = &import->notes[note_index];
     struct gs_batch_head head;
     struct gs_event *events = NULL;
@@ -126,7 +131,7 @@ static void read_done(struct gs_import *import, uint32_t note, struct gs_reader 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     static const char prefix[] = GS_NOTE_IMPORT;
     static const char found[] = GS_NOTE_FOUND;
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     struct gs_reader reader;
     if (strncmp(name, prefix, sizeof prefix - 1) != 0 || import->bytes + bytes.length > GS_IMPORT_BYTES_MAX) {
         return 0; /* past the cap: with a later start, when those before are done */
@@ -383,7 +388,7 @@ static void refuse(struct gs_import *import, struct gs_import_item *item, int er
 
 /* The command for the batch of the item at `first`, or as much of it as goes together. */
 static int make_command(struct gs_core *core, uint32_t first, bool again, struct gs_command *command) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     const struct gs_import_item *begin = &import->items[first];
     struct gs_batch_head head;
     struct gs_event *events = NULL;
@@ -427,7 +432,7 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
 
 /* Forgets a note whose events are all written; else keeps what is done of it with it. */
 static int settle_note(struct gs_core *core, uint32_t number) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     struct gs_import_note *note = &import->notes[number];
     struct gs_buffer bytes = {0};
     uint32_t left = 0;
@@ -460,7 +465,7 @@ static int settle_note(struct gs_core *core, uint32_t number) {
 
 /* A command under way borrows from the records, so they are replaced only when there is none. */
 int gs_import_strip(struct gs_core *core) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     int error = 0;
     import->must_strip = import->command != NULL;
     for (uint32_t i = 0; error == 0 && !import->must_strip && i < import->note_count; i++) {
@@ -482,7 +487,7 @@ int gs_import_strip(struct gs_core *core) {
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
  * under the same keys, so what arrives from them is known for what it is; two that cross would both count. */
 static bool is_for_others(const struct gs_core *core, const struct gs_import_item *item) {
-    if (!core->import.notes[item->note].found) {
+    if (!core->import->notes[item->note].found) {
         return false;
     }
     /* Not by the registry: the cut may have left nothing of that life. */
@@ -494,7 +499,7 @@ static bool is_for_others(const struct gs_core *core, const struct gs_import_ite
 
 /* The first item that is to be tried, or item_count. */
 static uint32_t find_next(const struct gs_core *core, bool again) {
-    const struct gs_import *import = &core->import;
+    const struct gs_import *import = core->import;
     const struct gs_import_item *other = NULL; /* the last one that is for others: the next are often like it */
     uint32_t next = again ? 0 : import->tried_prefix;
     for (; next < import->item_count; next++) {
@@ -512,7 +517,7 @@ static uint32_t find_next(const struct gs_core *core, bool again) {
 }
 
 bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command) {
-    const struct gs_import *import = &core->import;
+    const struct gs_import *import = core->import;
     const struct gs_idempotency *request = &command->request.write.writes[0].idempotency;
     if (import->untried == 0 || !request->present || command->owner == import) {
         return false;
@@ -529,7 +534,7 @@ bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *c
 
 static int settle_notes(struct gs_core *core) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->import.note_count; i++) {
+    for (uint32_t i = 0; error == 0 && i < core->import->note_count; i++) {
         error = settle_note(core, i);
     }
     return error;
@@ -537,7 +542,7 @@ static int settle_notes(struct gs_core *core) {
 
 /* Writes what goes together with the item at `first`, if anything of it is to be written. */
 static int write_some(struct gs_core *core, uint32_t first, bool again, struct gs_update *update) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     if (import->batch == NULL) {
         import->batch = calloc(WRITES_MAX, sizeof *import->batch);
@@ -555,17 +560,17 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
 
 bool gs_import_may_write(const struct gs_core *core) {
     return !core->mode.waiting_for_peers && !core->mode.store_away && !gs_clocks_are_off(core) &&
-           !core->decisions.must_cut && gs_backlog_count(core) == 0 && core->stats.started &&
+           !core->decisions->must_cut && gs_backlog_count(core) == 0 && core->stats.started &&
            (!core->mode.catching_up || gs_catch_up_is_importing(core)) && !gs_left_behind_is_stale(core) &&
            !gs_decisions_pending(core) && !gs_drain_is_on(core);
 }
 
 bool gs_import_has_work(const struct gs_core *core) {
-    return core->import.untried > 0 && find_next(core, false) < core->import.item_count;
+    return core->import->untried > 0 && find_next(core, false) < core->import->item_count;
 }
 
 uint64_t gs_import_deadline(const struct gs_core *core) {
-    bool is_due = gs_catch_up_is_importing(core) && core->import.count == 0 && gs_import_may_write(core);
+    bool is_due = gs_catch_up_is_importing(core) && core->import->count == 0 && gs_import_may_write(core);
     return is_due ? core->mono_ms : UINT64_MAX;
 }
 
@@ -577,7 +582,7 @@ static void skip_tried(struct gs_import *import) {
 }
 
 int gs_import_tick(struct gs_core *core, struct gs_update *update) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     if (!gs_import_may_write(core) || import->count > 0 || import->note_count == 0) {
         return 0;
     }
@@ -599,7 +604,7 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 static void take_result(struct gs_core *core, const struct gs_command *command, uint32_t index) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     struct gs_import_item *item = &import->items[import->batch[index]];
     int error = command->error != 0 ? command->error : command->result.write.items[index].error;
     if (command->error != 0 || error == GS_EOVERLOADED || error == GS_ENOMEM) {
@@ -619,7 +624,7 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
 }
 
 int gs_import_answered(struct gs_core *core, struct gs_update *update) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     for (uint32_t i = 0; i < update->answer_count; i++) {
         struct gs_command *command = update->answers[i];
         if (command->owner != import) {
@@ -651,7 +656,7 @@ uint32_t gs_import_waiting(const struct gs_import *import) {
 }
 
 void gs_import_close(struct gs_core *core) {
-    struct gs_import *import = &core->import;
+    struct gs_import *import = core->import;
     for (uint32_t i = 0; i < import->note_count; i++) {
         for (uint32_t j = 0; j < import->notes[i].record_count; j++) {
             gs_buffer_close(&import->notes[i].records[j]);
@@ -668,7 +673,7 @@ void gs_import_close(struct gs_core *core) {
 }
 
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
-    ret_stats->imported = core->import.done;
-    ret_stats->import_refused = core->import.refused;
-    ret_stats->import_waiting = gs_import_waiting(&core->import);
+    ret_stats->imported = core->import->done;
+    ret_stats->import_refused = core->import->refused;
+    ret_stats->import_waiting = gs_import_waiting(core->import);
 }

@@ -6,6 +6,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
@@ -29,7 +30,7 @@ static bool holds(const struct gs_batch_head *head, const gs_origin *origin, uin
 
 int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
                        gs_peer peer, struct gs_update *update) {
-    struct gs_fork_read *read = &core->forks.log_read;
+    struct gs_fork_read *read = &core->forks->log_read;
     bool busy = read->reader != GS_FORK_READS_NOT && core->mono_ms < read->until_mono_ms;
     if (busy || seq < 1 || seq > gs_vector_seq(&core->log.stored, origin)) {
         return GS_EBUSY;
@@ -57,12 +58,12 @@ int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const g
 }
 
 static void end_search(struct gs_core *core) {
-    gs_buffer_close(&core->forks.search.theirs);
-    core->forks.search.active = false;
+    gs_buffer_close(&core->forks->search.theirs);
+    core->forks->search.active = false;
 }
 
 static int ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
-    struct gs_fork_search *search = &core->forks.search;
+    struct gs_fork_search *search = &core->forks->search;
     struct gs_buffer message = {0};
     gs_buffer_close(&search->theirs);
     search->asked = seq;
@@ -73,7 +74,7 @@ static int ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
 
 /* Half of what is left. Nothing left: the peer has the history that we have, as far as both go. */
 static int ask_next(struct gs_core *core, struct gs_update *update) {
-    struct gs_fork_search *search = &core->forks.search;
+    struct gs_fork_search *search = &core->forks->search;
     if (search->low >= search->high) {
         struct gs_peer_state *peer = gs_peer_find(core, search->peer);
         if (peer != NULL) {
@@ -88,8 +89,8 @@ static int ask_next(struct gs_core *core, struct gs_update *update) {
 
 static int found(struct gs_core *core, const struct gs_record *ours, const struct gs_record *theirs,
                  struct gs_update *update) {
-    struct gs_origin_state *origin = gs_registry_find(core, &core->forks.search.origin);
-    const struct gs_peer_state *peer = gs_peer_find(core, core->forks.search.peer);
+    struct gs_origin_state *origin = gs_registry_find(core, &core->forks->search.origin);
+    const struct gs_peer_state *peer = gs_peer_find(core, core->forks->search.peer);
     struct gs_batch_head a, b;
     bool proves = origin != NULL && gs_batch_parse_head(ours->batch.bytes, ours->batch.length, &a) == 0 &&
                   gs_batch_parse_head(theirs->batch.bytes, theirs->batch.length, &b) == 0 &&
@@ -104,7 +105,7 @@ static int found(struct gs_core *core, const struct gs_record *ours, const struc
 
 /* Both records hold the event that was asked for. */
 static int compare(struct gs_core *core, struct gs_slice bytes, struct gs_update *update) {
-    struct gs_fork_search *search = &core->forks.search;
+    struct gs_fork_search *search = &core->forks->search;
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
     if (parse(bytes, &ours, &a) != 0 || !holds(&a, &search->origin, search->asked) ||
@@ -196,11 +197,11 @@ static int learn_branches(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    struct gs_fork_read read = core->forks.log_read;
+    struct gs_fork_read read = core->forks->log_read;
     struct gs_reader reader;
     struct gs_record record;
     struct gs_slice bytes = {0};
-    core->forks.log_read.reader = GS_FORK_READS_NOT;
+    core->forks->log_read.reader = GS_FORK_READS_NOT;
     gs_reader_init(&reader, event->log_read.records.bytes, event->log_read.records.length);
     const uint8_t *start = reader.at;
     if (event->log_read.error == 0 && event->log_read.count > 0 && gs_record_read(&reader, &record) == 0) {
@@ -210,8 +211,8 @@ int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, s
     case GS_FORK_READS_FOR_PEER:
         return answer_peer(core, &read, bytes, update);
     case GS_FORK_READS_FOR_SEARCH:
-        return core->forks.search.active && gs_origin_equal(&core->forks.search.origin, &read.origin) &&
-                       core->forks.search.asked == read.seq && core->forks.search.theirs.length > 0
+        return core->forks->search.active && gs_origin_equal(&core->forks->search.origin, &read.origin) &&
+                       core->forks->search.asked == read.seq && core->forks->search.theirs.length > 0
                    ? compare(core, bytes, update)
                    : 0;
     case GS_FORK_READS_FOR_BRANCH:
@@ -240,7 +241,7 @@ int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
 
 int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                  struct gs_update *update) {
-    struct gs_fork_search *search = &core->forks.search;
+    struct gs_fork_search *search = &core->forks->search;
     struct gs_record record;
     struct gs_batch_head head;
     if (!search->active || search->peer != peer->id || !gs_origin_equal(&search->origin, &message->origin) ||
@@ -275,7 +276,7 @@ static bool may_differ(const struct gs_peer_state *peer, const struct gs_head *o
 
 static const struct gs_peer_state *choose_peer(struct gs_core *core, const struct gs_head *ours) {
     for (uint32_t i = 0; i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[core->forks.search.turn++ % core->peers.count];
+        const struct gs_peer_state *peer = &core->peers.list[core->forks->search.turn++ % core->peers.count];
         if (may_differ(peer, ours)) {
             return peer;
         }
@@ -301,7 +302,7 @@ bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_
 }
 
 int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
-    struct gs_fork_search *search = &core->forks.search;
+    struct gs_fork_search *search = &core->forks->search;
     int learnt = learn_branches(core, update);
     if (learnt != 0) {
         return learnt;

@@ -5,7 +5,9 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/private.h"
 #include "node/core/origins/registry.h"
+#include "node/core/receive/causal.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/show/report.h"
@@ -125,7 +127,7 @@ static bool changes_erased(const struct gs_core *core, const struct gs_batch_hea
 }
 
 static void report_imports(struct gs_report *report, bool with_changes, struct gs_forks_result *result) {
-    const struct gs_import *import = &report->core->import;
+    const struct gs_import *import = report->core->import;
     const struct gs_buffer *copied = NULL;
     struct gs_slice batch = {0};
     uint32_t limit = import->item_count < GS_IMPORT_REFUSED_MAX ? import->item_count : GS_IMPORT_REFUSED_MAX;
@@ -164,15 +166,15 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_forks_result *result = &command->result.forks;
     *result = (struct gs_forks_result){
-        .items = gs_report_array(&report, (size_t)core->origins.count + core->decisions.count, sizeof *result->items)};
+        .items = gs_report_array(&report, (size_t)core->origins.count + core->decisions->count, sizeof *result->items)};
     for (uint32_t i = 0; result->items != NULL && i < core->origins.count; i++) {
         if (is_shown(core, core->origins.list[i])) {
             result->items[result->count++] = report_fork(&report, &core->origins.list[i]->origin);
         }
     }
-    for (uint32_t i = 0; result->items != NULL && i < core->decisions.count; i++) {
-        if (gs_registry_find(core, &core->decisions.list[i].origin) == NULL) {
-            result->items[result->count++] = report_fork(&report, &core->decisions.list[i].origin);
+    for (uint32_t i = 0; result->items != NULL && i < core->decisions->count; i++) {
+        if (gs_registry_find(core, &core->decisions->list[i].origin) == NULL) {
+            result->items[result->count++] = report_fork(&report, &core->decisions->list[i].origin);
         }
     }
     report_imports(&report, command->request.forks.with_changes, result);

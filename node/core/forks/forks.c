@@ -5,6 +5,7 @@
 #include "node/core/forks/forks.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/forks/private.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
@@ -101,7 +102,7 @@ static int seq_before(const struct gs_core *core, const struct gs_origin_state *
 }
 
 int gs_forks_read(struct gs_core *core, struct gs_update *update) {
-    for (uint32_t i = 0; i < core->origins.count && !core->forks.reading; i++) {
+    for (uint32_t i = 0; i < core->origins.count && !core->forks->reading; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t before = 0;
         if (origin->evidence.length == 0 || seq_before(core, origin, &before) != 0) {
@@ -122,8 +123,8 @@ int gs_forks_read(struct gs_core *core, struct gs_update *update) {
         if (error != 0) {
             return error;
         }
-        core->forks.reading = true;
-        core->forks.read_origin = origin->origin;
+        core->forks->reading = true;
+        core->forks->read_origin = origin->origin;
     }
     return 0;
 }
@@ -177,11 +178,11 @@ int gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const s
 }
 
 int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
-    struct gs_origin_state *origin = gs_registry_find(core, &core->forks.read_origin);
+    struct gs_origin_state *origin = gs_registry_find(core, &core->forks->read_origin);
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
     struct gs_reader reader;
-    core->forks.reading = false;
+    core->forks->reading = false;
     if (event->log_read.error != 0 || origin == NULL || origin->evidence.length == 0) {
         return 0;
     }

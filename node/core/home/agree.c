@@ -10,6 +10,7 @@
 #include "node/core/home/home.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
@@ -53,7 +54,7 @@ static int read_steps(const struct gs_core *core, struct gs_slice type, struct g
 }
 
 const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type) {
-    return core->homes.types.count == 0 ? NULL : (const struct gs_home_type *)gs_table_find(&core->homes.types, type);
+    return core->homes->types.count == 0 ? NULL : (const struct gs_home_type *)gs_table_find(&core->homes->types, type);
 }
 
 /* What the schema says is in force for this node once it has taken the step that the log has of it. */
@@ -84,7 +85,7 @@ struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type
     }
     memcpy(home->name, type.bytes, type.length);
     home->entry.key = gs_slice_make(home->name, type.length);
-    if (gs_table_insert(&core->homes.types, &home->entry) != 0) {
+    if (gs_table_insert(&core->homes->types, &home->entry) != 0) {
         free(home);
         return NULL;
     }
@@ -124,7 +125,7 @@ static void note_stop(const struct gs_core *core, struct gs_home_type *home, str
 
 static int refresh(struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
-    struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes.types, type);
+    struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes->types, type);
     struct gs_buffer steps = {0};
     struct gs_reader reader;
     char key[GS_MEMBER_ID_SIZE];
@@ -150,7 +151,7 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
         if (shown != (gs_home_step_of(core, type) == GS_HOME_OWNED)) {
             gs_cells_invalidate_views(core);
         }
-        core->homes.look = true;
+        core->homes->look = true;
         if (wanted) {
             gs_keepers_request_agreement(core);
         }

@@ -4,6 +4,7 @@
 
 #include "node/core/exchange/update.h"
 #include "node/core/home/asked.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
@@ -94,34 +95,34 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
     if (!known || (gs_home_step_of(core, question->type) != GS_HOME_OWNED && !gs_follow_covers(core, question->type))) {
         return 0;
     }
-    if (question->since_ms > core->homes.latest_since_ms &&
+    if (question->since_ms > core->homes->latest_since_ms &&
         question->since_ms <= core->now_ms + core->config.max_skew_ms) {
-        core->homes.latest_since_ms = question->since_ms;
+        core->homes->latest_since_ms = question->since_ms;
     }
-    struct gs_home_wanted *wanted = find_wanted(&core->homes.asked, question->type, question->id);
-    wanted = wanted != NULL ? wanted : add_wanted(&core->homes.asked, question->type, question->id);
+    struct gs_home_wanted *wanted = find_wanted(&core->homes->asked, question->type, question->id);
+    wanted = wanted != NULL ? wanted : add_wanted(&core->homes->asked, question->type, question->id);
     if (wanted != NULL) {
         note_question(core, wanted, question);
-        gs_home_make_due(&core->homes.asked, wanted);
+        gs_home_make_due(&core->homes->asked, wanted);
     }
     return 0;
 }
 
 /* A question that is answered has had its time, and goes with the next look: it may be in use now. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to) {
-    struct gs_home_wanted *wanted = find_wanted(&core->homes.asked, type, id);
+    struct gs_home_wanted *wanted = find_wanted(&core->homes->asked, type, id);
     struct gs_home_ask *ask = wanted != NULL && given_to != NULL ? find_ask(wanted, given_to) : NULL;
     if (ask != NULL) {
         ask->since_ms = UINT64_MAX;
         ask->until_mono_ms = 0;
     }
     if (wanted != NULL) {
-        gs_home_make_due(&core->homes.asked, wanted);
+        gs_home_make_due(&core->homes->asked, wanted);
     }
 }
 
 void gs_homes_close(struct gs_core *core) {
-    struct gs_homes *homes = &core->homes;
+    struct gs_homes *homes = core->homes;
     for (struct gs_table_entry *entry = gs_table_next(&homes->types, NULL); entry != NULL;) {
         struct gs_table_entry *type = entry;
         entry = gs_table_next(&homes->types, entry);

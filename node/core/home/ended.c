@@ -3,6 +3,7 @@
  * deleted aggregates are. The keeper, who makes a home anew, does so only once it has applied that (README.md). */
 #include "node/core/home/home.h"
 
+#include "node/core/home/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 
@@ -10,7 +11,7 @@
 #include <string.h>
 
 static int end_soon(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    struct gs_homes *homes = &core->homes;
+    struct gs_homes *homes = core->homes;
     if (gs_home_step_of(core, type) != GS_HOME_OWNED || homes->ended_count == GS_HOME_ENDED_MAX) {
         return 0;
     }
@@ -35,7 +36,7 @@ bool gs_home_aggregate_exists(const struct gs_cell *cell) {
 }
 
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell) {
-    bool stays = core->homes.types.count == 0 || core->mode.recovering || gs_home_aggregate_exists(cell);
+    bool stays = core->homes->types.count == 0 || core->mode.recovering || gs_home_aggregate_exists(cell);
     return stays ? 0 : end_soon(core, gs_cell_type(cell), gs_cell_id(cell));
 }
 

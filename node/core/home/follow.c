@@ -2,7 +2,12 @@
 #include "node/core/home/follow.h"
 
 #include "node/core/exchange/update.h"
+#include "node/core/home/private.h"
+#include "node/core/peers/keepers.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
+#include "node/core/write/spend.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +21,7 @@ bool gs_follow_covers(const struct gs_core *core, struct gs_slice type) {
 }
 
 static int enqueue(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_follow *follow = &core->follow;
+    struct gs_follow *follow = core->follow;
     if (cell->follow_queued || !gs_follow_covers(core, gs_cell_type(cell))) {
         return 0;
     }
@@ -30,7 +35,7 @@ static int enqueue(struct gs_core *core, struct gs_cell *cell) {
 
 /* The value of gs_cell.spender for the origin's region; 0 if it cannot be recorded. */
 static uint8_t number_spender(struct gs_core *core, const gs_origin *origin) {
-    struct gs_follow *follow = &core->follow;
+    struct gs_follow *follow = core->follow;
     const struct gs_origin_state *state = gs_registry_find(core, origin);
     for (uint32_t i = 0; state != NULL && i < follow->spender_count; i++) {
         if (memcmp(&follow->spenders[i], &state->key, sizeof state->key) == 0) {
@@ -140,7 +145,7 @@ bool gs_follow_may_hand_over(const struct gs_core *core, struct gs_slice type, s
 }
 
 void gs_follow_close(struct gs_core *core) {
-    free(core->follow.spenders);
-    free(core->follow.queue);
-    core->follow = (struct gs_follow){0};
+    free(core->follow->spenders);
+    free(core->follow->queue);
+    *core->follow = (struct gs_follow){0};
 }

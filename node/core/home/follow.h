@@ -21,15 +21,6 @@ struct gs_core;
 struct gs_keeper;
 struct gs_update;
 
-struct gs_follow {
-    gs_public_key *spenders; /* owned; gs_cell.spender is an index plus 1, so there are at most UINT8_MAX */
-    uint32_t spender_count, spender_capacity;
-    struct gs_cell **queue; /* owned array of borrowed cells; each aggregate is in it at most once */
-    uint32_t count, capacity;
-    uint32_t postponed;     /* the first so many wait … */
-    uint64_t retry_mono_ms; /* … until then */
-};
-
 /* follow.c */
 /* True if the records of this type follow the spender: it is a client's durable type without homes. */
 bool gs_follow_covers(const struct gs_core *core, struct gs_slice type);

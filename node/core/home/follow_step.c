@@ -1,5 +1,10 @@
 /* Writes the events that create, transfer and end the home records of the aggregates that follow.c has queued. */
+#include "node/core/closing/closing.h"
+#include "node/core/drain/drain.h"
 #include "node/core/home/follow.h"
+#include "node/core/home/private.h"
+#include "node/core/peers/keepers.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -8,7 +13,7 @@ enum { PER_STEP = 256, RETRY_MS = 250 };
 
 /* The present origin of the cell's last spender; NULL if that region is unknown or no longer a member. */
 static const struct gs_origin_state *find_spender(const struct gs_core *core, const struct gs_cell *cell) {
-    const gs_public_key *key = cell->spender != 0 ? &core->follow.spenders[cell->spender - 1] : NULL;
+    const gs_public_key *key = cell->spender != 0 ? &core->follow->spenders[cell->spender - 1] : NULL;
     const struct gs_trust_entry *trusted = key != NULL ? gs_trust_find_key(core->config.trust, key) : NULL;
     if (trusted == NULL || trusted->revoked || gs_closing_is_ended(core, key)) {
         return NULL;
@@ -54,7 +59,7 @@ static int place(struct gs_core *core, struct gs_cell *cell, bool is_held) {
 static bool spender_holds(struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_origin_state *holder = NULL;
     return cell->spender != 0 && gs_home_recorded_holder(core, gs_cell_type(cell), gs_cell_id(cell), &holder) == 0 &&
-           holder != NULL && memcmp(&holder->key, &core->follow.spenders[cell->spender - 1], sizeof holder->key) == 0;
+           holder != NULL && memcmp(&holder->key, &core->follow->spenders[cell->spender - 1], sizeof holder->key) == 0;
 }
 
 /* `keeper` is that of the previous cell, and has an agreement. 0, GS_EBUSY: try again later, or a failure of the core.
@@ -80,11 +85,11 @@ static int follow_cell(struct gs_core *core, struct gs_cell *cell, struct gs_kee
 }
 
 static bool may_run(const struct gs_core *core) {
-    return core->follow.count > 0 && !core->mode.store_away && gs_homes_may_decide(core);
+    return core->follow->count > 0 && !core->mode.store_away && gs_homes_may_decide(core);
 }
 
 int gs_follow_step(struct gs_core *core) {
-    struct gs_follow *follow = &core->follow;
+    struct gs_follow *follow = core->follow;
     struct gs_keeper keeper = {0};
     if (!may_run(core)) {
         return 0;
@@ -119,6 +124,6 @@ int gs_follow_step(struct gs_core *core) {
 }
 
 uint64_t gs_follow_deadline(const struct gs_core *core) {
-    const struct gs_follow *follow = &core->follow;
+    const struct gs_follow *follow = core->follow;
     return !may_run(core) ? UINT64_MAX : follow->postponed < follow->count ? core->mono_ms : follow->retry_mono_ms;
 }

@@ -1,13 +1,16 @@
 /* Writes whose homes are elsewhere: whom to ask, how long to wait, and what to say when nothing can come. */
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 #include "node/core/waits/waits.h"
 
 #include <stdio.h>
@@ -179,7 +182,7 @@ static void refuse(struct gathering *gathering, uint32_t index, const struct hom
     }
     gathering->refused = true;
     gathering->failed = index;
-    gathering->core->homes.refused++;
+    gathering->core->homes->refused++;
     result->error = GS_EHOME;
     result->home = home->shown;
     gs_problem_set(&result->problem, GS_EHOME, "", "%.*s/%.*s was not changed: %s",
@@ -341,12 +344,12 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     struct gathering gathering = {.core = core, .command = command, .look_mono_ms = UINT64_MAX};
     int error = 0;
     if (command->progress.write.home_counted_mono_ms != 0) {
-        core->homes.waited_ms += core->mono_ms - command->progress.write.home_counted_mono_ms;
+        core->homes->waited_ms += core->mono_ms - command->progress.write.home_counted_mono_ms;
         command->progress.write.home_counted_mono_ms = 0;
     }
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
-        error = core->homes.types.count > 0 ? look_at_write(&gathering, i) : 0;
+        error = core->homes->types.count > 0 ? look_at_write(&gathering, i) : 0;
     }
     if (gathering.refused) {
         *ret_ready = GS_HOME_AWAY;
@@ -359,7 +362,7 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     error = error != 0 ? error : ask_for_all(&gathering, first, end, update);
     if (command->progress.write.home_mono_ms == 0) {
         command->progress.write.home_mono_ms = core->mono_ms;
-        core->homes.waits++;
+        core->homes->waits++;
     }
     command->progress.write.home_counted_mono_ms = core->mono_ms;
     command->progress.write.next = first;

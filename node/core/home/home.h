@@ -109,22 +109,6 @@ struct gs_home_moves {
     uint64_t came_mono_ms, went_mono_ms, moved_mono_ms;
 };
 
-struct gs_homes {
-    struct gs_table types; /* those with homes, or that had them */
-    bool look;             /* somebody has taken a step, or a schema is another one */
-    uint64_t look_mono_ms;
-    struct gs_homes_asked asked;
-    struct gs_home_moves *moves; /* owned; GS_HOME_MOVES_KEPT, or NULL */
-    struct gs_home_ended *ended; /* owned; a ring of GS_HOME_ENDED_MAX, or NULL: what does not fit keeps its home */
-    uint32_t ended_head, ended_count;
-    struct gs_home_deferred *deferred; /* owned; newest.c */
-    uint32_t deferred_count, deferred_capacity;
-    uint64_t gift_group; /* the last commit that gives a home away: who wants it back asks again once that is stored */
-    uint64_t questions;  /* of the newest state, ever */
-    uint64_t latest_since_ms; /* of all who have asked: clients that come here now stand behind them */
-    uint64_t came, went, inherited, refused, waits, waited_ms; /* since the start */
-};
-
 /* agree.c */
 /* A cell has changed that may be a schema, or the steps of a type. 0 or GS_ENOMEM. */
 int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);

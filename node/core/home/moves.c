@@ -1,6 +1,7 @@
 /* What this region remembers of the latest moves of homes: how long one stays, and whether others want it, too. */
 #include "node/core/home/home.h"
 
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -10,7 +11,7 @@
 /* NULL: nothing is remembered of it. */
 static const struct gs_home_moves *find_moves(const struct gs_core *core, uint64_t name) {
     const struct gs_home_moves *moves =
-        core->homes.moves != NULL ? &core->homes.moves[name % GS_HOME_MOVES_KEPT] : NULL;
+        core->homes->moves != NULL ? &core->homes->moves[name % GS_HOME_MOVES_KEPT] : NULL;
     return moves != NULL && moves->name == name ? moves : NULL;
 }
 
@@ -30,13 +31,13 @@ bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name) {
 }
 
 static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from, const gs_origin *to) {
-    if (core->homes.moves == NULL) {
-        core->homes.moves = calloc(GS_HOME_MOVES_KEPT, sizeof *core->homes.moves);
+    if (core->homes->moves == NULL) {
+        core->homes->moves = calloc(GS_HOME_MOVES_KEPT, sizeof *core->homes->moves);
     }
-    if (core->homes.moves == NULL) {
+    if (core->homes->moves == NULL) {
         return GS_ENOMEM;
     }
-    struct gs_home_moves *moves = &core->homes.moves[name % GS_HOME_MOVES_KEPT];
+    struct gs_home_moves *moves = &core->homes->moves[name % GS_HOME_MOVES_KEPT];
     if (moves->name != name) {
         *moves = (struct gs_home_moves){.name = name};
     }
@@ -45,11 +46,11 @@ static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from,
         bool back = is_lately(core, moves->went_mono_ms);
         moves->level = back && moves->level < GS_HOME_STAY_LEVELS ? moves->level + 1 : back ? moves->level : 0;
         moves->came_mono_ms = core->mono_ms;
-        core->homes.came++;
+        core->homes->came++;
     } else if (gs_origin_equal(from, &core->origins.self->origin)) {
         moves->went_mono_ms = core->mono_ms;
-        core->homes.went++;
-        core->homes.gift_group = core->log.open.number;
+        core->homes->went++;
+        core->homes->gift_group = core->log.open.number;
     }
     return 0;
 }
@@ -66,7 +67,7 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
             gs_home_changed(core, type, gs_cell_id(record), &change->target);
             error = note_move(core, gs_home_name(type, gs_cell_id(record)), &delta->origin, &change->target);
         } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->origins.self->origin)) {
-            core->homes.inherited++;
+            core->homes->inherited++;
         }
     }
     gs_home_changed(core, type, gs_cell_id(record), NULL);

@@ -3,8 +3,10 @@
 #include "node/base/assertion.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
@@ -55,7 +57,7 @@ static bool is_newest(const struct gs_core *core, const struct gs_command *comma
 
 static int refuse(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
                   struct gs_update *update) {
-    core->homes.refused++;
+    core->homes->refused++;
     command->error = GS_EHOME;
     command->home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
     const char *why = "does not respond";
@@ -99,7 +101,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
         return false;
     }
     if (newest->number == 0) {
-        newest->number = ++core->homes.questions;
+        newest->number = ++core->homes->questions;
         newest->since_mono_ms = core->mono_ms;
         newest->until_mono_ms =
             core->mono_ms + (command->wait_ms > GS_HOME_WAIT_MS ? command->wait_ms : GS_HOME_WAIT_MS);
@@ -153,7 +155,7 @@ static int answer(struct gs_core *core, const struct gs_peer_state *peer, const 
     struct gs_buffer message = {0};
     int error = gs_home_load(core, question->type, question->id);
     if (error == GS_EBUSY) {
-        defer(&core->homes, peer, question);
+        defer(core->homes, peer, question);
     }
     if (error != 0) {
         return error == GS_EBUSY ? 0 : error;
@@ -186,7 +188,7 @@ int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, co
 }
 
 int gs_homes_loaded(struct gs_core *core, struct gs_update *update) {
-    struct gs_homes *homes = &core->homes;
+    struct gs_homes *homes = core->homes;
     uint32_t count = homes->deferred_count;
     int error = 0;
     homes->look = homes->look || homes->ended_count > 0; /* ended.c may wait for a record, too */

@@ -1,7 +1,10 @@
 /* Reads the home record of an aggregate: the bounded counter whose single right is the home. */
 #include "node/core/home/home.h"
 
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 

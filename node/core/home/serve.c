@@ -1,7 +1,10 @@
 /* Transfers homes to the regions that have requested them, oldest request first. */
+#include "node/core/drain/drain.h"
 #include "node/core/home/asked.h"
 #include "node/core/home/home.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
@@ -78,7 +81,7 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
     }
     uint64_t free_mono_ms = gs_home_stays_until(core, wanted->name);
     if (free_mono_ms > core->mono_ms) {
-        look_again(&core->homes.asked, wanted, free_mono_ms);
+        look_again(&core->homes->asked, wanted, free_mono_ms);
         return 0;
     }
     if (is_kept(core, wanted, first)) {
@@ -94,7 +97,7 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
 
 /* Those whose time has come, and those that no client here stands before any more. */
 static void find_due(struct gs_core *core) {
-    struct gs_homes_asked *asked = &core->homes.asked;
+    struct gs_homes_asked *asked = &core->homes->asked;
     asked->look_mono_ms = UINT64_MAX;
     for (uint32_t i = 0; i < asked->count; i++) {
         struct gs_home_wanted *wanted = asked->all[i];
@@ -109,7 +112,7 @@ static void find_due(struct gs_core *core) {
 }
 
 int gs_homes_serve(struct gs_core *core) {
-    struct gs_homes_asked *asked = &core->homes.asked;
+    struct gs_homes_asked *asked = &core->homes->asked;
     if (asked->count == 0 || core->mode.store_away || !gs_homes_may_decide(core)) {
         return 0;
     }

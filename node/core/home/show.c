@@ -1,8 +1,12 @@
 /* What people are told of homes. */
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
@@ -62,7 +66,7 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
 void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,
                            struct gs_write_result *result) {
     struct gs_slice type;
-    for (uint32_t i = 0; core->homes.types.count > 0 && i < write->change_count && !result->at_home; i++) {
+    for (uint32_t i = 0; core->homes->types.count > 0 && i < write->change_count && !result->at_home; i++) {
         result->at_home = gs_home_is_needed(core, write, i, &type);
     }
     const struct gs_origin_state *origin = result->at_home ? gs_registry_find(core, by) : NULL;

@@ -1,6 +1,7 @@
 /* The periodic work for homes: declares the next step of each type (agree.c), and ends the homes of deleted
  * aggregates (ended.c). */
 #include "node/core/home/home.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
@@ -87,7 +88,7 @@ static int end(struct gs_core *core, const struct gs_home_ended *ended) {
 }
 
 static int end_some(struct gs_core *core) {
-    struct gs_homes *homes = &core->homes;
+    struct gs_homes *homes = core->homes;
     int error = 0;
     for (int i = 0; i < PER_TICK && homes->ended_count > 0 && error == 0; i++) {
         const struct gs_home_ended *next = &homes->ended[homes->ended_head];
@@ -106,7 +107,7 @@ static int end_some(struct gs_core *core) {
 
 int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    struct gs_homes *homes = &core->homes;
+    struct gs_homes *homes = core->homes;
     bool due = homes->look || core->mono_ms >= homes->look_mono_ms;
     int error = 0;
     if (homes->types.count == 0 || !due || core->mode.store_away || !gs_homes_may_decide(core)) {
@@ -124,7 +125,7 @@ int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_homes_deadline(const struct gs_core *core) {
-    const struct gs_homes *homes = &core->homes;
+    const struct gs_homes *homes = core->homes;
     if ((homes->types.count == 0 && homes->asked.count == 0) || core->mode.store_away || !gs_homes_may_decide(core)) {
         return UINT64_MAX; /* what is due stays so, and is no reason to be called */
     }

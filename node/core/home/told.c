@@ -2,6 +2,7 @@
  * thing that it hears on a link is which types have homes, and it writes to none of them until its log says so, too. */
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
@@ -28,7 +29,7 @@ static bool may_hear(const struct gs_core *core, const gs_public_key *key) {
 }
 
 int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
-    const struct gs_table *types = &core->homes.types;
+    const struct gs_table *types = &core->homes->types;
     int error = 0;
     if (types->count == 0 || !may_hear(core, &peer->key)) {
         return 0;
@@ -46,8 +47,8 @@ int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, 
 }
 
 int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word) {
-    struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes.types, word->type);
-    if (home == NULL && core->homes.types.count >= GS_HOME_TOLD_MAX) {
+    struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes->types, word->type);
+    if (home == NULL && core->homes->types.count >= GS_HOME_TOLD_MAX) {
         return 0;
     }
     home = home != NULL ? home : gs_home_type_add(core, word->type);

@@ -3,6 +3,7 @@
 
 #include "node/base/assertion.h"
 #include "node/core/cold/cold.h"
+#include "node/core/home/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
@@ -12,7 +13,7 @@
 
 uint32_t gs_homes_waiting(const struct gs_core *core) {
     uint32_t count = 0;
-    for (uint32_t i = 0; core->homes.types.count > 0 && i < gs_waits_count(core); i++) {
+    for (uint32_t i = 0; core->homes->types.count > 0 && i < gs_waits_count(core); i++) {
         count += gs_waits_at(core, i)->homes || gs_waits_at(core, i)->reads ? 1 : 0;
     }
     return count;
@@ -20,7 +21,7 @@ uint32_t gs_homes_waiting(const struct gs_core *core) {
 
 /* A logical clock: by the time alone, regions whose clocks are behind would always be first. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core) {
-    return core->now_ms > core->homes.latest_since_ms ? core->now_ms : core->homes.latest_since_ms + 1;
+    return core->now_ms > core->homes->latest_since_ms ? core->now_ms : core->homes->latest_since_ms + 1;
 }
 
 static int compare_names(const void *a, const void *b) {
@@ -68,7 +69,7 @@ static int list_needs(const struct gs_core *core, struct gs_command *command) {
 
 int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
-    int error = core->homes.types.count > 0 && command->progress.write.needs == NULL ? list_needs(core, command) : 0;
+    int error = core->homes->types.count > 0 && command->progress.write.needs == NULL ? list_needs(core, command) : 0;
     command->progress.write.in_line = command->progress.write.needs != NULL;
     return error;
 }

@@ -1,6 +1,7 @@
 #include "node/core/identity/absent.h"
 
 #include "node/core/exchange/update.h"
+#include "node/core/identity/private.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
 
@@ -37,11 +38,11 @@ int gs_absent_save(const struct gs_core *core, struct gs_update *update) {
         gs_write_uint(&note, core->now_ms);
         gs_write_bin(&note, keys, count * sizeof keys[0]);
     }
-    return count > 0 || core->absent.stopped_ms != 0 ? gs_update_note(update, GS_NOTE_ABSENT, &note) : 0;
+    return count > 0 || core->absent->stopped_ms != 0 ? gs_update_note(update, GS_NOTE_ABSENT, &note) : 0;
 }
 
 void gs_absent_recover(struct gs_core *core, struct gs_slice bytes) {
-    struct gs_absent *absent = &core->absent;
+    struct gs_absent *absent = core->absent;
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     (void)gs_read_array(&reader, 2);
@@ -54,9 +55,9 @@ void gs_absent_recover(struct gs_core *core, struct gs_slice bytes) {
 }
 
 bool gs_absent_has(const struct gs_core *core, const gs_public_key *key) {
-    const struct gs_absent *absent = &core->absent;
+    const struct gs_absent *absent = core->absent;
     bool is_recent = core->now_ms < absent->stopped_ms + RECENT_MS && absent->stopped_ms < core->now_ms + RECENT_MS;
-    for (uint32_t i = 0; is_recent && core->start.is_witnessed && i < absent->count; i++) {
+    for (uint32_t i = 0; is_recent && core->start->is_witnessed && i < absent->count; i++) {
         if (memcmp(&absent->keys[i], key, sizeof *key) == 0) {
             return true;
         }

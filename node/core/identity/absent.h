@@ -9,12 +9,6 @@
 
 #define GS_NOTE_ABSENT "absent"
 
-struct gs_absent {
-    gs_public_key keys[GS_CORE_PEERS_MAX];
-    uint32_t count;
-    uint64_t stopped_ms; /* by the wall clock; 0 if there is no note */
-};
-
 /* At an orderly stop: writes or removes the note. 0 or GS_ENOMEM. */
 int gs_absent_save(const struct gs_core *core, struct gs_update *update);
 /* Reads the note. A malformed one names no member. */

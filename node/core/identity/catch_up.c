@@ -1,6 +1,7 @@
 #include "node/core/identity/catch_up.h"
 
 #include "node/core/forks/fork_import.h"
+#include "node/core/identity/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
@@ -38,13 +39,13 @@ static uint64_t lesser(uint64_t a, uint64_t b) {
 }
 
 void gs_catch_up_close(struct gs_core *core) {
-    gs_vector_close(&core->catch_up.target);
-    gs_vector_close(&core->catch_up.untrusted);
+    gs_vector_close(&core->catch_up->target);
+    gs_vector_close(&core->catch_up->untrusted);
 }
 
 void gs_catch_up_begin(struct gs_core *core) {
     gs_catch_up_close(core);
-    core->catch_up = (struct gs_catch_up){.step_mono_ms = core->mono_ms};
+    *core->catch_up = (struct gs_catch_up){.step_mono_ms = core->mono_ms};
     core->stats.catch_up = (struct gs_catch_up_stats){0};
     core->mode.catching_up = core->config.catch_up_timeout_ms > 0;
 }
@@ -59,8 +60,8 @@ static bool was_heard(const struct gs_catch_up *catch_up, const gs_public_key *k
 }
 
 static int raise_target(struct gs_core *core, const struct gs_vector *vector) {
-    struct gs_vector *target = &core->catch_up.target;
-    core->catch_up.target_wall_ms = gs_clocks_now(core);
+    struct gs_vector *target = &core->catch_up->target;
+    core->catch_up->target_wall_ms = gs_clocks_now(core);
     for (uint32_t i = 0; i < vector->count; i++) {
         const struct gs_head *head = &vector->heads[i];
         if (head->seq > gs_vector_seq(target, &head->origin) && gs_vector_set(target, head) == GS_ENOMEM) {
@@ -71,7 +72,7 @@ static int raise_target(struct gs_core *core, const struct gs_vector *vector) {
 }
 
 int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
-    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up *catch_up = core->catch_up;
     bool is_empty = core->origins.applied.count == 0 && core->log.writer.count == 0;
     bool is_fetching = core->mode.catching_up && !catch_up->is_importing;
     if (!is_fetching && is_empty && peer->told.count > 0 &&
@@ -86,8 +87,8 @@ int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *pe
 }
 
 int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin) {
-    const struct gs_head *head = core->mode.catching_up ? gs_vector_find(&core->catch_up.target, origin) : NULL;
-    return head != NULL ? gs_vector_set(&core->catch_up.untrusted, head) : 0;
+    const struct gs_head *head = core->mode.catching_up ? gs_vector_find(&core->catch_up->target, origin) : NULL;
+    return head != NULL ? gs_vector_set(&core->catch_up->untrusted, head) : 0;
 }
 
 /* True if the origin's next batch is quarantined, forked or untrusted, or depends on such a batch. */
@@ -96,7 +97,7 @@ static bool is_blocked(const struct gs_core *core, gs_origin id) {
         const struct gs_origin_state *origin = gs_registry_find(core, &id);
         struct gs_batch_head next;
         struct gs_head blocker;
-        if (gs_vector_find(&core->catch_up.untrusted, &id) != NULL || gs_held_find(core, &id) != NULL ||
+        if (gs_vector_find(&core->catch_up->untrusted, &id) != NULL || gs_held_find(core, &id) != NULL ||
             (origin != NULL && origin->forked)) {
             return true;
         }
@@ -118,7 +119,7 @@ static bool is_offered(const struct gs_core *core, const gs_origin *origin, uint
 }
 
 static struct missing find_missing(const struct gs_core *core) {
-    const struct gs_catch_up *catch_up = &core->catch_up;
+    const struct gs_catch_up *catch_up = core->catch_up;
     struct missing missing = {0};
     for (uint32_t i = 0; i < catch_up->target.count; i++) {
         const gs_origin *id = &catch_up->target.heads[i].origin;
@@ -142,9 +143,9 @@ static struct missing find_missing(const struct gs_core *core) {
 
 /* The members whose first vector may still arrive in time. */
 static uint32_t count_awaited(struct gs_core *core) {
-    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up *catch_up = core->catch_up;
     uint64_t limit_ms =
-        lesser(core->config.start_wait_ms, core->start.is_witnessed ? WITNESSED_CONNECT_MS : UINT64_MAX);
+        lesser(core->config.start_wait_ms, core->start->is_witnessed ? WITNESSED_CONNECT_MS : UINT64_MAX);
     bool may_connect = catch_up->elapsed_ms < limit_ms;
     uint32_t linked = 0;
     uint32_t unlinked = 0;
@@ -171,13 +172,13 @@ static uint32_t count_awaited(struct gs_core *core) {
 static bool is_delayed_here(const struct gs_core *core, const struct missing *missing) {
     bool awaits_snapshot = gs_left_behind_is_suspected(core) && core->stats.forks == 0 && core->stats.held == 0;
     bool is_storing = core->log.in_flight && missing->plausible > 0 &&
-                      gs_vector_lacking(&core->origins.applied, &core->catch_up.target) == 0;
+                      gs_vector_lacking(&core->origins.applied, &core->catch_up->target) == 0;
     return core->mode.waiting_for_peers || core->mode.store_away || awaits_snapshot || is_storing ||
            gs_sync_is_paced(core);
 }
 
 static bool has_stalled(struct gs_core *core, const struct missing *missing) {
-    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up *catch_up = core->catch_up;
     if (missing->plausible != catch_up->progress_mark || is_delayed_here(core, missing)) {
         catch_up->progress_mark = missing->plausible;
         catch_up->progress_ms = catch_up->offered_ms = catch_up->elapsed_ms;
@@ -191,7 +192,7 @@ static bool has_stalled(struct gs_core *core, const struct missing *missing) {
 /* The target is reached. Advances it to what the peers wrote meanwhile, and sets `ret_events` to how many of those
  * events the node waits for. */
 static int begin_round(struct gs_core *core, uint64_t *ret_events) {
-    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up *catch_up = core->catch_up;
     for (uint32_t i = 0; i < core->peers.count; i++) {
         if (raise_target(core, &core->peers.list[i].told) != 0) {
             return GS_ENOMEM;
@@ -206,7 +207,7 @@ static int begin_round(struct gs_core *core, uint64_t *ret_events) {
 
 /* Ends the catch-up when the import is complete or has stalled. */
 static void await_import(struct gs_core *core) {
-    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up *catch_up = core->catch_up;
     if (!catch_up->is_importing || gs_import_untried_count(core) != catch_up->progress_mark || core->mode.store_away) {
         catch_up->progress_mark = gs_import_untried_count(core);
         catch_up->progress_ms = catch_up->elapsed_ms;
@@ -224,7 +225,7 @@ static void await_import(struct gs_core *core) {
 }
 
 int gs_catch_up_step(struct gs_core *core) {
-    struct gs_catch_up *catch_up = &core->catch_up;
+    struct gs_catch_up *catch_up = core->catch_up;
     struct gs_catch_up_stats *stats = &core->stats.catch_up;
     if (!core->mode.catching_up) {
         return 0;
@@ -277,5 +278,5 @@ bool gs_core_is_catching_up(const struct gs_core *core) {
 }
 
 void gs_core_set_unreachable(struct gs_core *core, uint32_t addresses) {
-    core->catch_up.unreachable = addresses;
+    core->catch_up->unreachable = addresses;
 }

@@ -22,25 +22,6 @@
 
 struct gs_peer_state;
 
-/* The times are readings of `elapsed_ms`. */
-struct gs_catch_up {
-    struct gs_vector target;
-    struct gs_vector untrusted;             /* origins of the target whose keys this node does not trust */
-    gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose vectors are in the target */
-    uint32_t heard_count;
-    uint32_t unreachable;    /* see gs_core_set_unreachable */
-    uint64_t target_wall_ms; /* the wall clock when the target last grew */
-    uint64_t elapsed_ms;     /* since the start, without the time in which this process did not run */
-    uint64_t step_mono_ms;   /* the monotonic clock of the previous step */
-    uint64_t linked_ms;      /* when the last link came up within the time to connect */
-    uint64_t offered_ms;     /* when a linked peer last had a missing event in its log */
-    uint64_t progress_ms;    /* when `progress_mark` last changed */
-    uint64_t progress_mark;
-    uint64_t round_ms;     /* when the target last advanced */
-    uint64_t round_events; /* the most events that were missing since then */
-    bool is_importing;     /* the transfer has ended, and only the import remains */
-};
-
 /* Begins the catch-up, unless config.catch_up_timeout_ms is 0. */
 void gs_catch_up_begin(struct gs_core *core);
 /* The peer's version vector has arrived. A node that is still empty begins again for its first peer, or for a snapshot.

@@ -1,6 +1,7 @@
 /* Begins a new incarnation of this node. */
 #include "node/core/identity/incarnation.h"
 #include "node/base/rng.h"
+#include "node/core/identity/private.h"
 #include "node/core/log/lag.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
@@ -31,8 +32,8 @@ int gs_core_reincarnate(struct gs_core *core) {
             ms = incarnation_ms(&other->incarnation) + 1;
         }
     }
-    if (ms <= incarnation_ms(&core->incarnation.latest_told)) {
-        ms = incarnation_ms(&core->incarnation.latest_told) + 1;
+    if (ms <= incarnation_ms(&core->incarnation->latest_told)) {
+        ms = incarnation_ms(&core->incarnation->latest_told) + 1;
     }
     uint8_t random[6];
     gs_rng_bytes(&core->rng, random, sizeof random);
@@ -47,7 +48,7 @@ int gs_core_reincarnate(struct gs_core *core) {
         return GS_ENOMEM;
     }
     gs_registry_begin_incarnation(core, self);
-    core->incarnation.must_note = true;
+    core->incarnation->must_note = true;
     gs_lag_begin_incarnation(core); /* what is remembered has the old life's numbers */
     gs_clocks_settle(core);
     core->stats.incarnations++;

@@ -13,6 +13,7 @@
 #include "node/core/identity/instances.h"
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
+#include "node/core/identity/private.h"
 #include "node/core/identity/start.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
@@ -26,7 +27,7 @@ enum {
 };
 
 void gs_instances_open(struct gs_core *core) {
-    struct gs_statement *statement = &core->instances.statement;
+    struct gs_statement *statement = &core->instances->statement;
     *statement = (struct gs_statement){.key = core->config.keys.public_key, .started_ms = core->config.now_ms};
     gs_rng_bytes(&core->rng, statement->instance.bytes, GS_INSTANCE_SIZE);
     gs_statement_sign(statement, &core->config.cluster, &core->config.keys);
@@ -39,7 +40,7 @@ static int send_statement(const struct gs_statement *statement, gs_peer peer, st
 }
 
 int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    return send_statement(&core->instances.statement, peer->id, update);
+    return send_statement(&core->instances->statement, peer->id, update);
 }
 
 static bool same_key(const gs_public_key *a, const gs_public_key *b) {
@@ -47,8 +48,8 @@ static bool same_key(const gs_public_key *a, const gs_public_key *b) {
 }
 
 static struct gs_instance_seen *find(struct gs_core *core, const struct gs_statement *statement) {
-    for (uint32_t i = 0; i < core->instances.count; i++) {
-        struct gs_instance_seen *seen = &core->instances.seen[i];
+    for (uint32_t i = 0; i < core->instances->count; i++) {
+        struct gs_instance_seen *seen = &core->instances->seen[i];
         if (same_key(&seen->statement.key, &statement->key) &&
             gs_instance_equal(&seen->statement.instance, &statement->instance)) {
             return seen;
@@ -59,12 +60,12 @@ static struct gs_instance_seen *find(struct gs_core *core, const struct gs_state
 
 /* Room for another run: the last free place, or the run without a link that has been silent for longest. */
 static struct gs_instance_seen *make_room(struct gs_core *core) {
-    if (core->instances.count < INSTANCES_MAX) {
-        return &core->instances.seen[core->instances.count++];
+    if (core->instances->count < INSTANCES_MAX) {
+        return &core->instances->seen[core->instances->count++];
     }
     struct gs_instance_seen *oldest = NULL;
     for (uint32_t i = 0; i < INSTANCES_MAX; i++) {
-        struct gs_instance_seen *seen = &core->instances.seen[i];
+        struct gs_instance_seen *seen = &core->instances->seen[i];
         if (seen->link == 0 && (oldest == NULL || seen->news_mono_ms < oldest->news_mono_ms)) {
             oldest = seen;
         }
@@ -73,8 +74,8 @@ static struct gs_instance_seen *make_room(struct gs_core *core) {
 }
 
 static bool told_lately(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->instances.count; i++) {
-        const struct gs_instance_seen *seen = &core->instances.seen[i];
+    for (uint32_t i = 0; i < core->instances->count; i++) {
+        const struct gs_instance_seen *seen = &core->instances->seen[i];
         if (same_key(&seen->statement.key, key) && seen->news_mono_ms != 0 &&
             core->mono_ms - seen->news_mono_ms < NEWS_PER_KEY_MS) {
             return true;
@@ -101,8 +102,8 @@ static int pass_on(struct gs_core *core, const struct gs_statement *statement, g
 }
 
 static int counter_rival(struct gs_core *core, const gs_instance *rival, struct gs_update *update) {
-    struct gs_statement counter = core->instances.statement;
-    core->instances.counter_mono_ms = core->mono_ms;
+    struct gs_statement counter = core->instances->statement;
+    core->instances->counter_mono_ms = core->mono_ms;
     counter.rival = *rival;
     gs_statement_sign(&counter, &core->config.cluster, &core->config.keys);
     return pass_on(core, &counter, 0, update);
@@ -110,27 +111,27 @@ static int counter_rival(struct gs_core *core, const gs_instance *rival, struct 
 
 /* An idle region makes the commit with an acknowledgment. */
 static void await_commit(struct gs_core *core, const gs_instance *rival) {
-    if (core->instances.rival_commit != 0) {
+    if (core->instances->rival_commit != 0) {
         return;
     }
-    core->instances.rival = *rival;
-    core->instances.rival_commit = core->log.open.number;
+    core->instances->rival = *rival;
+    core->instances->rival_commit = core->log.open.number;
     if (!core->mode.retired) {
         gs_ack_schedule(core, 0);
     }
 }
 
 int gs_instances_stored(struct gs_core *core, struct gs_update *update) {
-    if (core->instances.rival_commit == 0 || core->log.stored_group < core->instances.rival_commit) {
+    if (core->instances->rival_commit == 0 || core->log.stored_group < core->instances->rival_commit) {
         return 0;
     }
-    core->instances.rival_commit = 0;
-    return counter_rival(core, &core->instances.rival, update);
+    core->instances->rival_commit = 0;
+    return counter_rival(core, &core->instances->rival, update);
 }
 
 /* A statement with our own key that is not ours: somebody else runs with it, or we did, before. */
 static int meet_rival(struct gs_core *core, const struct gs_statement *statement, struct gs_update *update) {
-    const struct gs_statement *ours = &core->instances.statement;
+    const struct gs_statement *ours = &core->instances->statement;
     if (gs_instance_equal(&statement->instance, &ours->instance)) {
         return 0;
     }
@@ -141,7 +142,8 @@ static int meet_rival(struct gs_core *core, const struct gs_statement *statement
         core->mode.halted = true;
         return gs_update_note(update, GS_NOTE_RIVAL, &proof);
     }
-    bool lately = core->instances.counter_mono_ms != 0 && core->mono_ms - core->instances.counter_mono_ms < COUNTER_MS;
+    bool lately =
+        core->instances->counter_mono_ms != 0 && core->mono_ms - core->instances->counter_mono_ms < COUNTER_MS;
     if (earlier || lately) {
         return 0;
     }
@@ -156,8 +158,8 @@ static int meet_rival(struct gs_core *core, const struct gs_statement *statement
 static int tell_of_rivals(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_statement *statement,
                           struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->instances.count; i++) {
-        const struct gs_statement *other = &core->instances.seen[i].statement;
+    for (uint32_t i = 0; error == 0 && i < core->instances->count; i++) {
+        const struct gs_statement *other = &core->instances->seen[i].statement;
         if (same_key(&other->key, &statement->key) && !gs_instance_equal(&other->instance, &statement->instance)) {
             error = send_statement(other, peer->id, update);
         }
@@ -227,17 +229,17 @@ int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, con
 }
 
 void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced) {
-    for (uint32_t i = 0; i < core->instances.count; i++) {
-        if (core->instances.seen[i].link == link) {
-            core->instances.seen[i].link = 0;
-            core->instances.seen[i].replaced_mono_ms = replaced ? core->mono_ms : 0;
+    for (uint32_t i = 0; i < core->instances->count; i++) {
+        if (core->instances->seen[i].link == link) {
+            core->instances->seen[i].link = 0;
+            core->instances->seen[i].replaced_mono_ms = replaced ? core->mono_ms : 0;
         }
     }
 }
 
 bool gs_instances_rival_alive(const struct gs_core *core, const gs_public_key *key, const gs_instance *asker) {
-    for (uint32_t i = 0; i < core->instances.count; i++) {
-        const struct gs_instance_seen *seen = &core->instances.seen[i];
+    for (uint32_t i = 0; i < core->instances->count; i++) {
+        const struct gs_instance_seen *seen = &core->instances->seen[i];
         bool other = same_key(&seen->statement.key, key) && !gs_instance_equal(&seen->statement.instance, asker);
         bool replaced = seen->replaced_mono_ms != 0 && core->mono_ms - seen->replaced_mono_ms < RIVAL_ALIVE_MS;
         if (other && (seen->link != 0 || replaced)) {

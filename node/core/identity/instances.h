@@ -22,15 +22,6 @@ struct gs_instance_seen {
     uint64_t news_mono_ms;
 };
 
-struct gs_instances {
-    struct gs_statement statement; /* of this process */
-    uint64_t counter_mono_ms;      /* when this process last responded to a rival */
-    gs_instance rival;             /* the rival that is answered once commit `rival_commit` is stored */
-    uint64_t rival_commit;         /* 0: no response is pending */
-    struct gs_instance_seen seen[INSTANCES_MAX];
-    uint32_t count;
-};
-
 void gs_instances_open(struct gs_core *core);
 /* Tells a peer who we are, which asks it what it holds of us. */
 int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);

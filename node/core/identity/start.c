@@ -15,7 +15,9 @@
 #include "node/core/exchange/update.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/identity/instances.h"
+#include "node/core/identity/private.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
@@ -55,19 +57,19 @@ static bool all_vouched(const struct gs_core *core) {
 }
 
 void gs_start_begin(struct gs_core *core) {
-    core->start.deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
+    core->start->deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
     gs_clocks_wait_until(core, core->mono_ms + GS_CLOCK_WAIT_MS);
-    bool knows = core->start.is_witnessed && gs_clocks_are_known(core);
+    bool knows = core->start->is_witnessed && gs_clocks_are_known(core);
     core->mode.waiting_for_peers = core->config.start_wait_ms > 0 && !all_vouched(core) && !knows;
     core->stats.started = !core->mode.waiting_for_peers;
 }
 
 void gs_start_ask_clocks(struct gs_core *core) {
     uint64_t wait_ms = core->config.start_wait_ms < GS_CLOCK_WAIT_MS ? core->config.start_wait_ms : GS_CLOCK_WAIT_MS;
-    core->start.deadline_mono_ms = core->mono_ms + wait_ms;
-    gs_clocks_wait_until(core, core->start.deadline_mono_ms);
+    core->start->deadline_mono_ms = core->mono_ms + wait_ms;
+    gs_clocks_wait_until(core, core->start->deadline_mono_ms);
     core->mode.waiting_for_peers = !gs_clocks_are_known(core);
-    core->start.awaits_only_clocks = core->mode.waiting_for_peers;
+    core->start->awaits_only_clocks = core->mode.waiting_for_peers;
     core->stats.started = !core->mode.waiting_for_peers;
 }
 
@@ -132,7 +134,7 @@ static bool is_more(const struct gs_core *core, const struct gs_holding *holding
  * later life is one: somebody has gone on with our key elsewhere. */
 static bool ends_life(const struct gs_core *core, const struct gs_holding *holding) {
     bool earlier = memcmp(&holding->incarnation, &core->origins.self->incarnation, sizeof holding->incarnation) < 0;
-    return !(earlier && core->start.is_witnessed) && is_more(core, holding);
+    return !(earlier && core->start->is_witnessed) && is_more(core, holding);
 }
 
 /* Remembers the latest of our incarnations, so that the next one is later; one of the far future is a lie. */
@@ -142,14 +144,14 @@ static void note_incarnation(struct gs_core *core, const gs_incarnation *incarna
         ms = ms << 8 | incarnation->bytes[i];
     }
     if (ms <= gs_clocks_now(core) + core->config.max_skew_ms &&
-        memcmp(incarnation->bytes, core->incarnation.latest_told.bytes, GS_INCARNATION_SIZE) > 0) {
-        core->incarnation.latest_told = *incarnation;
+        memcmp(incarnation->bytes, core->incarnation->latest_told.bytes, GS_INCARNATION_SIZE) > 0) {
+        core->incarnation->latest_told = *incarnation;
     }
 }
 
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update) {
-    if (!gs_instance_equal(&message->asker, &core->instances.statement.instance)) {
+    if (!gs_instance_equal(&message->asker, &core->instances->statement.instance)) {
         return 0;
     }
     if (message->rival_alive) {
@@ -160,9 +162,9 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
     }
     peer->vouched = true;
     /* The run that this machine has noted is over, or it would hold the note; others may not have noticed yet. */
-    core->start.begin_anew = core->start.begin_anew || (message->rival_alive && !core->start.is_witnessed);
+    core->start->begin_anew = core->start->begin_anew || (message->rival_alive && !core->start->is_witnessed);
     for (uint32_t i = 0; i < message->holding_count; i++) {
-        core->start.begin_anew = core->start.begin_anew || ends_life(core, &message->holdings[i]);
+        core->start->begin_anew = core->start->begin_anew || ends_life(core, &message->holdings[i]);
         note_incarnation(core, &message->holdings[i].incarnation);
     }
     return gs_start_consider(core, update);
@@ -171,7 +173,7 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
 /* The new incarnation has begun; it takes writes when the events that the store has lost are back. */
 static int consider_lost(struct gs_core *core, struct gs_update *update) {
     bool back = gs_vector_seq(&core->origins.applied, &core->config.lost.origin) >= core->config.lost.seq;
-    if (!back && core->mono_ms < core->start.deadline_mono_ms) {
+    if (!back && core->mono_ms < core->start->deadline_mono_ms) {
         return 0;
     }
     core->mode.waiting_for_peers = false;
@@ -186,15 +188,15 @@ int gs_start_consider(struct gs_core *core, struct gs_update *update) {
     if (core->config.lost.seq > 0) {
         return consider_lost(core, update);
     }
-    bool all = all_vouched(core) || core->start.awaits_only_clocks || core->start.is_witnessed;
-    bool timed_out = core->mono_ms >= core->start.deadline_mono_ms;
-    if ((!core->start.begin_anew && !all && !timed_out) || !gs_clocks_are_known(core)) {
+    bool all = all_vouched(core) || core->start->awaits_only_clocks || core->start->is_witnessed;
+    bool timed_out = core->mono_ms >= core->start->deadline_mono_ms;
+    if ((!core->start->begin_anew && !all && !timed_out) || !gs_clocks_are_known(core)) {
         return 0;
     }
-    bool anew = (core->start.begin_anew || !all) && !core->start.awaits_only_clocks;
-    core->mode.waiting_for_peers = core->start.awaits_only_clocks = false;
+    bool anew = (core->start->begin_anew || !all) && !core->start->awaits_only_clocks;
+    core->mode.waiting_for_peers = core->start->awaits_only_clocks = false;
     core->stats.started = true;
-    int error = anew && !core->start.begin_anew ? gs_confirm_remember(core) : 0;
+    int error = anew && !core->start->begin_anew ? gs_confirm_remember(core) : 0;
     if (error == 0) {
         error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core, update);
     }
@@ -206,5 +208,5 @@ uint64_t gs_start_deadline(const struct gs_core *core) {
         return UINT64_MAX;
     }
     uint64_t clocks = gs_clocks_wait_deadline(core);
-    return clocks > core->mono_ms && clocks < core->start.deadline_mono_ms ? clocks : core->start.deadline_mono_ms;
+    return clocks > core->mono_ms && clocks < core->start->deadline_mono_ms ? clocks : core->start->deadline_mono_ms;
 }

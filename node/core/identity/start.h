@@ -8,14 +8,6 @@ struct gs_core;
 struct gs_peer_state;
 struct gs_update;
 
-/* The check of a start against the peers. */
-struct gs_start {
-    bool is_witnessed;         /* the log is complete, by numbered.h or node/model/store_witness.h */
-    bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
-    bool begin_anew;           /* the wait for peers ends with a new incarnation */
-    uint64_t deadline_mono_ms; /* when the wait ends at the latest */
-};
-
 /* a start with an own log asks every other trusted key what it holds of us. */
 void gs_start_begin(struct gs_core *core);
 /* A start that begins a new life anyway only asks what time it is. */

@@ -1,8 +1,10 @@
 /* Indexes are made, and made again when schemas ask for other ones. */
 #include "node/base/time_slice.h"
 #include "node/core/cold/cold.h"
+#include "node/core/index/private.h"
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
 
@@ -18,8 +20,8 @@ enum {
 void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version) {
     if (version != NULL) {
         gs_searches_restart(core, &version->index);
-        version->next = core->indexes.old;
-        core->indexes.old = version;
+        version->next = core->indexes->old;
+        core->indexes->old = version;
     }
 }
 
@@ -104,7 +106,7 @@ static struct gs_type_index *add_type(struct gs_core *core, struct gs_slice type
     }
     memcpy(all->name, type.bytes, type.length);
     all->entry.key = gs_slice_make(all->name, type.length);
-    if (gs_table_insert(&core->indexes.types, &all->entry) != 0) {
+    if (gs_table_insert(&core->indexes->types, &all->entry) != 0) {
         free(all);
         return NULL;
     }
@@ -137,7 +139,7 @@ static int settle(struct gs_core *core, struct gs_slice type, const struct gs_ru
 
 /* Types whose schema has gone, or asks for no index any more. */
 static void drop_unwanted(struct gs_core *core) {
-    struct gs_table *types = &core->indexes.types;
+    struct gs_table *types = &core->indexes->types;
     for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL;) {
         struct gs_type_index *all = (struct gs_type_index *)it;
         const struct gs_rules *rules = gs_rules_find(core, it->key);
@@ -196,7 +198,7 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
         bool changed = false;
         const struct gs_aggregate *state =
             gs_index_get(&all->next->index, id) == NULL ? state_of(core, all, entry, &error) : NULL;
-        error = state != NULL ? gs_index_version_put(&core->indexes, all->next, id, state, &changed) : error;
+        error = state != NULL ? gs_index_version_put(core->indexes, all->next, id, state, &changed) : error;
         last = entry;
         entry = gs_order_next(listed, &place);
     }
@@ -209,8 +211,8 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
 
 /* A pass that lacked nothing has found all: those that came meanwhile were told of. */
 static int build(struct gs_core *core) {
-    for (struct gs_table_entry *it = gs_table_next(&core->indexes.types, NULL); it != NULL;
-         it = gs_table_next(&core->indexes.types, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
+         it = gs_table_next(&core->indexes->types, it)) {
         struct gs_type_index *all = (struct gs_type_index *)it;
         bool end = false;
         if (all->next == NULL) {
@@ -227,7 +229,7 @@ static int build(struct gs_core *core) {
             all->at_length = 0;
             all->is_lacking = false;
         }
-        core->indexes.next_mono_ms = core->mono_ms + (waits && all->next != NULL ? LOADS_MS : STEP_MS);
+        core->indexes->next_mono_ms = core->mono_ms + (waits && all->next != NULL ? LOADS_MS : STEP_MS);
         return error;
     }
     return 0;
@@ -244,8 +246,8 @@ static void stay_within_room(struct gs_core *core) {
     if (core->config.index_bytes == 0 || gs_indexes_bytes(core) <= core->config.index_bytes) {
         return;
     }
-    for (struct gs_table_entry *it = gs_table_next(&core->indexes.types, NULL); it != NULL;
-         it = gs_table_next(&core->indexes.types, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
+         it = gs_table_next(&core->indexes->types, it)) {
         struct gs_type_index *all = (struct gs_type_index *)it;
         bool same = most != NULL && (all->next != NULL) == (most->next != NULL);
         if (most == NULL || (same ? bytes_of(all) > bytes_of(most) : all->next != NULL)) {
@@ -261,7 +263,7 @@ static void stay_within_room(struct gs_core *core) {
 }
 
 int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_indexes *indexes = &core->indexes;
+    struct gs_indexes *indexes = core->indexes;
     int error = 0;
     if (indexes->look) {
         indexes->look = false;
@@ -297,13 +299,14 @@ static bool is_busy(const struct gs_indexes *indexes) {
 }
 
 uint64_t gs_indexes_deadline(const struct gs_core *core) {
-    uint64_t next = core->indexes.next_mono_ms > core->mono_ms ? core->indexes.next_mono_ms : core->mono_ms + STEP_MS;
-    uint64_t built = is_busy(&core->indexes) ? next : UINT64_MAX;
-    return core->indexes.oldest != NULL && core->indexes.search_mono_ms < built ? core->indexes.search_mono_ms : built;
+    uint64_t next = core->indexes->next_mono_ms > core->mono_ms ? core->indexes->next_mono_ms : core->mono_ms + STEP_MS;
+    uint64_t built = is_busy(core->indexes) ? next : UINT64_MAX;
+    return core->indexes->oldest != NULL && core->indexes->search_mono_ms < built ? core->indexes->search_mono_ms
+                                                                                  : built;
 }
 
 void gs_indexes_close(struct gs_core *core) {
-    struct gs_indexes *indexes = &core->indexes;
+    struct gs_indexes *indexes = core->indexes;
     for (struct gs_table_entry *it = gs_table_next(&indexes->types, NULL); it != NULL;) {
         struct gs_type_index *all = (struct gs_type_index *)it;
         it = gs_table_next(&indexes->types, it);

@@ -1,3 +1,4 @@
+#include "node/core/index/private.h"
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -29,7 +30,7 @@ static bool is_current(struct gs_core *core, const struct gs_type_index *all, st
         bool there = gs_index_get(&version->index, id) != NULL;
         found += there ? 1 : 0;
         if (there && state != NULL &&
-            (gs_index_version_put(&core->indexes, version, id, state, &changed) != 0 || changed)) {
+            (gs_index_version_put(core->indexes, version, id, state, &changed) != 0 || changed)) {
             return false;
         }
         bool unreadable = !version->is_volatile && ((const struct gs_cell *)entry)->unreadable;
@@ -42,8 +43,8 @@ static bool is_current(struct gs_core *core, const struct gs_type_index *all, st
 
 bool gs_indexes_are_current(const struct gs_core *core) {
     struct gs_core *ours = (struct gs_core *)(uintptr_t)core; /* only its room for values is used */
-    for (struct gs_table_entry *it = gs_table_next(&core->indexes.types, NULL); it != NULL;
-         it = gs_table_next(&core->indexes.types, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
+         it = gs_table_next(&core->indexes->types, it)) {
         const struct gs_type_index *all = (const struct gs_type_index *)it;
         if ((all->ready != NULL && !is_current(ours, all, all->ready)) ||
             (all->next != NULL && !is_current(ours, all, all->next))) {

@@ -4,6 +4,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/index/edit.h"
 #include "node/core/index/key.h"
+#include "node/core/index/private.h"
 #include "node/core/index/version.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -15,7 +16,7 @@
 #include <string.h>
 
 struct gs_type_index *gs_type_index_find(const struct gs_core *core, struct gs_slice type) {
-    return core->indexes.types.count > 0 ? (struct gs_type_index *)gs_table_find(&core->indexes.types, type) : NULL;
+    return core->indexes->types.count > 0 ? (struct gs_type_index *)gs_table_find(&core->indexes->types, type) : NULL;
 }
 
 static bool is_single(struct gs_slice value) {
@@ -233,7 +234,7 @@ static int follow(struct gs_core *core, struct gs_slice type, struct gs_slice id
             continue;
         }
         if (aggregate != NULL) {
-            const struct following following = {.indexes = &core->indexes,
+            const struct following following = {.indexes = core->indexes,
                                                 .version = version,
                                                 .indexed = delta != NULL ? gs_index_get(&version->index, id) : NULL,
                                                 .aggregate = aggregate,
@@ -243,7 +244,7 @@ static int follow(struct gs_core *core, struct gs_slice type, struct gs_slice id
         } else {
             changed = gs_index_remove(&version->index, id);
         }
-        core->indexes.touched = changed && !is_volatile ? all : core->indexes.touched;
+        core->indexes->touched = changed && !is_volatile ? all : core->indexes->touched;
     }
     return error;
 }
@@ -259,10 +260,10 @@ int gs_indexes_follow_delta(struct gs_core *core, struct gs_slice type, struct g
 }
 
 void gs_indexes_touch(struct gs_core *core, uint64_t group) {
-    if (core->indexes.touched != NULL) {
-        struct gs_type_index *all = core->indexes.touched;
+    if (core->indexes->touched != NULL) {
+        struct gs_type_index *all = core->indexes->touched;
         all->group = group > all->group ? group : all->group;
-        core->indexes.touched = NULL;
+        core->indexes->touched = NULL;
     }
 }
 
@@ -274,7 +275,7 @@ static int build_in(struct gs_core *core, const struct gs_cell *cell, const stru
         struct gs_index_version *version = i == 0 ? all->ready : all->next;
         bool changed = false;
         if (version != NULL && !version->is_volatile && gs_index_get(&version->index, gs_cell_id(cell)) == NULL) {
-            error = gs_index_version_put(&core->indexes, version, gs_cell_id(cell), aggregate, &changed);
+            error = gs_index_version_put(core->indexes, version, gs_cell_id(cell), aggregate, &changed);
         }
     }
     return error;
@@ -297,8 +298,8 @@ int gs_indexes_pass(struct gs_core *core, const struct gs_cell *cell, struct gs_
 
 uint64_t gs_indexes_bytes(const struct gs_core *core) {
     uint64_t bytes = 0;
-    for (struct gs_table_entry *it = gs_table_next(&core->indexes.types, NULL); it != NULL;
-         it = gs_table_next(&core->indexes.types, it)) {
+    for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
+         it = gs_table_next(&core->indexes->types, it)) {
         const struct gs_type_index *all = (const struct gs_type_index *)it;
         bytes += (all->ready != NULL ? all->ready->index.bytes : 0) + (all->next != NULL ? all->next->index.bytes : 0);
     }

@@ -29,20 +29,6 @@ enum {
 struct gs_index_version;
 struct gs_index_search;
 
-struct gs_indexes {
-    struct gs_table types;          /* those that have one */
-    bool look;                      /* schemas have changed */
-    struct gs_type_index *touched;  /* by the change that is being applied */
-    struct gs_index_version *old;   /* owned: to be freed, some of it at a time */
-    struct gs_index_search *oldest; /* questions whose answer takes more than one step */
-    uint64_t search_mono_ms;        /* the next part of one of them not before */
-    uint64_t next_mono_ms;          /* … and of an index that is being built */
-    /* What an aggregate is to be found under, while that is being found out. */
-    struct gs_buffer value, keys;
-    struct gs_index_value *values; /* owned */
-    uint32_t value_count, value_capacity;
-};
-
 /* An aggregate has changed, is new, or (NULL) is gone. 0 or GS_ENOMEM. */
 int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                       const struct gs_aggregate *aggregate, bool is_volatile);

@@ -1,8 +1,11 @@
 /* Answers by the index. One that takes long is found in parts, between which everything else goes on. */
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
+#include "node/core/index/private.h"
 #include "node/core/index/version.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 
@@ -130,7 +133,7 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
         return error;
     }
     uint32_t waiting = 0;
-    struct gs_index_search **last = &core->indexes.oldest;
+    struct gs_index_search **last = &core->indexes->oldest;
     for (; *last != NULL; last = &(*last)->newer) {
         waiting++;
     }
@@ -139,13 +142,13 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
         return refuse(command, GS_EOVERLOADED, update);
     }
     *last = search;
-    core->indexes.search_mono_ms = core->mono_ms + SEARCH_MS;
+    core->indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
     return 0;
 }
 
 /* One part of the oldest; then it is the turn of the next one. */
 int gs_searches_go_on(struct gs_core *core, struct gs_update *update) {
-    struct gs_indexes *indexes = &core->indexes;
+    struct gs_indexes *indexes = core->indexes;
     struct gs_index_search *search = indexes->oldest;
     int error = 0;
     if (search == NULL || core->mono_ms < indexes->search_mono_ms) {
@@ -165,7 +168,7 @@ int gs_searches_go_on(struct gs_core *core, struct gs_update *update) {
 }
 
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index) {
-    for (struct gs_index_search *it = core->indexes.oldest; it != NULL; it = it->newer) {
+    for (struct gs_index_search *it = core->indexes->oldest; it != NULL; it = it->newer) {
         if (it->finding.index == index) {
             gs_finding_close(&it->finding);
         }
@@ -173,9 +176,9 @@ void gs_searches_restart(struct gs_core *core, const struct gs_index *index) {
 }
 
 void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *update) {
-    while (core->indexes.oldest != NULL) {
-        struct gs_index_search *search = core->indexes.oldest;
-        core->indexes.oldest = search->newer;
+    while (core->indexes->oldest != NULL) {
+        struct gs_index_search *search = core->indexes->oldest;
+        core->indexes->oldest = search->newer;
         gs_finding_close(&search->finding);
         (void)refuse(search->command, error, update);
     }

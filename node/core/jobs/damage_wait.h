@@ -9,13 +9,6 @@ struct gs_core;
 struct gs_core_event;
 struct gs_update;
 
-struct gs_damage_wait {
-    uint32_t waiting; /* rebuilds that wait for the repair of the log */
-    uint64_t deadline_mono_ms;
-    bool failed; /* a repair has failed recently */
-    uint64_t failed_mono_ms;
-};
-
 bool gs_is_damage(int error);
 int gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_damage_tick(struct gs_core *core, struct gs_update *update);

@@ -1,6 +1,7 @@
 /* One peer of a sync job, from the wait for its link to its verdict. */
 #include "node/core/compare/verify.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/jobs/private.h"
 #include "node/core/log/base.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/sync.h"
@@ -161,7 +162,7 @@ static int compare(struct gs_core *core, const struct gs_job *job, struct gs_syn
     const struct gs_verify *verify = peer->stage == GS_SYNC_RECHECK ? &peer->recheck : &peer->found;
     if (verify->phase == GS_VERIFY_FAILED) {
         if (verify->want_count + verify->missing_count > GS_VERIFY_DIFFERING_MAX) {
-            gs_divergence_set(&core->jobs.divergence, peer->region, true);
+            gs_divergence_set(&core->jobs->divergence, peer->region, true);
         }
         return fail_peer(core, peer, verify->reason);
     }
@@ -170,13 +171,13 @@ static int compare(struct gs_core *core, const struct gs_job *job, struct gs_syn
     }
     peer->converged = has_converged(job, verify);
     if (job->mode == GS_SYNC_BOOTSTRAP && peer->converged && gs_base_position(core) > 0) {
-        memcpy(core->jobs.history_of, peer->region, sizeof core->jobs.history_of);
+        memcpy(core->jobs->history_of, peer->region, sizeof core->jobs->history_of);
     }
     if (peer->stage == GS_SYNC_COMPARE && !peer->converged && verify->mend) {
         return begin_compare(core, job, peer, link, update);
     }
     if (peer->converged ? verify->equal || job->type_count == 0 : peer->found.differing > 0) {
-        gs_divergence_set(&core->jobs.divergence, peer->region, !peer->converged);
+        gs_divergence_set(&core->jobs->divergence, peer->region, !peer->converged);
     }
     if (peer->converged && !job->scheduled && count_missing(core, peer, link) > 0) {
         peer->converged = false;

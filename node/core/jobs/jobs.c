@@ -5,6 +5,7 @@
 #include "node/core/compare/verify.h"
 #include "node/core/core.h"
 #include "node/core/exchange/update.h"
+#include "node/core/jobs/private.h"
 #include "node/core/log/lag.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
@@ -40,10 +41,10 @@ void gs_job_free(struct gs_job *job) {
 }
 
 void gs_jobs_close(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        gs_job_free(core->jobs.jobs[i]);
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        gs_job_free(core->jobs->jobs[i]);
     }
-    core->jobs.count = 0;
+    core->jobs->count = 0;
 }
 
 static bool is_active(const struct gs_job *job) {
@@ -71,7 +72,7 @@ int gs_jobs_remember(struct gs_core *core, const struct gs_job *job) {
 
 /* Makes room: the oldest job that is over is forgotten. False: all of them are under way. */
 static bool make_room(struct gs_core *core) {
-    struct gs_jobs *jobs = &core->jobs;
+    struct gs_jobs *jobs = core->jobs;
     uint32_t at = 0;
     if (jobs->count < GS_JOBS_KEPT) {
         return true;
@@ -91,7 +92,7 @@ static bool make_room(struct gs_core *core) {
 
 /* Keeps them by their start. Takes the job, if there is room. */
 static bool keep(struct gs_core *core, struct gs_job *job) {
-    struct gs_jobs *jobs = &core->jobs;
+    struct gs_jobs *jobs = core->jobs;
     if (!make_room(core)) {
         return false;
     }
@@ -120,10 +121,10 @@ int gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
 int gs_core_hand_on_jobs(const struct gs_core *core, struct gs_core *to) {
     int error = 0;
     gs_jobs_close(to); /* what the disk remembered of them is older */
-    to->jobs.active = 0;
-    for (uint32_t i = 0; error == 0 && i < core->jobs.count; i++) {
+    to->jobs->active = 0;
+    for (uint32_t i = 0; error == 0 && i < core->jobs->count; i++) {
         struct gs_buffer text = {0};
-        write_text(core, core->jobs.jobs[i], &text);
+        write_text(core, core->jobs->jobs[i], &text);
         error = text.failed != 0 ? text.failed
                                  : gs_jobs_note(to, GS_JOB_NOTE_PREFIX, gs_slice_make(text.bytes, text.length));
         gs_buffer_close(&text);
@@ -206,8 +207,8 @@ static struct gs_job *new_job(struct gs_core *core, const struct gs_sync_request
 
 /* The same work is already under way. */
 static struct gs_job *find_same(struct gs_core *core, const struct gs_job *job) {
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        struct gs_job *other = core->jobs.jobs[i];
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        struct gs_job *other = core->jobs->jobs[i];
         bool same = is_active(other) && other->scheduled == job->scheduled && other->mode == job->mode &&
                     !other->dry_run && !job->dry_run && other->peer_count == job->peer_count &&
                     other->type_count == job->type_count && memcmp(other->types, job->types, sizeof job->types) == 0;
@@ -303,7 +304,7 @@ static int close_job(struct gs_core *core, struct gs_job *job) {
 }
 
 static int finish_job(struct gs_core *core, struct gs_job *job) {
-    core->jobs.active--;
+    core->jobs->active--;
     settle(core, job);
     return close_job(core, job);
 }
@@ -345,8 +346,8 @@ int gs_jobs_begin_bootstrap(struct gs_core *core, const char *region) {
     const struct gs_slice name = gs_slice_make(region, strlen(region));
     struct gs_sync_request request = {.mode = GS_SYNC_BOOTSTRAP, .regions = &name, .region_count = 1};
     struct gs_job *job = NULL;
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        if (core->jobs.jobs[i]->mode == GS_SYNC_BOOTSTRAP && is_active(core->jobs.jobs[i])) {
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        if (core->jobs->jobs[i]->mode == GS_SYNC_BOOTSTRAP && is_active(core->jobs->jobs[i])) {
             return 0;
         }
     }
@@ -358,11 +359,11 @@ int gs_jobs_begin_bootstrap(struct gs_core *core, const char *region) {
 static int begin_history(struct gs_core *core) {
     char region[GS_REGION_NAME_MAX + 1];
     struct gs_job *job = NULL;
-    if (core->jobs.history_of[0] == '\0') {
+    if (core->jobs->history_of[0] == '\0') {
         return 0;
     }
-    memcpy(region, core->jobs.history_of, sizeof region);
-    core->jobs.history_of[0] = '\0';
+    memcpy(region, core->jobs->history_of, sizeof region);
+    core->jobs->history_of[0] = '\0';
     const struct gs_slice name = gs_slice_make(region, strlen(region));
     struct gs_sync_request request = {.mode = GS_SYNC_HISTORY, .regions = &name, .region_count = 1};
     int error = start_job(core, &request, false, &job, NULL);
@@ -370,8 +371,8 @@ static int begin_history(struct gs_core *core) {
 }
 
 void gs_jobs_records(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_snapshot *answer) {
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        const struct gs_job *job = core->jobs.jobs[i];
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        const struct gs_job *job = core->jobs->jobs[i];
         for (uint32_t j = 0; is_active(job) && j < job->peer_count; j++) {
             if (job->peers[j].stage == GS_SYNC_BEHIND && job->peers[j].link == peer->id) {
                 gs_behind_records(core, &job->peers[j].behind, answer);
@@ -381,8 +382,8 @@ void gs_jobs_records(struct gs_core *core, const struct gs_peer_state *peer, con
 }
 
 static struct gs_job *find_job(struct gs_core *core, struct gs_slice id) {
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        struct gs_job *job = core->jobs.jobs[i];
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        struct gs_job *job = core->jobs->jobs[i];
         if (gs_slice_compare(id, gs_slice_make(job->id, strlen(job->id))) == 0) {
             return job;
         }
@@ -408,7 +409,7 @@ static int cancel(struct gs_core *core, struct gs_job *job, struct gs_update *up
     if (error != 0) {
         return error;
     }
-    core->jobs.active--;
+    core->jobs->active--;
     settle(core, job);
     job->status = GS_SYNC_CANCELLED;
     return close_job(core, job);
@@ -439,7 +440,7 @@ int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_
     struct gs_job *job = NULL;
     int error = 0;
     if (request->ask == GS_SYNC_LIST) {
-        command->error = report_jobs(core, core->jobs.jobs, core->jobs.count, command);
+        command->error = report_jobs(core, core->jobs->jobs, core->jobs->count, command);
         return gs_update_answer(update, command);
     }
     if (request->ask == GS_SYNC_START) {
@@ -475,8 +476,8 @@ static bool is_scanning(const struct gs_core *core, struct gs_job *job, struct g
 }
 
 void gs_jobs_scanned(struct gs_core *core, uint32_t healed, uint32_t left, bool refused) {
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        struct gs_job *job = core->jobs.jobs[i];
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        struct gs_job *job = core->jobs->jobs[i];
         if (job->scan == GS_SCAN_RUNNING) {
             job->scan = refused ? GS_SCAN_REFUSED : GS_SCAN_DONE;
             job->log_healed = refused ? 0 : healed;
@@ -510,14 +511,14 @@ static int schedule(struct gs_core *core) {
     struct gs_sync_request request = {.mode = GS_SYNC_VERIFY};
     struct gs_job *job = NULL;
     uint64_t interval = core->config.verify_interval_ms;
-    if (interval == 0 || core->peers.count == 0 || core->mono_ms < core->jobs.next_verify_mono_ms) {
+    if (interval == 0 || core->peers.count == 0 || core->mono_ms < core->jobs->next_verify_mono_ms) {
         return 0;
     }
-    bool first = core->jobs.next_verify_mono_ms == 0;
-    core->jobs.next_verify_mono_ms =
+    bool first = core->jobs->next_verify_mono_ms == 0;
+    core->jobs->next_verify_mono_ms =
         core->mono_ms + interval - interval / 4 + gs_rng_below(&core->rng, interval / 2 + 1);
-    for (uint32_t i = 0; i < core->jobs.count; i++) {
-        if (core->jobs.jobs[i]->scheduled && is_active(core->jobs.jobs[i])) {
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
+        if (core->jobs->jobs[i]->scheduled && is_active(core->jobs->jobs[i])) {
             return 0;
         }
     }
@@ -527,7 +528,7 @@ static int schedule(struct gs_core *core) {
 
 /* Of unasked jobs that found nothing, the last one is enough. */
 static void forget_quiet(struct gs_core *core) {
-    struct gs_jobs *jobs = &core->jobs;
+    struct gs_jobs *jobs = core->jobs;
     uint32_t kept = 0;
     bool newer = false;
     for (uint32_t i = jobs->count; i > 0; i--) {
@@ -550,15 +551,15 @@ static void forget_quiet(struct gs_core *core) {
 int gs_jobs_step(struct gs_core *core, struct gs_update *update) {
     uint32_t running = 0;
     int error = schedule(core);
-    core->jobs.rate = 0;
-    if (core->jobs.active == 0) {
+    core->jobs->rate = 0;
+    if (core->jobs->active == 0) {
         return error;
     }
-    for (uint32_t i = 0; error == 0 && i < core->jobs.count && running < GS_JOBS_RUNNING; i++) {
-        if (is_active(core->jobs.jobs[i])) {
-            uint64_t rate = core->jobs.jobs[i]->rate;
-            core->jobs.rate = rate > 0 && (core->jobs.rate == 0 || rate < core->jobs.rate) ? rate : core->jobs.rate;
-            error = run_job(core, core->jobs.jobs[i], update);
+    for (uint32_t i = 0; error == 0 && i < core->jobs->count && running < GS_JOBS_RUNNING; i++) {
+        if (is_active(core->jobs->jobs[i])) {
+            uint64_t rate = core->jobs->jobs[i]->rate;
+            core->jobs->rate = rate > 0 && (core->jobs->rate == 0 || rate < core->jobs->rate) ? rate : core->jobs->rate;
+            error = run_job(core, core->jobs->jobs[i], update);
             running++;
         }
     }
@@ -567,5 +568,5 @@ int gs_jobs_step(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_jobs_deadline(const struct gs_core *core) {
-    return core->jobs.active > 0 ? core->mono_ms + TICK_MS : UINT64_MAX;
+    return core->jobs->active > 0 ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

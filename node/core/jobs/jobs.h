@@ -106,16 +106,6 @@ struct gs_job {
     struct gs_buffer json; /* once it is over */
 };
 
-struct gs_jobs {
-    struct gs_job *jobs[GS_JOBS_KEPT]; /* owned, oldest first */
-    uint32_t count;
-    uint32_t active; /* queued or running */
-    uint64_t next_verify_mono_ms;
-    struct gs_divergence divergence;
-    uint64_t rate;                           /* the least of those that run; 0: none has one */
-    char history_of[GS_REGION_NAME_MAX + 1]; /* a bootstrap from there is over: what was before comes next; "" */
-};
-
 void gs_jobs_close(struct gs_core *core);
 /* A note of a job, at start. */
 int gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes);

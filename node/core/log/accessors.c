@@ -5,6 +5,7 @@
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/lag.h"
+#include "node/core/log/private.h"
 #include "node/core/log/truncate.h"
 #include "node/core/replica.h"
 
@@ -20,37 +21,38 @@ void gs_group_end_dry_run(struct gs_core *core, uint32_t count) {
 }
 
 void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
-    ret_stats->keep_behind =
-        core->keep.behind_oldest != NULL ? core->keep.changes - core->keep.behind_oldest->warm->behind_changes + 1 : 0;
+    ret_stats->keep_behind = core->keep->behind_oldest != NULL
+                                 ? core->keep->changes - core->keep->behind_oldest->warm->behind_changes + 1
+                                 : 0;
 }
 
 uint64_t gs_keep_restored_position(const struct gs_core *core) {
-    return core->keep.checkpoint_position;
+    return core->keep->checkpoint_position;
 }
 
 void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term) {
     GS_ASSERT(core->mode.recovering);
-    core->keep.sum_change += term;
+    core->keep->sum_change += term;
 }
 
 uint64_t gs_base_position(const struct gs_core *core) {
-    return core->base.position;
+    return core->base->position;
 }
 
 const struct gs_vector *gs_base_heads(const struct gs_core *core) {
-    return &core->base.vector;
+    return &core->base->vector;
 }
 
 uint64_t gs_truncate_safe_position(const struct gs_core *core) {
-    return core->truncation.low;
+    return core->truncation->low;
 }
 
 void gs_lag_begin_incarnation(struct gs_core *core) {
-    core->lag.count = 0;
+    core->lag->count = 0;
 }
 
 uint64_t gs_lag_own_bytes(const struct gs_core *core) {
-    return core->lag.own_bytes;
+    return core->lag->own_bytes;
 }
 
 int gs_group_add_event(struct gs_core *core, const struct gs_event *event) {
@@ -63,6 +65,6 @@ void gs_group_begin_incarnation(struct gs_core *core) {
 }
 
 bool gs_base_attests(const struct gs_core *core, const gs_hash *root, uint64_t count) {
-    return core->base.attested && core->base.attested_count == count &&
-           memcmp(&core->base.attested_root, root, GS_HASH_SIZE) == 0;
+    return core->base->attested && core->base->attested_count == count &&
+           memcmp(&core->base->attested_root, root, GS_HASH_SIZE) == 0;
 }

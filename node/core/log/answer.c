@@ -3,6 +3,7 @@
 #include "node/core/log/away.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/waits/waits.h"
 
 static int add_command(struct gs_group *group, struct gs_command *command) {
     if (gs_array_reserve((void **)&group->commands, &group->command_capacity, group->command_count,

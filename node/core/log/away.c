@@ -5,6 +5,7 @@
 #include "node/core/log/away.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/backlog.h"
 
 /* A write in a group has been applied, and will be stored with it. */

@@ -7,18 +7,19 @@
 #include "gossip/attestation.h"
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
+#include "node/core/log/private.h"
 #include "node/core/replica.h"
 #include "node/model/retention.h"
 
 #include <string.h>
 
 int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position) {
-    core->base.position = position;
-    return gs_vector_copy(&core->base.vector, heads);
+    core->base->position = position;
+    return gs_vector_copy(&core->base->vector, heads);
 }
 
 bool gs_base_matters(const struct gs_core *core) {
-    return core->base.position > 0 || core->config.attest_keeps ||
+    return core->base->position > 0 || core->config.attest_keeps ||
            (core->config.retention != NULL && gs_retention_is_bounded(core->config.retention));
 }
 
@@ -58,9 +59,9 @@ int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {
         return GS_EUNTRUSTED;
     }
     int error = gs_attestation_verify(&attestation, &core->config.cluster);
-    core->base.attested = error == 0;
-    core->base.attested_root = attestation.root;
-    core->base.attested_count = attestation.count;
+    core->base->attested = error == 0;
+    core->base->attested_root = attestation.root;
+    core->base->attested_count = attestation.count;
     return error == GS_ESIGNATURE ? GS_ECORRUPT : error;
 }
 
@@ -68,13 +69,13 @@ static bool is_attested(const struct gs_core *core, const struct gs_digest_tree 
     gs_hash root;
     uint64_t count = 0;
     gs_digest_tree_root(tree, &root, &count);
-    return count == core->base.attested_count && memcmp(&root, &core->base.attested_root, sizeof root) == 0;
+    return count == core->base->attested_count && memcmp(&root, &core->base->attested_root, sizeof root) == 0;
 }
 
 int gs_base_check_root(struct gs_core *core) {
     struct gs_digest_tree whole; /* what an earlier version attests */
-    if (!core->base.attested) {
-        return core->base.position > 0 ? GS_ECORRUPT : 0;
+    if (!core->base->attested) {
+        return core->base->position > 0 ? GS_ECORRUPT : 0;
     }
     int error = gs_digest_flush(core);
     if (error != 0 || is_attested(core, gs_digest_flushed_tree(core))) {
@@ -90,11 +91,11 @@ int gs_base_check_root(struct gs_core *core) {
 }
 
 int gs_base_check_heads(const struct gs_core *core) {
-    if (core->keep.checkpoint_position < core->base.position) {
+    if (core->keep->checkpoint_position < core->base->position) {
         return GS_ECORRUPT;
     }
-    for (uint32_t i = 0; i < core->base.vector.count; i++) {
-        const struct gs_head *head = &core->base.vector.heads[i];
+    for (uint32_t i = 0; i < core->base->vector.count; i++) {
+        const struct gs_head *head = &core->base->vector.heads[i];
         const struct gs_head *now = gs_vector_find(&core->origins.applied, &head->origin);
         if (now == NULL || now->seq < head->seq ||
             (now->seq == head->seq && memcmp(&now->hash, &head->hash, GS_HASH_SIZE) != 0)) {
@@ -105,5 +106,5 @@ int gs_base_check_heads(const struct gs_core *core) {
 }
 
 void gs_base_state_close(struct gs_core *core) {
-    gs_vector_close(&core->base.vector);
+    gs_vector_close(&core->base->vector);
 }

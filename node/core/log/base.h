@@ -11,16 +11,6 @@ struct gs_core;
 struct gs_digest_tree;
 struct gs_reader;
 
-/* The start of a truncated log, and the attestation of the checkpoint that replaces the purged records. */
-struct gs_base_state {
-    uint64_t position;       /* records up to here may be purged; 0: none is */
-    struct gs_vector vector; /* the heads at that position */
-    gs_hlc clock;            /* the greatest clock up to there, if this core has moved the base; 0: unknown */
-    bool attested; /* the checkpoint that the start loaded states the digest root and the count of its states */
-    gs_hash attested_root;
-    uint64_t attested_count;
-};
-
 /* a log that begins at a base; see node/store/log/base.h */
 int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position);
 /* Are kept states the only copy of anything, now or soon? Then checkpoints are attested. */

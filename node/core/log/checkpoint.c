@@ -14,9 +14,11 @@
 #include "node/core/log/checkpoint.h"
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
 #include "node/core/log/base.h"
 #include "node/core/log/keeping.h"
+#include "node/core/log/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/peers/clocks.h"
@@ -82,10 +84,10 @@ static int write_core(struct gs_core *core, const struct gs_digest_tree *atteste
 }
 
 int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
-    gs_idempotency_write_journal(core, core->keep.idempotency, 0, &keep->journals[GS_KEEP_IDEMPOTENCY]);
-    gs_ledger_write_journal(core, core->keep.ledger, &keep->journals[GS_KEEP_LEDGER]);
-    core->keep.idempotency = keep->journals[GS_KEEP_IDEMPOTENCY].last;
-    core->keep.ledger = keep->journals[GS_KEEP_LEDGER].last;
+    gs_idempotency_write_journal(core, core->keep->idempotency, 0, &keep->journals[GS_KEEP_IDEMPOTENCY]);
+    gs_ledger_write_journal(core, core->keep->ledger, &keep->journals[GS_KEEP_LEDGER]);
+    core->keep->idempotency = keep->journals[GS_KEEP_IDEMPOTENCY].last;
+    core->keep->ledger = keep->journals[GS_KEEP_LEDGER].last;
     gs_idempotency_note_checkpoint(core);
     return write_core(core, attested, keep);
 }
@@ -143,7 +145,7 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
 int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, struct gs_slice bytes) {
     struct gs_reader reader;
     uint8_t cluster[GS_CLUSTER_SIZE];
-    bytes = gs_manifest_check_begin(&core->keep.restored, bytes);
+    bytes = gs_manifest_check_begin(&core->keep->restored, bytes);
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t parts = gs_read_array(&reader, 6);
@@ -178,9 +180,9 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
         error = gs_digest_note_heads_restored(core);
     }
     core->log.position = low;
-    core->keep.checkpoint_position = position;
-    core->truncation.low = core->base.attested ? low : 0;
-    if (error == 0 && low < core->base.position) {
+    core->keep->checkpoint_position = position;
+    core->truncation->low = core->base->attested ? low : 0;
+    if (error == 0 && low < core->base->position) {
         error = GS_ECORRUPT; /* what lies between is gone */
     }
     return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED ? error : GS_ECORRUPT;
@@ -204,8 +206,8 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
                                struct gs_slice entries) {
     struct gs_reader reader;
     /* A keep that failed may be there all the same: the one after it has its entries once more. */
-    uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->keep.idempotency : core->keep.ledger;
-    gs_manifest_check_entries(&core->keep.restored, journal, first, last);
+    uint64_t known = journal == GS_KEEP_IDEMPOTENCY ? core->keep->idempotency : core->keep->ledger;
+    gs_manifest_check_entries(&core->keep->restored, journal, first, last);
     gs_reader_init(&reader, entries.bytes, entries.length);
     reader.nodes_left = UINT32_MAX;
     int error = 0;
@@ -223,17 +225,17 @@ int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journa
         return error != 0 ? GS_ECORRUPT : gs_reader_finish(&reader);
     }
     if (error == 0 && journal == GS_KEEP_IDEMPOTENCY) {
-        core->keep.idempotency = last;
+        core->keep->idempotency = last;
         gs_idempotency_note_checkpoint(core);
     } else if (error == 0) {
-        core->keep.ledger = last;
+        core->keep->ledger = last;
     }
     error = error != 0 ? error : gs_reader_finish(&reader);
     return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
 }
 
 static void note_kept(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {
-    gs_manifest_check_state(&core->keep.restored, state);
+    gs_manifest_check_state(&core->keep->restored, state);
     cell->version = state->version;
     cell->updated = state->updated;
     cell->kept_position = state->position;
@@ -301,15 +303,15 @@ int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *
 }
 
 const char *gs_checkpoint_mismatch(const struct gs_core *core) {
-    return core->base.position == 0 ? gs_manifest_check_end(&core->keep.restored) : NULL;
+    return core->base->position == 0 ? gs_manifest_check_end(&core->keep->restored) : NULL;
 }
 
 bool gs_checkpoint_lacks_keys(const struct gs_core *core) {
-    return gs_manifest_lacks_entries(&core->keep.restored, GS_KEEP_IDEMPOTENCY);
+    return gs_manifest_lacks_entries(&core->keep->restored, GS_KEEP_IDEMPOTENCY);
 }
 
 bool gs_checkpoint_is_verifiable(const struct gs_core *core) {
-    return core->keep.restored.has_manifest || core->base.attested;
+    return core->keep->restored.has_manifest || core->base->attested;
 }
 
 uint64_t gs_checkpoint_census(const struct gs_core *core) {
@@ -326,7 +328,7 @@ int gs_checkpoint_verify(struct gs_core *core) {
     if (gs_checkpoint_mismatch(core) != NULL) {
         return GS_ECORRUPT;
     }
-    return core->log.position == core->keep.checkpoint_position ? gs_base_check_root(core) : 0;
+    return core->log.position == core->keep->checkpoint_position ? gs_base_check_root(core) : 0;
 }
 
 int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,

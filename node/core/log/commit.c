@@ -1,11 +1,13 @@
 /* Hands the open group to the store as one commit. When the commit is stored, publishes its changes, answers its
  * commands and resumes the work that waited for it. */
+#include "node/core/cold/cold.h"
 #include "node/core/digest/digest.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/instances.h"
+#include "node/core/index/indexes.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/peers/credit.h"

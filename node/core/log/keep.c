@@ -6,6 +6,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
+#include "node/core/log/private.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
@@ -36,7 +37,7 @@ void gs_keep_policy_fill(struct gs_keep_policy *policy) {
 }
 
 static void measure_rate(struct gs_core *core) {
-    struct gs_keeping *keep = &core->keep;
+    struct gs_keeping *keep = core->keep;
     uint64_t elapsed_ms = core->mono_ms - keep->window_mono_ms;
     if (elapsed_ms >= 1000) {
         bool is_first = keep->window_mono_ms == 0; /* its changes are those of the recovery */
@@ -56,9 +57,9 @@ static void unlink_cell(struct gs_core *core, struct gs_cell *cell) {
     if (!cell->behind) {
         return;
     }
-    *(cell->warm->behind_older != NULL ? &cell->warm->behind_older->warm->behind_newer : &core->keep.behind_oldest) =
+    *(cell->warm->behind_older != NULL ? &cell->warm->behind_older->warm->behind_newer : &core->keep->behind_oldest) =
         cell->warm->behind_newer;
-    *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->keep.behind_newest) =
+    *(cell->warm->behind_newer != NULL ? &cell->warm->behind_newer->warm->behind_older : &core->keep->behind_newest) =
         cell->warm->behind_older;
     cell->behind = false;
 }
@@ -74,13 +75,13 @@ static bool is_far(const struct gs_core *core, const struct gs_cell *cell) {
  * would not leave, however often it were kept. */
 static bool waits(const struct gs_core *core, const struct gs_cell *cell) {
     uint64_t own_ms = cell->warm->behind_mono_ms + gs_aggregate_bytes(cell->aggregate) / GS_LARGE_BYTES_A_MS / PRESSED;
-    bool is_sooner = gs_cold_is_under_pressure(core) && own_ms < core->keep.next_large_mono_ms;
-    return gs_cell_waits(core, cell, is_sooner ? own_ms : core->keep.next_large_mono_ms);
+    bool is_sooner = gs_cold_is_under_pressure(core) && own_ms < core->keep->next_large_mono_ms;
+    return gs_cell_waits(core, cell, is_sooner ? own_ms : core->keep->next_large_mono_ms);
 }
 
 /* The first of those that are behind and do not wait. */
 static struct gs_cell *first_behind(const struct gs_core *core) {
-    struct gs_cell *cell = core->keep.behind_oldest;
+    struct gs_cell *cell = core->keep->behind_oldest;
     while (cell != NULL && waits(core, cell)) {
         cell = cell->warm->behind_newer;
     }
@@ -90,22 +91,22 @@ static struct gs_cell *first_behind(const struct gs_core *core) {
 static bool is_late(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
     return first != NULL &&
-           (gs_cold_is_under_pressure(core) || first->warm->behind_changes < core->keep.flush_changes ||
-            core->keep.changes - first->warm->behind_changes >= behind_max(core) ||
+           (gs_cold_is_under_pressure(core) || first->warm->behind_changes < core->keep->flush_changes ||
+            core->keep->changes - first->warm->behind_changes >= behind_max(core) ||
             core->mono_ms - first->warm->behind_mono_ms >= core->config.keep.behind_ms);
 }
 
 /* How many states go into the next keep. */
 static uint32_t states_at_once(const struct gs_core *core) {
     const struct gs_cell *first = first_behind(core);
-    uint64_t behind = first != NULL ? core->keep.changes - first->warm->behind_changes : 0;
+    uint64_t behind = first != NULL ? core->keep->changes - first->warm->behind_changes : 0;
     uint64_t count = GS_KEEP_STATES * behind / behind_max(core);
     return count < GS_KEEP_STATES ? GS_KEEP_STATES : count < GS_KEEP_STATES_MAX ? (uint32_t)count : GS_KEEP_STATES_MAX;
 }
 
 /* If the keep fails, the cell is behind again, as far as it was. */
 static void note_undo(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_keep_undo *undo = &core->keep.undo;
+    struct gs_keep_undo *undo = &core->keep->undo;
     uint64_t position = cell->behind ? cell->warm->behind_position : core->log.position;
     undo->position = undo->count == 0 || position < undo->position ? position : undo->position;
     undo->cells[undo->count++] = cell;
@@ -133,10 +134,10 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     }
     *bytes += state->state.length;
     if (cell->kept_position > 0) {
-        core->keep.sum_change -=
+        core->keep->sum_change -=
             gs_manifest_term(state->type, state->id, cell->warm->kept_version, cell->kept_position);
     }
-    core->keep.sum_change += gs_manifest_term(state->type, state->id, state->version, state->position);
+    core->keep->sum_change += gs_manifest_term(state->type, state->id, state->version, state->position);
     cell->warm->kept_version = cell->version;
     cell->kept_position = core->log.position;
     cell->warm->kept_in = gs_cold_next_checkpoint(core);
@@ -148,16 +149,16 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     memcpy(cell->kept_hash, state->hash, sizeof cell->kept_hash);
     unlink_cell(core, cell);
     if (!gs_aggregate_has_parts(cell->aggregate)) {
-        gs_cell_looked(core, cell, &core->keep.next_large_mono_ms);
+        gs_cell_looked(core, cell, &core->keep->next_large_mono_ms);
     } else if (gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) { /* its bytes were only copied */
-        core->keep.next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
+        core->keep->next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
     }
     return gs_cold_mark(core, cell, &state->marks);
 }
 
 /* How many changes the core has applied since the cell's first change that is in no checkpoint. */
 static uint64_t age_of(const struct gs_core *core, const struct gs_cell *cell) {
-    return core->keep.changes - cell->warm->behind_changes;
+    return core->keep->changes - cell->warm->behind_changes;
 }
 
 /* Adds the changed aggregates whose names are in the same block of the order as the cell's, even if they are not due.
@@ -191,16 +192,16 @@ static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struc
 
 /* Cells that do not fit stay in the list for the next checkpoint. */
 static int add_far(struct gs_core *core, struct gs_keep *keep, size_t *bytes) {
-    struct gs_cell **far = core->keep.far;
+    struct gs_cell **far = core->keep->far;
     uint32_t taken = 0;
     int error = 0;
-    for (; error == 0 && taken < core->keep.far_count && *bytes < GS_KEEP_BYTES_MAX; taken++) {
+    for (; error == 0 && taken < core->keep->far_count && *bytes < GS_KEEP_BYTES_MAX; taken++) {
         if (far[taken]->behind && is_far(core, far[taken])) {
             error = add_state(core, keep, far[taken], bytes);
         }
     }
-    core->keep.far_count -= taken;
-    memmove(far, far + taken, core->keep.far_count * sizeof(struct gs_cell *));
+    core->keep->far_count -= taken;
+    memmove(far, far + taken, core->keep->far_count * sizeof(struct gs_cell *));
     return error;
 }
 
@@ -231,30 +232,30 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
 
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
     /* A group touches one that is out of memory, too, when its home moves. */
-    if (cell->warm != NULL && is_far(core, cell) && !waits(core, cell) && core->keep.far_count < GS_KEEP_STATES) {
-        for (uint32_t i = core->keep.far_count; i-- > 0;) {
-            if (core->keep.far[i] == cell) {
+    if (cell->warm != NULL && is_far(core, cell) && !waits(core, cell) && core->keep->far_count < GS_KEEP_STATES) {
+        for (uint32_t i = core->keep->far_count; i-- > 0;) {
+            if (core->keep->far[i] == cell) {
                 return;
             }
         }
-        core->keep.far[core->keep.far_count++] = cell;
+        core->keep->far[core->keep->far_count++] = cell;
     }
 }
 
 /* A checkpoint must include all new idempotency keys, so only frequent checkpoints keep its size bounded. */
 static bool has_work(const struct gs_core *core) {
-    return core->keep.far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
-           gs_idempotency_last_number(core) >= core->keep.idempotency + GS_KEEP_KEYS;
+    return core->keep->far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
+           gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS;
 }
 
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
 static bool is_due(const struct gs_core *core) {
-    return !core->keep.under_way && !core->mode.waiting_for_peers && core->mono_ms >= core->keep.next_mono_ms &&
+    return !core->keep->under_way && !core->mode.waiting_for_peers && core->mono_ms >= core->keep->next_mono_ms &&
            has_work(core);
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    if (core->keep.under_way || core->keep.behind_oldest == NULL || core->mode.waiting_for_peers ||
+    if (core->keep->under_way || core->keep->behind_oldest == NULL || core->mode.waiting_for_peers ||
         !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
@@ -263,16 +264,16 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
     }
     const struct gs_cell *first = first_behind(core);
     uint64_t late =
-        first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep.next_large_mono_ms;
-    return has_work(core) || late < core->keep.next_mono_ms ? core->keep.next_mono_ms : late;
+        first != NULL ? first->warm->behind_mono_ms + core->config.keep.behind_ms : core->keep->next_large_mono_ms;
+    return has_work(core) || late < core->keep->next_mono_ms ? core->keep->next_mono_ms : late;
 }
 
 /* A checkpoint that failed may be in the store nonetheless. Until its cells, which `undo` puts first in the queue, are
  * stored again, the core cannot tell which rows the store has. */
 static int add_manifest(const struct gs_core *core, struct gs_keep *keep) {
-    const struct gs_cell *oldest = core->keep.behind_oldest;
+    const struct gs_cell *oldest = core->keep->behind_oldest;
     const bool is_uncertain = oldest != NULL && oldest->warm->behind_changes == 0;
-    return is_uncertain ? 0 : gs_manifest_prepend(keep, core->keep.restored.found_sum + core->keep.sum_change);
+    return is_uncertain ? 0 : gs_manifest_prepend(keep, core->keep->restored.found_sum + core->keep->sum_change);
 }
 
 int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
@@ -287,13 +288,14 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     if (keep == NULL) {
         return GS_ENOMEM;
     }
-    core->keep.undo = (struct gs_keep_undo){.idempotency = core->keep.idempotency, .ledger = core->keep.ledger};
+    core->keep->undo = (struct gs_keep_undo){.idempotency = core->keep->idempotency, .ledger = core->keep->ledger};
     uint32_t most = states_at_once(core);
     uint64_t speed = 1;
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
     int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &speed);
     keep->position = core->log.position;
-    keep->low = core->keep.behind_oldest != NULL ? core->keep.behind_oldest->warm->behind_position : core->log.position;
+    keep->low =
+        core->keep->behind_oldest != NULL ? core->keep->behind_oldest->warm->behind_position : core->log.position;
     const struct gs_digest_tree *attested = gs_base_matters(core) ? gs_digest_flushed_tree(core) : NULL;
     error = error == 0 && attested != NULL ? gs_digest_flush(core) : error;
     if (error == 0) {
@@ -304,10 +306,10 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
         gs_keep_free(keep);
         return error;
     }
-    core->keep.under_way = true;
+    core->keep->under_way = true;
     gs_cold_note_checkpoint_begun(core);
-    core->keep.low = gs_base_matters(core) ? keep->low : 0;
-    core->keep.next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
+    core->keep->low = gs_base_matters(core) ? keep->low : 0;
+    core->keep->next_mono_ms = core->mono_ms + core->config.keep.interval_ms / speed;
     update->keep = keep;
     return 0;
 }
@@ -315,7 +317,7 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
 /* What was not kept is still in the log, and is kept with the next one. All of its cells are behind as far as the one
  * that was the farthest: those that are behind stand in the order of their positions. */
 static void undo(struct gs_core *core) {
-    const struct gs_keep_undo *undo = &core->keep.undo;
+    const struct gs_keep_undo *undo = &core->keep->undo;
     for (uint32_t i = 0; i < undo->count; i++) {
         struct gs_cell *cell = undo->cells[i];
         unlink_cell(core, cell);
@@ -323,28 +325,28 @@ static void undo(struct gs_core *core) {
         cell->warm->behind_position = undo->position;
         cell->warm->behind_changes = cell->warm->behind_mono_ms = 0;
         cell->warm->behind_older = NULL;
-        cell->warm->behind_newer = core->keep.behind_oldest;
-        *(core->keep.behind_oldest != NULL ? &core->keep.behind_oldest->warm->behind_older
-                                           : &core->keep.behind_newest) = cell;
-        core->keep.behind_oldest = cell;
+        cell->warm->behind_newer = core->keep->behind_oldest;
+        *(core->keep->behind_oldest != NULL ? &core->keep->behind_oldest->warm->behind_older
+                                            : &core->keep->behind_newest) = cell;
+        core->keep->behind_oldest = cell;
     }
-    core->keep.idempotency = undo->idempotency;
-    core->keep.ledger = undo->ledger;
+    core->keep->idempotency = undo->idempotency;
+    core->keep->ledger = undo->ledger;
     gs_idempotency_undo_checkpoint(core, undo->idempotency);
-    core->keep.next_mono_ms = core->mono_ms + RETRY_MS;
+    core->keep->next_mono_ms = core->mono_ms + RETRY_MS;
 }
 
 int gs_keep_done(struct gs_core *core, int error) {
-    core->keep.under_way = false;
+    core->keep->under_way = false;
     if (error != 0) {
         undo(core);
     } else {
         gs_cold_note_checkpoint_stored(core);
     }
-    core->truncation.low = error == 0 && core->keep.low > 0 ? core->keep.low : core->truncation.low;
+    core->truncation->low = error == 0 && core->keep->low > 0 ? core->keep->low : core->truncation->low;
     int failed = 0;
-    for (uint32_t i = 0; gs_erasures_exist(core) && failed == 0 && i < core->keep.undo.count; i++) {
-        failed = core->keep.undo.cells[i]->erased ? gs_erasure_kept(core, core->keep.undo.cells[i]) : 0;
+    for (uint32_t i = 0; gs_erasures_exist(core) && failed == 0 && i < core->keep->undo.count; i++) {
+        failed = core->keep->undo.cells[i]->erased ? gs_erasure_kept(core, core->keep->undo.cells[i]) : 0;
     }
     return failed;
 }

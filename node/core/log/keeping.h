@@ -18,29 +18,6 @@ struct gs_keep_undo {
     uint64_t idempotency, ledger;
 };
 
-struct gs_keeping {
-    uint64_t checkpoint_position;  /* the log position of the checkpoint that the start loaded */
-    uint64_t changes;              /* counts all changes applied to aggregates */
-    uint64_t flush_changes;        /* changes with a lower count are due at once */
-    struct gs_cell *behind_oldest; /* the queue of cells that have changed since their checkpoint */
-    struct gs_cell *behind_newest;
-    struct gs_cell *far[GS_KEEP_STATES]; /* cells with many events since their checkpoint */
-    uint32_t far_count;
-    uint64_t idempotency; /* the number of the last idempotency entry in a checkpoint */
-    uint64_t ledger;      /* the same for the conflict ledger */
-    bool under_way;       /* a checkpoint is being stored */
-    uint64_t low;         /* `low` of that checkpoint; 0: it is not attested */
-    struct gs_keep_undo undo;
-    uint64_t window_mono_ms;     /* when the current measurement of the rate began */
-    uint64_t window_changes;     /* `changes` at that time */
-    uint64_t rate;               /* changes per second in the previous measurement */
-    uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
-    uint64_t next_large_mono_ms; /* the same for a checkpoint with a large aggregate */
-
-    struct gs_manifest_check restored; /* of the rows that the start loaded */
-    uint64_t sum_change;               /* what the states stored since then add to `restored.found_sum` */
-};
-
 void gs_keep_policy_fill(struct gs_keep_policy *policy);
 /* How many changes checkpoints and compaction may lag while traffic is heavy; 0 at other times.
  *

@@ -18,12 +18,6 @@ struct gs_lag_commits {
     uint64_t bytes_before; /* this node's log bytes before them */
 };
 
-struct gs_lag {
-    struct gs_lag_commits commits[COMMITS_KEPT]; /* this incarnation's commits, oldest first */
-    uint32_t count;
-    uint64_t own_bytes;
-};
-
 /* Our own commit, just sealed. */
 void gs_lag_remember(struct gs_core *core, uint64_t last_seq, size_t bytes);
 /* How far behind a peer is that has our own events up to `seq`: bytes of our log, and milliseconds since the oldest

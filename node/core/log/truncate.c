@@ -1,8 +1,10 @@
 /* Which records may go, and when the store is asked to remove some: truncation.h. */
 #include "node/core/log/truncate.h"
+#include "node/core/log/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
+#include "node/core/rules/judging.h"
 #include "node/model/retention.h"
 #include "node/model/truncation.h"
 
@@ -26,20 +28,21 @@ static bool is_wanted(const struct gs_core *core) {
 }
 
 static bool is_due(const struct gs_core *core) {
-    return is_wanted(core) && !core->truncation.under_way && core->stats.started && core->stats.forks == 0 &&
-           core->truncation.low > 0 && core->mono_ms >= core->truncation.next_mono_ms;
+    return is_wanted(core) && !core->truncation->under_way && core->stats.started && core->stats.forks == 0 &&
+           core->truncation->low > 0 && core->mono_ms >= core->truncation->next_mono_ms;
 }
 
 uint64_t gs_truncate_deadline(const struct gs_core *core) {
-    return is_wanted(core) && !core->truncation.under_way && core->truncation.low > 0 ? core->truncation.next_mono_ms
-                                                                                      : UINT64_MAX;
+    return is_wanted(core) && !core->truncation->under_way && core->truncation->low > 0 ? core->truncation->next_mono_ms
+                                                                                        : UINT64_MAX;
 }
 
 /* Peers that are linked, whether they are members yet or not, get what they lack. */
 static void meet_peers(const struct gs_core *core, struct gs_vector *stable) {
     for (uint32_t i = 0; i < core->peers.count; i++) {
         const struct gs_peer_state *peer = &core->peers.list[i];
-        if (peer->heard && gs_vector_covers(&peer->told, &core->base.vector)) { /* others are lost to the log already */
+        if (peer->heard &&
+            gs_vector_covers(&peer->told, &core->base->vector)) { /* others are lost to the log already */
             gs_vector_meet(stable, &peer->told);
         }
     }
@@ -62,7 +65,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     if (!all_are_known(core)) {
-        core->truncation.next_mono_ms = core->mono_ms + LOOK_MS;
+        core->truncation->next_mono_ms = core->mono_ms + LOOK_MS;
         return 0;
     }
     struct request *request = calloc(1, sizeof *request);
@@ -80,30 +83,30 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     truncation->retention = &request->retention;
     truncation->low = gs_judging_truncation_limit(core);
     truncation->now_ms = gs_removal_time_ms(core);
-    truncation->turn = core->truncation.turn++;
-    core->truncation.under_way = true;
-    core->truncation.next_mono_ms = core->mono_ms; /* until it is done: when it began */
+    truncation->turn = core->truncation->turn++;
+    core->truncation->under_way = true;
+    core->truncation->next_mono_ms = core->mono_ms; /* until it is done: when it began */
     update->truncation = truncation;
     return 0;
 }
 
 int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated) {
-    core->truncation.under_way = false;
+    core->truncation->under_way = false;
     if (error != 0) {
         core->stats.truncations_failed++;
-        core->truncation.next_mono_ms = core->mono_ms + TROUBLE_MS;
+        core->truncation->next_mono_ms = core->mono_ms + TROUBLE_MS;
         return 0;
     }
     /* Half of the store's time, at most: commits get the other half, however slow it is. */
-    uint64_t took_ms = core->mono_ms - core->truncation.next_mono_ms;
-    core->truncation.next_mono_ms = core->mono_ms + (!truncated->more    ? LOOK_MS
-                                                     : took_ms > STEP_MS ? took_ms
-                                                                         : STEP_MS);
+    uint64_t took_ms = core->mono_ms - core->truncation->next_mono_ms;
+    core->truncation->next_mono_ms = core->mono_ms + (!truncated->more    ? LOOK_MS
+                                                      : took_ms > STEP_MS ? took_ms
+                                                                          : STEP_MS);
     core->stats.truncated += truncated->records;
-    if (truncated->position <= core->base.position) {
+    if (truncated->position <= core->base->position) {
         return 0;
     }
-    core->base.position = truncated->position;
-    core->base.clock = truncated->clock;
-    return gs_vector_copy(&core->base.vector, &truncated->heads);
+    core->base->position = truncated->position;
+    core->base->clock = truncated->clock;
+    return gs_vector_copy(&core->base->vector, &truncated->heads);
 }

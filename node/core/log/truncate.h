@@ -7,13 +7,6 @@
 struct gs_core;
 struct gs_update;
 
-struct gs_truncating {
-    uint64_t low;          /* `low` of the last attested checkpoint that is stored */
-    uint64_t next_mono_ms; /* the earliest time of the next step */
-    uint32_t turn;
-    bool under_way; /* the store is carrying out a step */
-};
-
 /* Adds a truncation to the update if one is due. 0 or GS_ENOMEM. */
 int gs_truncate_consider(struct gs_core *core, struct gs_update *update);
 int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated);

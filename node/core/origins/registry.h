@@ -38,7 +38,7 @@ struct gs_origin_state {
     struct gs_waiting *waiting_last;
     size_t waiting_bytes;
     bool closing;           /* somebody has proposed to close it */
-    uint32_t closed;        /* its place among core->closings.closed, from 1 on; 0: none */
+    uint32_t closed;        /* its place among core->closings->closed, from 1 on; 0: none */
     bool folded;            /* closed, and every live member knows: not shown in vectors */
     uint64_t moved_mono_ms; /* when a batch of it was applied last */
     uint64_t stuck_seq;     /* the first that waits, when stuck queues were last looked for; 0: none */

@@ -4,6 +4,7 @@
 #include "node/core/identity/incarnation.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/private.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/receive/ack.h"
 #include "node/core/receive/causal.h"
@@ -49,7 +50,7 @@ void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t s
         }
     }
     heard->ms[heard->count++ % GS_CLOCK_SAMPLES] = (int64_t)wall - (int64_t)core->mono_ms;
-    core->clocks.news = true;
+    core->clocks->news = true;
     gs_clocks_look(core);
 }
 
@@ -85,15 +86,15 @@ static bool is_far(const struct gs_core *core, int64_t ms) {
 }
 
 bool gs_clocks_are_off(const struct gs_core *core) {
-    return is_far(core, core->clocks.error_ms);
+    return is_far(core, core->clocks->error_ms);
 }
 
 uint64_t gs_clocks_now(const struct gs_core *core) {
-    return gs_clocks_are_off(core) ? core->now_ms + (uint64_t)core->clocks.error_ms : core->now_ms;
+    return gs_clocks_are_off(core) ? core->now_ms + (uint64_t)core->clocks->error_ms : core->now_ms;
 }
 
 int64_t gs_clocks_ahead_ms(const struct gs_core *core) {
-    const struct gs_clocks *clocks = &core->clocks;
+    const struct gs_clocks *clocks = core->clocks;
     if (gs_clocks_are_off(core) || clocks->disagreeing <= clocks->agreeing) {
         return -clocks->error_ms;
     }
@@ -115,7 +116,7 @@ static uint32_t count_heard(const struct gs_core *core, uint32_t *ret_near) {
 }
 
 static void compare_clocks(struct gs_core *core) {
-    struct gs_clocks *clocks = &core->clocks;
+    struct gs_clocks *clocks = core->clocks;
     int64_t moved = step_of(core) - clocks->step_ms;
     bool was_set = moved > GS_CLOCK_STEP_MS || moved < -GS_CLOCK_STEP_MS;
     if (!clocks->news && !was_set) {
@@ -148,8 +149,8 @@ void gs_clocks_look(struct gs_core *core) {
 }
 
 bool gs_clocks_are_steady(const struct gs_core *core) {
-    int64_t moved = step_of(core) - core->clocks.right_step_ms;
-    return core->clocks.right_step_ms != 0 && moved < GS_CLOCK_STEP_MS && moved > -GS_CLOCK_STEP_MS;
+    int64_t moved = step_of(core) - core->clocks->right_step_ms;
+    return core->clocks->right_step_ms != 0 && moved < GS_CLOCK_STEP_MS && moved > -GS_CLOCK_STEP_MS;
 }
 
 bool gs_clocks_are_known(const struct gs_core *core) {
@@ -166,7 +167,7 @@ bool gs_clocks_are_known(const struct gs_core *core) {
         others += ours || entry->revoked || gs_closing_is_ended(core, &entry->key) ? 0 : 1;
     }
     return near > 0 || heard >= 2 || gs_clocks_are_steady(core) || answered >= others ||
-           core->mono_ms >= core->clocks.wait_until_mono_ms;
+           core->mono_ms >= core->clocks->wait_until_mono_ms;
 }
 
 static bool is_ahead(uint64_t now_ms, const struct gs_core *core, gs_hlc clock) {
@@ -184,7 +185,7 @@ void gs_clocks_observe(struct gs_core *core, struct gs_origin_state *origin) {
         return; /* then it is settled */
     }
     if (!is_ahead(now_ms, core, origin->clock_last) || origin == core->origins.self) {
-        core->clocks.hlc = gs_hlc_observe(core->clocks.hlc, origin->clock_last);
+        core->clocks->hlc = gs_hlc_observe(core->clocks->hlc, origin->clock_last);
     } else if (!was_let_pass(core, origin, origin->clock_last)) {
         origin->ahead_ms = gs_hlc_ms(origin->clock_last) - now_ms;
     }
@@ -226,14 +227,14 @@ void gs_clocks_settle(struct gs_core *core) {
     uint32_t near = 0;
     uint64_t now_ms = gs_clocks_now(core);
     uint64_t reached_ms = count_heard(core, &near) == 0 ? gs_clocks_reached(core) : 0;
-    core->clocks.hlc = core->origins.self != NULL ? core->origins.self->clock_last
-                                                  : 0; /* what we write next is later, whatever it is */
+    core->clocks->hlc = core->origins.self != NULL ? core->origins.self->clock_last
+                                                   : 0; /* what we write next is later, whatever it is */
     now_ms = reached_ms > now_ms ? reached_ms : now_ms;
-    now_ms = gs_hlc_ms(core->clocks.hlc) > now_ms ? gs_hlc_ms(core->clocks.hlc) : now_ms;
+    now_ms = gs_hlc_ms(core->clocks->hlc) > now_ms ? gs_hlc_ms(core->clocks->hlc) : now_ms;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         struct gs_origin_state *origin = core->origins.list[i];
         if (!is_ahead(now_ms, core, origin->clock_last)) {
-            core->clocks.hlc = gs_hlc_observe(core->clocks.hlc, origin->clock_last);
+            core->clocks->hlc = gs_hlc_observe(core->clocks->hlc, origin->clock_last);
         } else if (origin->ahead_ms == 0) {
             origin->ahead_ms = gs_hlc_ms(origin->clock_last) - now_ms;
         }
@@ -242,8 +243,8 @@ void gs_clocks_settle(struct gs_core *core) {
 
 bool gs_clocks_life_is_ahead(const struct gs_core *core) {
     uint32_t near = 0;
-    return !gs_clocks_are_off(core) && is_ahead(core->now_ms, core, core->clocks.hlc) && count_heard(core, &near) > 0 &&
-           near > 0;
+    return !gs_clocks_are_off(core) && is_ahead(core->now_ms, core, core->clocks->hlc) &&
+           count_heard(core, &near) > 0 && near > 0;
 }
 
 int gs_clocks_tick(struct gs_core *core, struct gs_update *update) {

@@ -47,18 +47,6 @@ struct gs_removal_time {
     bool is_confirmed; /* another region, or an earlier run, has agreed with `accepted_step_ms` */
 };
 
-struct gs_clocks {
-    gs_hlc hlc;            /* the hybrid logical clock: no event that this node has written or observed is later */
-    int64_t error_ms;      /* how far the time that counts is ahead of our clock */
-    int64_t step_ms;       /* our wall clock less our monotonic one, when that was found */
-    int64_t right_step_ms; /* the same, when somebody last agreed with our clock; 0: nobody has, in this boot */
-    bool news;             /* a peer's clock was heard, or its link is gone */
-    uint64_t wait_until_mono_ms;
-    uint32_t agreeing, disagreeing; /* linked regions whose clocks are within max_skew of ours, and the others */
-    int64_t earliest_ms, latest_ms; /* how far the earliest and the latest of all clocks are ahead of ours */
-    struct gs_removal_time removal;
-};
-
 /* What a ping carries, and its way back: the round trip in ms, 0 if the echo is none of ours. */
 uint64_t gs_clocks_stamp(const struct gs_core *core);
 uint64_t gs_clocks_round_trip(const struct gs_core *core, uint64_t echo);

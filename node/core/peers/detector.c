@@ -9,6 +9,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/core.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -29,7 +30,7 @@ enum {
 };
 
 uint64_t gs_detector_patience(const struct gs_core *core, uint64_t ms) {
-    return ms * (4 + core->members.distress) / 4; /* three times as long at most */
+    return ms * (4 + core->members->distress) / 4; /* three times as long at most */
 }
 
 uint64_t gs_detector_detour(const struct gs_core *core) {
@@ -41,7 +42,7 @@ uint64_t gs_detector_detour(const struct gs_core *core) {
 }
 
 void gs_detector_distress(struct gs_core *core, uint32_t by) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     members->distress = members->distress + by < GS_DISTRESS_MAX ? members->distress + by : GS_DISTRESS_MAX;
 }
 
@@ -53,7 +54,7 @@ static void postpone(uint64_t *mono_ms, uint64_t by, uint64_t now) {
 
 /* We did not run, so we could not hear: the time does not count against anybody. */
 void gs_detector_wake(struct gs_core *core) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     if (members->due_mono_ms == 0 || core->mono_ms < members->due_mono_ms + WAKE_LAG_MS) {
         return;
     }
@@ -79,7 +80,7 @@ bool gs_detector_hears(const struct gs_core *core, const struct gs_peer_state *p
 
 /* Once a second: when most peers are late with their answers to heartbeats, it is rather us. */
 void gs_detector_examine(struct gs_core *core) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     uint32_t late = 0;
     if (core->mono_ms < members->health_mono_ms) {
         return;
@@ -113,7 +114,7 @@ void gs_detector_vouched(struct gs_core *core, struct gs_member_entry *entry, co
     entry->news_mono_ms = entry->vouched_mono_ms = core->mono_ms;
     entry->via = *via;
     entry->unanswered = false;
-    core->members.look_mono_ms = 0;
+    core->members->look_mono_ms = 0;
 }
 
 void gs_detector_confirm(struct gs_member_entry *entry, const gs_public_key *key) {
@@ -131,14 +132,14 @@ void gs_detector_renewed(struct gs_core *core, struct gs_member_entry *entry) {
     if (entry->life == GS_PEER_DEAD && !entry->round.open) {
         entry->round.id = 0; /* it may be older than its death: asked for at once, it stays dead until it answers */
     }
-    core->members.look_mono_ms = 0;
+    core->members->look_mono_ms = 0;
 }
 
 /* How many others could confirm a suspicion. */
 static uint32_t witnesses(const struct gs_core *core, const struct gs_member_entry *entry) {
     uint32_t others = 0;
-    for (uint32_t i = 0; i < core->members.count && others < GS_PROBE_HELPERS; i++) {
-        const struct gs_member_entry *other = core->members.entries[i];
+    for (uint32_t i = 0; i < core->members->count && others < GS_PROBE_HELPERS; i++) {
+        const struct gs_member_entry *other = core->members->entries[i];
         others += other != entry && other->life != GS_PEER_LEFT && other->life != GS_PEER_DEAD ? 1 : 0;
     }
     return others;
@@ -190,8 +191,8 @@ static bool judge(struct gs_core *core, struct gs_member_entry *entry) {
 
 bool gs_detector_judge(struct gs_core *core) {
     bool doubt = false;
-    for (uint32_t i = 0; i < core->members.count; i++) {
-        struct gs_member_entry *entry = core->members.entries[i];
+    for (uint32_t i = 0; i < core->members->count; i++) {
+        struct gs_member_entry *entry = core->members->entries[i];
         bool silent = judge(core, entry);
         doubt = doubt || (silent && entry->life != GS_PEER_DEAD);
     }

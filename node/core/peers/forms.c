@@ -1,5 +1,6 @@
 #include "node/core/peers/forms.h"
 
+#include "node/core/closing/closing.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"

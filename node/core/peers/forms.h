@@ -54,10 +54,6 @@ struct gs_report;
 struct gs_buffer;
 struct gs_update;
 
-struct gs_forms {
-    bool declared; /* the log has this node's current feature level */
-};
-
 /* True if every live member can read the form: each key that is trusted and neither revoked, retired nor succeeded,
  * whether it can be reached or not. */
 bool gs_forms_may_write(const struct gs_core *core, uint32_t form);

@@ -1,7 +1,9 @@
 /* Writes this node's feature level, version and location to the log. */
+#include "node/core/closing/closing.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/write/write.h"
@@ -49,12 +51,12 @@ static int declare(struct gs_core *core, bool moved) {
 
 static int declare_unless_current(struct gs_core *core) {
     bool moved = false;
-    core->forms.declared = gs_forms_are_declared(core, own_location(core), &moved);
-    return core->forms.declared ? 0 : declare(core, moved);
+    core->forms->declared = gs_forms_are_declared(core, own_location(core), &moved);
+    return core->forms->declared ? 0 : declare(core, moved);
 }
 
 int gs_forms_join(struct gs_core *core) {
-    return core->forms.declared || core->config.version == NULL ? 0 : declare_unless_current(core);
+    return core->forms->declared || core->config.version == NULL ? 0 : declare_unless_current(core);
 }
 
 /* An empty node writes nothing by itself while a member may have data, because only an empty node can load a snapshot.

@@ -2,11 +2,14 @@
 
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/drain/drain.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
@@ -273,17 +276,17 @@ bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct 
 }
 
 void gs_keepers_want(struct gs_core *core) {
-    core->keepers.look_mono_ms = core->keepers.wanted ? core->keepers.look_mono_ms : 0;
-    core->keepers.wanted = true;
+    core->keepers->look_mono_ms = core->keepers->wanted ? core->keepers->look_mono_ms : 0;
+    core->keepers->wanted = true;
 }
 
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta) {
     bool granted = false;
-    for (uint32_t i = 0; i < delta->count && !core->keepers.wanted; i++) {
+    for (uint32_t i = 0; i < delta->count && !core->keepers->wanted; i++) {
         granted = granted || delta->changes[i].kind == GS_OP_GRANT_ONCE;
     }
-    core->keepers.wanted = core->keepers.wanted || granted;
+    core->keepers->wanted = core->keepers->wanted || granted;
     if (granted || gs_slice_compare(gs_cell_type(cell), gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE))) == 0) {
-        core->keepers.look_mono_ms = 0;
+        core->keepers->look_mono_ms = 0;
     }
 }

@@ -58,13 +58,6 @@ struct gs_update;
 
 enum { GS_KEEPERS_LOOK_MS = 500 };
 
-struct gs_keepers {
-    bool wanted;           /* this node needs an agreement */
-    uint64_t agreed;       /* when we last looked, all had declared this number: somebody could draw; 0: not */
-    bool left;             /* something was deleted, and has a pool that somebody else was to draw and spend */
-    uint64_t look_mono_ms; /* the next look; 0: at once */
-};
-
 struct gs_keeper {
     const struct gs_origin_state *origin; /* NULL: a member is not known yet */
     bool draws;                           /* as it is seen from here */

@@ -1,10 +1,12 @@
 /* Writes this node's view of the member set to the log, and detects when all members agree on it. */
 #include "node/core/closing/closing.h"
 #include "node/core/home/follow.h"
+#include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/keepers_view.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
@@ -67,12 +69,12 @@ static bool may_declare(const struct gs_core *core) {
 }
 
 uint64_t gs_keepers_deadline(const struct gs_core *core) {
-    return core->keepers.look_mono_ms == 0 && core->keepers.wanted && may_declare(core) ? core->mono_ms : UINT64_MAX;
+    return core->keepers->look_mono_ms == 0 && core->keepers->wanted && may_declare(core) ? core->mono_ms : UINT64_MAX;
 }
 
 int gs_keepers_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    struct gs_keepers *keepers = &core->keepers;
+    struct gs_keepers *keepers = core->keepers;
     struct gs_keeper keeper = {.soon = true};
     struct gs_keepers_view view;
     if (core->mono_ms < keepers->look_mono_ms || !may_declare(core)) {

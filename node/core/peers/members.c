@@ -2,6 +2,7 @@
 #include "node/core/peers/members.h"
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 
 #include <sodium.h>
@@ -46,9 +47,9 @@ static uint32_t place_of(const struct gs_members *members, const gs_public_key *
 }
 
 struct gs_member_entry *gs_members_find(const struct gs_core *core, const gs_public_key *key) {
-    uint32_t place = place_of(&core->members, key);
-    bool there = place < core->members.count && memcmp(&core->members.entries[place]->key, key, sizeof *key) == 0;
-    return there ? core->members.entries[place] : NULL;
+    uint32_t place = place_of(core->members, key);
+    bool there = place < core->members->count && memcmp(&core->members->entries[place]->key, key, sizeof *key) == 0;
+    return there ? core->members->entries[place] : NULL;
 }
 
 struct gs_peer_state *gs_members_link(const struct gs_core *core, const gs_public_key *key) {
@@ -71,7 +72,7 @@ static void remove_at(struct gs_members *members, uint32_t place) {
 
 /* Finds or adds. NULL: out of memory, or there are too many. */
 static struct gs_member_entry *get(struct gs_core *core, const gs_public_key *key) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     uint32_t place = place_of(members, key);
     if (place < members->count && memcmp(&members->entries[place]->key, key, sizeof *key) == 0) {
         return members->entries[place];
@@ -92,15 +93,15 @@ static struct gs_member_entry *get(struct gs_core *core, const gs_public_key *ke
 }
 
 static void note_later(struct gs_core *core) {
-    if (!core->members.note_due) {
-        core->members.note_due = true;
-        core->members.note_mono_ms = core->mono_ms + NOTE_DELAY_MS;
+    if (!core->members->note_due) {
+        core->members->note_due = true;
+        core->members->note_mono_ms = core->mono_ms + NOTE_DELAY_MS;
     }
 }
 
 /* Signs our record under a new number. */
 static int sign_own(struct gs_core *core, uint64_t number) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     struct gs_buffer record = {0};
     members->own.head.number = number < GS_MEMBER_NUMBER_MAX ? number : GS_MEMBER_NUMBER_MAX;
     int error = gs_member_write(&members->own, &core->config.cluster, &core->config.keys, &record);
@@ -115,7 +116,7 @@ static int sign_own(struct gs_core *core, uint64_t number) {
 }
 
 int gs_members_renew(struct gs_core *core, uint64_t number) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     bool lately = members->refuted_mono_ms != 0 && core->mono_ms - members->refuted_mono_ms < REFUTE_MS;
     /* A greater number than we have ever used is nothing that we have said. */
     if (members->own.head.number > number || number > members->number_seen || lately) {
@@ -127,7 +128,7 @@ int gs_members_renew(struct gs_core *core, uint64_t number) {
 }
 
 int gs_members_start(struct gs_core *core) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &core->config.keys.public_key);
     if (trusted == NULL) {
         return GS_EUNTRUSTED;
@@ -166,7 +167,7 @@ static int tell(struct gs_core *core, struct gs_slice record, gs_peer source, bo
 /* Somebody holds a record of ours that we know nothing of, or that another life of ours has made: ours is newer now. */
 static int refute(struct gs_core *core, struct gs_peer_state *peer, struct gs_slice bytes, uint64_t number,
                   struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     struct gs_member said;
     bool ours =
         bytes.length == members->own_record.length && memcmp(bytes.bytes, members->own_record.bytes, bytes.length) == 0;
@@ -189,7 +190,7 @@ static int put(struct gs_core *core, const struct gs_member *member, struct gs_s
     gs_buffer_append(&record, bytes.bytes, bytes.length);
     if (entry == NULL || record.failed != 0) {
         gs_buffer_close(&record);
-        return entry == NULL && core->members.count == GS_MEMBERS_MAX ? 0 : GS_ENOMEM; /* too many: not taken */
+        return entry == NULL && core->members->count == GS_MEMBERS_MAX ? 0 : GS_ENOMEM; /* too many: not taken */
     }
     bool known = entry->record.length > 0;
     *ret_news = !known || !gs_member_same(&entry->member, member);
@@ -240,7 +241,7 @@ int gs_members_take(struct gs_core *core, struct gs_peer_state *peer, struct gs_
 
 /* What we know, by numbers, our own record included; sorted by key. */
 static uint32_t list_known(const struct gs_core *core, struct gs_member_known known[GS_MEMBERS_MAX + 1]) {
-    const struct gs_members *members = &core->members;
+    const struct gs_members *members = core->members;
     uint32_t own = place_of(members, &core->config.keys.public_key);
     uint32_t count = 0;
     for (uint32_t i = 0; i <= members->count; i++) {
@@ -258,7 +259,7 @@ static uint32_t list_known(const struct gs_core *core, struct gs_member_known kn
 /* Our own record, and the question for what we lack. */
 static int ask(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_member_known known[GS_MEMBERS_MAX + 1];
-    struct gs_slice own = gs_members_record(&core->members.own_record);
+    struct gs_slice own = gs_members_record(&core->members->own_record);
     struct gs_buffer message = {0};
     uint32_t count = list_known(core, known);
     gs_message_write_members(&own, 1, known, count, &message);
@@ -283,7 +284,7 @@ static uint64_t number_in(const struct gs_member_message *message, const gs_publ
 /* The records that the peer lacks, as it says. */
 static int answer(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_member_message *asked,
                   struct gs_update *update) {
-    const struct gs_members *members = &core->members;
+    const struct gs_members *members = core->members;
     struct gs_slice records[GS_MEMBERS_MAX + 1];
     uint32_t count = 0;
     for (uint32_t i = 0; i < members->count; i++) {
@@ -305,13 +306,13 @@ static int answer(struct gs_core *core, const struct gs_peer_state *peer, const 
 
 int gs_members_peer_up(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_member_entry *entry = get(core, &peer->key);
-    if (entry == NULL && core->members.count < GS_MEMBERS_MAX) {
+    if (entry == NULL && core->members->count < GS_MEMBERS_MAX) {
         return GS_ENOMEM;
     }
     if (entry != NULL) {
         entry->news_mono_ms = core->mono_ms > 0 ? core->mono_ms : 1;
     }
-    core->members.look_mono_ms = 0;
+    core->members->look_mono_ms = 0;
     return ask(core, peer, update);
 }
 
@@ -327,7 +328,7 @@ int gs_members_message(struct gs_core *core, struct gs_peer_state *peer, const s
 
 /* Keys that are no longer trusted are members no more. */
 static int prune(struct gs_core *core, struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     int error = 0;
     for (uint32_t i = members->count; error == 0 && i-- > 0;) {
         if (!is_welcome(core, &members->entries[i]->key)) {
@@ -343,8 +344,8 @@ static int prune(struct gs_core *core, struct gs_update *update) {
 
 static int hand_out_addresses(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->members.count; i++) {
-        struct gs_member_entry *entry = core->members.entries[i];
+    for (uint32_t i = 0; error == 0 && i < core->members->count; i++) {
+        struct gs_member_entry *entry = core->members->entries[i];
         if (entry->dial_due) {
             struct gs_core_dial dial = {.key = entry->key, .count = entry->member.address_count};
             memcpy(dial.addresses, entry->member.addresses, sizeof dial.addresses);
@@ -357,7 +358,7 @@ static int hand_out_addresses(struct gs_core *core, struct gs_update *update) {
 
 /* [record, …], our own first. */
 static int write_note(struct gs_core *core, struct gs_update *update) {
-    const struct gs_members *members = &core->members;
+    const struct gs_members *members = core->members;
     struct gs_buffer bytes = {0};
     uint32_t count = 1;
     for (uint32_t i = 0; i < members->count; i++) {
@@ -370,7 +371,7 @@ static int write_note(struct gs_core *core, struct gs_update *update) {
             gs_write_bin(&bytes, members->entries[i]->record.bytes, members->entries[i]->record.length);
         }
     }
-    core->members.note_due = false;
+    core->members->note_due = false;
     return gs_update_note(update, GS_NOTE_MEMBERS, &bytes);
 }
 
@@ -391,7 +392,7 @@ int gs_members_note(struct gs_core *core, struct gs_slice bytes) {
             continue;
         }
         if (is_own(core, &member.head.key)) {
-            core->members.number_seen = member.head.number;
+            core->members->number_seen = member.head.number;
         } else if (is_welcome(core, &member.head.key)) {
             error = put(core, &member, record, &news);
         }
@@ -400,7 +401,7 @@ int gs_members_note(struct gs_core *core, struct gs_slice bytes) {
 }
 
 int gs_members_leave(struct gs_core *core, struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     if (core->mode.halted || core->mode.recovering) {
         return 0; /* another run of this key lives on */
     }
@@ -411,7 +412,7 @@ int gs_members_leave(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_members_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     int error = members->trust_changed ? prune(core, update) : 0;
     error = error != 0 ? error : gs_probes_step(core, update);
     error = error != 0 ? error : hand_out_addresses(core, update);
@@ -425,7 +426,7 @@ int gs_members_step(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_members_deadline(const struct gs_core *core) {
-    const struct gs_members *members = &core->members;
+    const struct gs_members *members = core->members;
     uint64_t next = members->count > 0 ? members->look_mono_ms : UINT64_MAX;
     if (core->peers.count > 0 && members->exchange_mono_ms < next) {
         next = members->exchange_mono_ms;
@@ -435,22 +436,22 @@ uint64_t gs_members_deadline(const struct gs_core *core) {
 
 void gs_members_count(const struct gs_core *core, struct gs_core_stats *stats) {
     uint32_t lives[GS_PEER_LEFT + 1] = {0};
-    for (uint32_t i = 0; i < core->members.count; i++) {
-        lives[core->members.entries[i]->life]++;
+    for (uint32_t i = 0; i < core->members->count; i++) {
+        lives[core->members->entries[i]->life]++;
     }
-    stats->members = core->members.count;
+    stats->members = core->members->count;
     stats->members_alive = lives[GS_PEER_ALIVE];
     stats->members_suspect = lives[GS_PEER_SUSPECT];
     stats->members_dead = lives[GS_PEER_DEAD];
     stats->members_left = lives[GS_PEER_LEFT];
-    stats->distress = core->members.distress;
+    stats->distress = core->members->distress;
 }
 
 void gs_members_close(struct gs_core *core) {
-    while (core->members.count > 0) {
-        remove_at(&core->members, core->members.count - 1);
+    while (core->members->count > 0) {
+        remove_at(core->members, core->members->count - 1);
     }
-    gs_buffer_close(&core->members.own_record);
+    gs_buffer_close(&core->members->own_record);
 }
 
 struct gs_slice gs_member_id(const gs_public_key *key, char ret_id[GS_MEMBER_ID_SIZE]) {

@@ -69,25 +69,6 @@ struct gs_forward {
     uint64_t until_mono_ms; /* then the asker is told that there is no answer */
 };
 
-struct gs_members {
-    struct gs_member_entry *entries[GS_MEMBERS_MAX]; /* owned; sorted by key; never our own */
-    uint32_t count;
-    struct gs_member own;
-    struct gs_buffer own_record;
-    uint64_t number_seen; /* of our own records, the greatest that was ever met */
-    uint64_t refuted_mono_ms;
-    bool trust_changed;
-    bool note_due;
-    uint64_t note_mono_ms;     /* not before */
-    uint64_t look_mono_ms;     /* next look at everybody */
-    uint64_t exchange_mono_ms; /* next exchange of numbers */
-    uint64_t due_mono_ms;      /* when this step should have come at the latest; 0: no matter */
-    uint64_t health_mono_ms;   /* next look at ourselves */
-    uint32_t distress;         /* 0 … GS_DISTRESS_MAX: how little our own observations are worth */
-    struct gs_forward forwards[GS_FORWARDS_MAX];
-    uint32_t forward_count;
-};
-
 /* members.c */
 int gs_members_note(struct gs_core *core, struct gs_slice bytes);
 /* START: our own record. */

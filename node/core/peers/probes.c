@@ -10,6 +10,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 
 #include <string.h>
@@ -78,7 +79,7 @@ static void end_round(struct gs_core *core, struct gs_member_entry *entry) {
     if (entry->unanswered && missing > 0) {
         gs_detector_distress(core, missing);
     }
-    core->members.look_mono_ms = 0;
+    core->members->look_mono_ms = 0;
 }
 
 static int step_entry(struct gs_core *core, struct gs_member_entry *entry, struct gs_update *update) {
@@ -107,7 +108,7 @@ static int refuse(struct gs_core *core, gs_peer asker, uint64_t id, struct gs_up
 }
 
 static int expire_forwards(struct gs_core *core, struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     int error = 0;
     for (uint32_t i = members->forward_count; error == 0 && i-- > 0;) {
         if (core->mono_ms >= members->forwards[i].until_mono_ms) {
@@ -120,7 +121,7 @@ static int expire_forwards(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_probes_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     if (core->mono_ms < members->look_mono_ms) {
         return 0;
     }
@@ -148,11 +149,11 @@ static int send_proof(gs_peer asker, uint64_t id, const struct gs_buffer *record
 static int prove_ourselves(struct gs_core *core, const struct gs_peer_state *peer,
                            const struct gs_member_message *question, struct gs_update *update) {
     int error = gs_members_renew(core, question->target.number);
-    return error != 0 ? error : send_proof(peer->id, question->id, &core->members.own_record, update);
+    return error != 0 ? error : send_proof(peer->id, question->id, &core->members->own_record, update);
 }
 
 static bool has_room(const struct gs_core *core, gs_peer asker) {
-    const struct gs_members *members = &core->members;
+    const struct gs_members *members = core->members;
     uint32_t of_asker = 0;
     for (uint32_t i = 0; i < members->forward_count; i++) {
         of_asker += members->forwards[i].asker == asker ? 1 : 0;
@@ -172,7 +173,7 @@ static bool knows_better(const struct gs_core *core, const struct gs_member_entr
 
 static int send_on(struct gs_core *core, const struct gs_peer_state *asker, const struct gs_peer_state *link,
                    const struct gs_member_message *question, struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     struct gs_forward *forward = &members->forwards[members->forward_count++];
     struct gs_buffer message = {0};
     uint64_t wait_ms =
@@ -207,7 +208,7 @@ int gs_probes_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
 /* An answer to what we have sent on. */
 static int hand_back(struct gs_core *core, uint64_t id, struct gs_slice proof, bool *ret_found,
                      struct gs_update *update) {
-    struct gs_members *members = &core->members;
+    struct gs_members *members = core->members;
     for (uint32_t i = 0; i < members->forward_count; i++) {
         if (members->forwards[i].id != id) {
             continue;
@@ -226,8 +227,8 @@ static int hand_back(struct gs_core *core, uint64_t id, struct gs_slice proof, b
 }
 
 static struct gs_member_entry *find_round(struct gs_core *core, uint64_t id, gs_peer helper, uint32_t *ret_place) {
-    for (uint32_t i = 0; id != 0 && i < core->members.count; i++) {
-        struct gs_member_entry *entry = core->members.entries[i];
+    for (uint32_t i = 0; id != 0 && i < core->members->count; i++) {
+        struct gs_member_entry *entry = core->members->entries[i];
         for (uint32_t j = 0; entry->round.id == id && j < entry->round.asked; j++) {
             if (entry->round.helpers[j] == helper) {
                 *ret_place = j;

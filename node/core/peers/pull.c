@@ -4,6 +4,7 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/private.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -60,7 +61,7 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
 }
 
 bool gs_sync_is_paced(const struct gs_core *core) {
-    return gs_jobs_rate_limit(core) > 0 && core->mono_ms < core->sync.pull_not_before_mono_ms;
+    return gs_jobs_rate_limit(core) > 0 && core->mono_ms < core->sync->pull_not_before_mono_ms;
 }
 
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update) {

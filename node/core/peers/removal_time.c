@@ -1,6 +1,7 @@
 #include "node/core/peers/removal_time.h"
 
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/private.h"
 #include "node/core/replica.h"
 #include "node/core/waits/waits.h"
 
@@ -9,39 +10,39 @@ static int64_t wall_step(const struct gs_core *core) {
 }
 
 bool gs_removal_time_is_paused(const struct gs_core *core) {
-    return core->clocks.disagreeing > core->clocks.agreeing || gs_clocks_are_off(core);
+    return core->clocks->disagreeing > core->clocks->agreeing || gs_clocks_are_off(core);
 }
 
 uint64_t gs_removal_time_jump_ms(const struct gs_core *core) {
-    int64_t ahead_ms = wall_step(core) - core->clocks.removal.accepted_step_ms;
-    bool jumped = core->clocks.removal.started && ahead_ms > 0 && (uint64_t)ahead_ms > core->config.max_skew_ms;
+    int64_t ahead_ms = wall_step(core) - core->clocks->removal.accepted_step_ms;
+    bool jumped = core->clocks->removal.started && ahead_ms > 0 && (uint64_t)ahead_ms > core->config.max_skew_ms;
     return jumped ? (uint64_t)ahead_ms : 0;
 }
 
 uint64_t gs_removal_time_ms(const struct gs_core *core) {
-    return core->clocks.removal.ms;
+    return core->clocks->removal.ms;
 }
 
 struct gs_removal_limit gs_removal_time_limit(const struct gs_core *core) {
-    bool runs = core->clocks.removal.started && !gs_removal_time_is_paused(core);
-    return (struct gs_removal_limit){.latest_ms = runs ? UINT64_MAX : core->clocks.removal.ms,
+    bool runs = core->clocks->removal.started && !gs_removal_time_is_paused(core);
+    return (struct gs_removal_limit){.latest_ms = runs ? UINT64_MAX : core->clocks->removal.ms,
                                      .step_ms = wall_step(core) - (int64_t)gs_removal_time_jump_ms(core)};
 }
 
 /* The step that earlier evidence supports. */
 static int64_t find_earlier_step(const struct gs_core *core) {
-    if (core->clocks.right_step_ms != 0) {
-        return core->clocks.right_step_ms;
+    if (core->clocks->right_step_ms != 0) {
+        return core->clocks->right_step_ms;
     }
-    uint64_t logged_ms = core->clocks.removal.is_single ? 0 : gs_clocks_reached(core);
+    uint64_t logged_ms = core->clocks->removal.is_single ? 0 : gs_clocks_reached(core);
     return logged_ms != 0 && logged_ms < core->now_ms ? (int64_t)logged_ms - (int64_t)core->mono_ms : wall_step(core);
 }
 
 void gs_removal_time_start(struct gs_core *core) {
-    struct gs_removal_time *removal = &core->clocks.removal;
+    struct gs_removal_time *removal = &core->clocks->removal;
     removal->started = true;
     removal->is_single = gs_elsewhere_regions(core) <= 1;
-    removal->is_confirmed = core->clocks.right_step_ms != 0;
+    removal->is_confirmed = core->clocks->right_step_ms != 0;
     removal->accepted_step_ms = find_earlier_step(core);
     removal->last_step_ms = wall_step(core);
     removal->accept_mono_ms = core->mono_ms + GS_REMOVAL_DOUBT_MS;
@@ -50,7 +51,7 @@ void gs_removal_time_start(struct gs_core *core) {
 
 /* Decides which wall clock reading to go by. */
 static void review_step(struct gs_core *core, bool paused) {
-    struct gs_clocks *clocks = &core->clocks;
+    struct gs_clocks *clocks = core->clocks;
     struct gs_removal_time *removal = &clocks->removal;
     int64_t step_ms = wall_step(core);
     int64_t moved_ms = step_ms - removal->last_step_ms;
@@ -77,7 +78,7 @@ static void review_step(struct gs_core *core, bool paused) {
 }
 
 void gs_removal_time_update(struct gs_core *core) {
-    struct gs_removal_time *removal = &core->clocks.removal;
+    struct gs_removal_time *removal = &core->clocks->removal;
     if (!removal->started) {
         return;
     }

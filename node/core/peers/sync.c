@@ -10,6 +10,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
 #include "node/core/identity/start.h"
@@ -21,6 +22,7 @@
 #include "node/core/peers/credit.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
+#include "node/core/peers/private.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/remote.h"
 #include "node/core/receive/vouch.h"
@@ -87,8 +89,8 @@ void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced) {
         gs_vector_close(&peer->base_told);
         gs_vector_close(&peer->base_stored);
         free(peer->spared);
-        core->members.look_mono_ms = 0;
-        core->clocks.news = true;
+        core->members->look_mono_ms = 0;
+        core->clocks->news = true;
         core->peers.count--;
         *peer = core->peers.list[core->peers.count];
     }
@@ -154,7 +156,7 @@ static int leave_out(const struct gs_core *core, const struct gs_peer_state *pee
         const struct gs_head *head = &core->log.stored.heads[i];
         uint64_t told = gs_vector_seq(&peer->told, &head->origin);
         bool long_missing =
-            (told < gs_vector_seq(&core->sync.aged, &head->origin) && 2 * peer->round_trip_ms < interval / 2) ||
+            (told < gs_vector_seq(&core->sync->aged, &head->origin) && 2 * peer->round_trip_ms < interval / 2) ||
             (told < gs_vector_seq(&peer->base_stored, &head->origin) && base_is_old(core, peer));
         if (!long_missing && !gs_origin_equal(&head->origin, &core->origins.self->origin)) {
             error = gs_vector_set(ret_have, head);
@@ -315,8 +317,8 @@ static void pace(struct gs_core *core, const struct gs_message *message) {
     }
     if (gs_jobs_rate_limit(core) > 0) {
         uint64_t from =
-            core->sync.pull_not_before_mono_ms > core->mono_ms ? core->sync.pull_not_before_mono_ms : core->mono_ms;
-        core->sync.pull_not_before_mono_ms = from + bytes * 1000 / gs_jobs_rate_limit(core);
+            core->sync->pull_not_before_mono_ms > core->mono_ms ? core->sync->pull_not_before_mono_ms : core->mono_ms;
+        core->sync->pull_not_before_mono_ms = from + bytes * 1000 / gs_jobs_rate_limit(core);
     }
 }
 
@@ -433,7 +435,7 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
         return gs_update_drop(update, peer->id);
     }
     peer->heard_mono_ms = core->mono_ms;
-    core->members.look_mono_ms = peer->doubted ? 0 : core->members.look_mono_ms;
+    core->members->look_mono_ms = peer->doubted ? 0 : core->members->look_mono_ms;
     peer->traffic.bytes_in += event->peer.message.length;
     error = error == 0 ? take(core, peer, &message, update) : 0; /* a newer version's: it does not count on an answer */
     gs_message_close(&message);
@@ -552,25 +554,25 @@ static int tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs
 }
 
 static int age_vectors(struct gs_core *core) {
-    struct gs_vector oldest = core->sync.aged;
-    core->sync.aged = core->sync.young;
-    core->sync.young = oldest;
-    return gs_vector_copy(&core->sync.young, &core->log.stored);
+    struct gs_vector oldest = core->sync->aged;
+    core->sync->aged = core->sync->young;
+    core->sync->young = oldest;
+    return gs_vector_copy(&core->sync->young, &core->log.stored);
 }
 
 int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
     int error = 0;
-    core->sync.ping_mono_ms = core->mono_ms + PING_INTERVAL_MS;
+    core->sync->ping_mono_ms = core->mono_ms + PING_INTERVAL_MS;
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
         error = tick_peer(core, &core->peers.list[i], update);
     }
     error = error != 0 ? error : gs_late_tick(core, update);
-    if (error != 0 || core->mono_ms < core->sync.exchange_mono_ms) {
+    if (error != 0 || core->mono_ms < core->sync->exchange_mono_ms) {
         return error;
     }
     /* Jitter, so that nodes started together do not keep in step. */
     uint64_t interval = core->config.sync_interval_ms;
-    core->sync.exchange_mono_ms = core->mono_ms + interval - interval / 4 + gs_rng_below(&core->rng, interval / 2 + 1);
+    core->sync->exchange_mono_ms = core->mono_ms + interval - interval / 4 + gs_rng_below(&core->rng, interval / 2 + 1);
     if (core->peers.count == 0) {
         return 0;
     }
@@ -589,7 +591,7 @@ int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_sync_deadline(const struct gs_core *core) {
-    const struct gs_sync *sync = &core->sync;
+    const struct gs_sync *sync = core->sync;
     return core->peers.count > 0 && sync->ping_mono_ms < sync->exchange_mono_ms ? sync->ping_mono_ms
                                                                                 : sync->exchange_mono_ms;
 }
@@ -598,6 +600,6 @@ void gs_sync_close(struct gs_core *core) {
     while (core->peers.count > 0) {
         gs_sync_peer_down(core, core->peers.list[0].id, false);
     }
-    gs_vector_close(&core->sync.young);
-    gs_vector_close(&core->sync.aged);
+    gs_vector_close(&core->sync->young);
+    gs_vector_close(&core->sync->aged);
 }

@@ -11,14 +11,6 @@ struct gs_core_event;
 struct gs_origin_state;
 struct gs_update;
 
-struct gs_sync {
-    struct gs_vector young;           /* the stored heads at the last exchange */
-    struct gs_vector aged;            /* at the exchange before it: batches pushed by then have arrived or are lost */
-    uint64_t ping_mono_ms;            /* the next check of the links, if there are any */
-    uint64_t exchange_mono_ms;        /* the next exchange of vectors with a random peer */
-    uint64_t pull_not_before_mono_ms; /* enforces the rate limit of a sync job */
-};
-
 int gs_sync_peer_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 void gs_sync_peer_down(struct gs_core *core, gs_peer id, bool replaced);
 int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);

@@ -9,11 +9,6 @@
 struct gs_core;
 struct gs_update;
 
-struct gs_ack {
-    bool due;         /* a batch was received that no batch of this node acknowledges yet */
-    uint64_t mono_ms; /* when the acknowledgment is written */
-};
-
 /* Adds an acknowledgment to the open batch if one is due. 0 or a failure of the core. */
 int gs_ack_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_ack_deadline(const struct gs_core *core);

@@ -3,11 +3,13 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/receive/held.h"
+#include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
+#include "node/model/erasure.h"
 
 struct claims {
     const struct gs_core *core;
@@ -39,8 +41,8 @@ static int check_change(struct gs_core *core, struct claims *claims, const struc
     if (change->delta.erases && gs_erasure_is_forbidden(change->aggregate_type)) {
         return GS_EFORMAT;
     }
-    if (cell->warm->check_round != core->validation.round) {
-        cell->warm->check_round = core->validation.round;
+    if (cell->warm->check_round != core->validation->round) {
+        cell->warm->check_round = core->validation->round;
         cell->warm->check_seq = gs_context_seq(gs_aggregate_context(cell->aggregate), &claims->head->origin);
     }
     if (cell->erased || change->delta.erases || cell->warm->check_seq == GS_CHECK_SEQ_ERASED) {
@@ -74,7 +76,7 @@ int gs_events_check(struct gs_core *core, const struct gs_origin_state *origin, 
     if (head->clock_first <= origin->clock_last) {
         return GS_EFORMAT; /* last writers win by clock: an origin must not write before what it wrote */
     }
-    core->validation.round++;
+    core->validation->round++;
     for (uint32_t i = 0; i < head->count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             int error = check_change(core, &claims, &events[i].changes[j], events[i].seq);

@@ -7,12 +7,6 @@
 struct gs_core;
 struct gs_origin_state;
 
-struct gs_validation {
-    uint64_t round;           /* counts the calls of gs_events_check */
-    uint32_t tails_unchecked; /* origins whose newest batch has an unverified signature (vouch.c) */
-    struct gs_head invalid;   /* gs_core_invalid_batch */
-};
-
 /* 0 if a batch's clocks go on from its origin's last (else GS_EFORMAT), and its events claim nothing beyond
  * what their origin had applied (else GS_EOVERCLAIM) … */
 int gs_events_check(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,

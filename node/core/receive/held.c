@@ -12,6 +12,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
+#include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/strip.h"
@@ -69,7 +70,7 @@ bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held) {
 }
 
 const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *origin) {
-    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine->oldest; held != NULL; held = held->next) {
         if (gs_origin_equal(&held->origin, origin) && gs_held_is_next(core, held)) {
             return held;
         }
@@ -98,13 +99,13 @@ static struct gs_held *new_held(const struct gs_batch_head *head, struct gs_slic
 
 /* Returns the link that points to the batch. */
 static struct gs_held **add(struct gs_core *core, struct gs_held *held) {
-    struct gs_held **link = &core->quarantine.oldest;
+    struct gs_held **link = &core->quarantine->oldest;
     while (*link != NULL) {
         link = &(*link)->next;
     }
     *link = held;
     core->stats.held++;
-    core->quarantine.bytes += sizeof *held + held->length;
+    core->quarantine->bytes += sizeof *held + held->length;
     return link;
 }
 
@@ -133,7 +134,7 @@ static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed)
             *held = *old;
             held->length = record.length;
             memcpy(held->record, record.bytes, record.length);
-            core->quarantine.bytes = core->quarantine.bytes - old->length + held->length;
+            core->quarantine->bytes = core->quarantine->bytes - old->length + held->length;
             *link = held;
             free(old);
         }
@@ -144,7 +145,7 @@ static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed)
 
 int gs_held_strip(struct gs_core *core) {
     int error = 0;
-    for (struct gs_held **link = &core->quarantine.oldest; *link != NULL && error == 0; link = &(*link)->next) {
+    for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0; link = &(*link)->next) {
         bool changed = false;
         error = strip(core, link, &changed);
         error = error == 0 && changed ? keep_note(core, *link) : error;
@@ -160,14 +161,14 @@ int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct g
     }
     core->stats.batches_held++;
     if (core->stats.held >= GS_CORE_HELD_MAX ||
-        core->quarantine.bytes + sizeof *known + record.length > GS_CORE_HELD_BYTES_MAX) {
+        core->quarantine->bytes + sizeof *known + record.length > GS_CORE_HELD_BYTES_MAX) {
         return 0; /* it is met again when there is room */
     }
     struct gs_held *held = new_held(head, record, reason, core->now_ms);
     if (held == NULL) {
         return 0;
     }
-    held->rights_moves = core->quarantine.rights_moves;
+    held->rights_moves = core->quarantine->rights_moves;
     struct gs_held **link = add(core, held);
     bool changed = false;
     int error = strip(core, link, &changed);
@@ -182,7 +183,7 @@ int gs_held_remove(struct gs_core *core, struct gs_held **link) {
     make_note_name(held, name);
     *link = held->next;
     core->stats.held--;
-    core->quarantine.bytes -= sizeof *held + held->length;
+    core->quarantine->bytes -= sizeof *held + held->length;
     free(held);
     return gs_update_note(&core->later, name, &nothing);
 }
@@ -237,7 +238,7 @@ static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
 }
 
 void gs_held_revalidate(struct gs_core *core) {
-    for (struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
+    for (struct gs_held *held = core->quarantine->oldest; held != NULL; held = held->next) {
         held->must_revalidate = held->reason == GS_EOVERCLAIM || held->reason == GS_EOVERSPENT;
     }
 }
@@ -245,7 +246,7 @@ void gs_held_revalidate(struct gs_core *core) {
 int gs_held_start(struct gs_core *core) {
     int error = 0;
     gs_held_revalidate(core);
-    for (struct gs_held **link = &core->quarantine.oldest; *link != NULL && error == 0;) {
+    for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0;) {
         if ((*link)->reason == GS_EENDED && !has_ended(core, *link)) {
             error = gs_held_remove(core, link); /* whoever has the batch sends it again */
         } else {
@@ -256,9 +257,9 @@ int gs_held_start(struct gs_core *core) {
 }
 
 void gs_held_close(struct gs_core *core) {
-    while (core->quarantine.oldest != NULL) {
-        struct gs_held *held = core->quarantine.oldest;
-        core->quarantine.oldest = held->next;
+    while (core->quarantine->oldest != NULL) {
+        struct gs_held *held = core->quarantine->oldest;
+        core->quarantine->oldest = held->next;
         free(held);
     }
 }

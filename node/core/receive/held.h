@@ -31,13 +31,6 @@ struct gs_held {
     uint8_t record[];
 };
 
-struct gs_quarantine {
-    struct gs_held *oldest; /* owned list */
-    size_t bytes;
-    bool look_at_releases; /* the log may have a new release */
-    uint64_t rights_moves; /* counts the applied deltas that may give rights to an origin */
-};
-
 /* Keeps a verified batch whose turn has come, with the reason for which it was not applied. */
 int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason);
 /* The batch of an origin that is held, if it is the next one to apply; or NULL. */

@@ -2,6 +2,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/held.h"
+#include "node/core/receive/private.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 
@@ -59,14 +60,14 @@ static void report_items(struct gs_report *report, struct gs_slice wanted, struc
     const struct gs_core *core = report->core;
     bool all = wanted.length == 0;
     size_t capacity = core->origins.count;
-    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine->oldest; held != NULL; held = held->next) {
         capacity++;
     }
     result->items = gs_report_array(report, all ? capacity : 1, sizeof *result->items);
     if (result->items == NULL) {
         return;
     }
-    for (const struct gs_held *held = core->quarantine.oldest; held != NULL; held = held->next) {
+    for (const struct gs_held *held = core->quarantine->oldest; held != NULL; held = held->next) {
         if (all || gs_slice_is(wanted, held->id)) {
             result->items[result->count++] = report_batch(report, held);
         }

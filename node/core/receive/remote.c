@@ -1,6 +1,7 @@
 #include "node/core/receive/remote.h"
 #include "gossip/sealed.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
@@ -13,6 +14,7 @@
 #include "node/core/receive/apply.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
+#include "node/core/receive/private.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_races.h"
@@ -89,7 +91,7 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
         error = error == 0 ? gs_decisions_note(core, head, events) : error;
         core->stats.events_remote += head->count;
         bool only_ack = head->count == 1 && events[0].change_count == 0;
-        if (!only_ack && !core->ack.due) {
+        if (!only_ack && !core->ack->due) {
             gs_ack_schedule(core, core->config.ack_interval_ms);
         }
     }

@@ -2,8 +2,10 @@
 #include "node/core/cold/cold.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/members.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
+#include "node/core/receive/private.h"
 #include "node/core/receive/remote.h"
 #include "node/core/replica.h"
 
@@ -81,10 +83,10 @@ static bool is_due(const struct gs_core *core, const struct gs_held *held) {
 static bool is_worth_trying(const struct gs_core *core, const struct gs_held *held) {
     struct gs_batch_head head;
     if (held->must_revalidate || is_due(core, held) || held->reason == GS_ECLOSING ||
-        (held->reason == GS_EOVERSPENT && held->rights_moves != core->quarantine.rights_moves)) {
+        (held->reason == GS_EOVERSPENT && held->rights_moves != core->quarantine->rights_moves)) {
         return true;
     }
-    return core->quarantine.look_at_releases && gs_held_releasable(held->reason) &&
+    return core->quarantine->look_at_releases && gs_held_releasable(held->reason) &&
            gs_held_read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
 }
 
@@ -109,7 +111,7 @@ static bool is_withdrawn(const struct gs_core *core, const struct gs_origin_stat
 int gs_held_retry(struct gs_core *core) {
     bool moved = false;
     bool waits = false; /* for a state that is on its way into memory */
-    struct gs_held **link = &core->quarantine.oldest;
+    struct gs_held **link = &core->quarantine->oldest;
     while (*link != NULL) {
         struct gs_held *held = *link;
         struct gs_origin_state *origin = gs_registry_find(core, &held->origin);
@@ -118,7 +120,7 @@ int gs_held_retry(struct gs_core *core) {
         int error = gone ? 0 : GS_EBUSY;
         if (!gone && is_worth_trying(core, held)) {
             error = gs_remote_apply_held(core, origin, held);
-            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->quarantine.rights_moves;
+            held->rights_moves = error == GS_EGAP ? held->rights_moves : core->quarantine->rights_moves;
             held->must_revalidate = held->must_revalidate && error == GS_EGAP;
             waits = waits || error == GS_EGAP;
             moved = moved || error == 0;
@@ -136,7 +138,7 @@ int gs_held_retry(struct gs_core *core) {
             return error;
         }
     }
-    core->quarantine.look_at_releases = core->quarantine.look_at_releases && waits;
+    core->quarantine->look_at_releases = core->quarantine->look_at_releases && waits;
     return moved ? gs_causal_drain(core) : 0;
 }
 

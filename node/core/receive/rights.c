@@ -5,6 +5,7 @@
  * while: rights only ever grow by it, so a batch that is held is tried again when rights have moved, and in the end all
  * nodes come to the same. */
 #include "node/core/closing/closing.h"
+#include "node/core/drain/drain.h"
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"

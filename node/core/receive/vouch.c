@@ -7,6 +7,7 @@
  * sent ends each origin's part at an anchor, or at our newest batch, whose signature is checked before it is stored. */
 #include "node/core/receive/vouch.h"
 #include "node/core/origins/registry.h"
+#include "node/core/receive/private.h"
 #include "node/core/replica.h"
 
 #include "gossip/run.h"
@@ -110,13 +111,13 @@ int gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_
 }
 
 void gs_vouch_applied(struct gs_core *core, struct gs_origin_state *origin, bool checked) {
-    core->validation.tails_unchecked += (checked ? 0u : 1u) - (origin->tail_unchecked ? 1u : 0u);
+    core->validation->tails_unchecked += (checked ? 0u : 1u) - (origin->tail_unchecked ? 1u : 0u);
     origin->tail_unchecked = !checked;
     origin->tail_spoilt = false;
 }
 
 void gs_vouch_seal(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->origins.count && core->validation.tails_unchecked > 0; i++) {
+    for (uint32_t i = 0; i < core->origins.count && core->validation->tails_unchecked > 0; i++) {
         struct gs_origin_state *origin = core->origins.list[i];
         const struct gs_head *head = gs_vector_find(&core->origins.applied, &origin->origin);
         if (origin->tail_unchecked && head != NULL) {

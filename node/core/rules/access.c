@@ -1,6 +1,7 @@
 #include "node/core/rules/access.h"
 
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/command.h"

@@ -1,12 +1,13 @@
 /* The functions through which other folders read and change the state of rules/. They only look up and record, so every
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/core/replica.h"
+#include "node/core/rules/private.h"
 #include "node/core/rules/rules.h"
 
 bool gs_rules_have_personal_types(const struct gs_core *core) {
-    return core->rules.personal_count > 0;
+    return core->rules->personal_count > 0;
 }
 
 const struct gs_gains *gs_rules_gains(const struct gs_core *core) {
-    return &core->rules.gains;
+    return &core->rules->gains;
 }

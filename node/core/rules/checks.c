@@ -2,6 +2,7 @@
 
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/rules/private.h"
 #include "node/core/write/prepare.h"
 #include "node/model/command.h"
 #include "node/script/script.h"
@@ -27,10 +28,10 @@ int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_scrip
         *ret_script = NULL;
         return 0;
     }
-    if (core->rules.scripts == NULL && calls->open(NULL, &core->rules.scripts) != 0) {
+    if (core->rules->scripts == NULL && calls->open(NULL, &core->rules->scripts) != 0) {
         return gs_problem_set(problem, GS_ENOMEM, "", "%s", gs_error_message(GS_ENOMEM));
     }
-    return calls->compile(core->rules.scripts, text, ret_script, problem);
+    return calls->compile(core->rules->scripts, text, ret_script, problem);
 }
 
 void gs_check_free(struct gs_core *core, struct gs_script *script) {

@@ -2,7 +2,9 @@
  * at a time, between which writes go on. */
 #include "node/base/assertion.h"
 #include "node/base/time_slice.h"
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"

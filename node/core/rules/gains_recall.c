@@ -2,6 +2,7 @@
 
 #include "node/core/log/keeping.h"
 #include "node/core/replica.h"
+#include "node/core/rules/private.h"
 
 uint64_t gs_gains_span_ms(const struct gs_schema *schema) {
     uint64_t seconds = 0;
@@ -13,8 +14,8 @@ uint64_t gs_gains_span_ms(const struct gs_schema *schema) {
 
 struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core) {
     uint64_t span_ms = 0;
-    for (const struct gs_table_entry *entry = gs_table_next(&core->rules.types, NULL); entry != NULL;
-         entry = gs_table_next(&core->rules.types, entry)) {
+    for (const struct gs_table_entry *entry = gs_table_next(&core->rules->types, NULL); entry != NULL;
+         entry = gs_table_next(&core->rules->types, entry)) {
         const struct gs_rules *rules = gs_rules_find(core, entry->key);
         uint64_t of_type = rules != NULL ? gs_gains_span_ms(&rules->schema) : 0;
         span_ms = of_type > span_ms ? of_type : span_ms;

@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/truncate.h"
 #include "node/core/origins/stable.h"
@@ -9,6 +10,7 @@
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
+#include "node/core/rules/private.h"
 #include "node/core/show/show.h"
 #include "node/model/verdicts.h"
 
@@ -98,7 +100,7 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
 /* Other regions wait for our acknowledgement before they judge. An idle cluster would never get it in two cases: a
  * restart has forgotten that one was due, or an earlier incarnation's last batch is itself an acknowledgement. */
 static void acknowledge(struct gs_core *core) {
-    struct gs_judging *judging = &core->rules.judging;
+    struct gs_judging *judging = &core->rules->judging;
     for (uint32_t i = 0; i < core->origins.count && !gs_ack_is_scheduled(core); i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         bool awaited = !judging->has_acknowledged || (!origin->is_latest && origin->closed == 0);
@@ -118,7 +120,7 @@ int gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes) {
 }
 
 static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *exchange, struct gs_update *update) {
-    struct gs_judging *judging = &core->rules.judging;
+    struct gs_judging *judging = &core->rules->judging;
     while (judging->instance == 0) {
         gs_rng_bytes(&core->rng, &judging->instance, sizeof judging->instance);
     }
@@ -147,7 +149,7 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     }
     describe(core, command, origins);
     exchange->origins = origins;
-    exchange->has_schemas = core->rules.judging.has_schemas;
+    exchange->has_schemas = core->rules->judging.has_schemas;
     exchange->now_ms = core->now_ms;
     exchange->stored_position = core->log.position;
     if (!exchange->has_schemas) {
@@ -163,7 +165,7 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
 /* A truncation leaves a stored state in place of the events that it removes, and that state may include later events,
  * up to the position of its checkpoint. So a limit applies only when the judge has passed that position. */
 uint64_t gs_judging_truncation_limit(struct gs_core *core) {
-    struct gs_judging *judging = &core->rules.judging;
+    struct gs_judging *judging = &core->rules->judging;
     if (!core->config.judges || !judging->has_schemas) {
         return gs_truncate_safe_position(core);
     }
@@ -199,11 +201,11 @@ static void retain_at_least(struct gs_retention *retention, struct gs_slice type
 }
 
 void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_retention) {
-    uint64_t judged_ms = core->rules.judging.judged_ms;
+    uint64_t judged_ms = core->rules->judging.judged_ms;
     uint64_t behind_ms = core->now_ms > judged_ms ? core->now_ms - judged_ms : 0;
     *ret_retention = *core->config.retention;
-    for (const struct gs_table_entry *entry = gs_table_next(&core->rules.types, NULL);
-         core->config.judges && entry != NULL; entry = gs_table_next(&core->rules.types, entry)) {
+    for (const struct gs_table_entry *entry = gs_table_next(&core->rules->types, NULL);
+         core->config.judges && entry != NULL; entry = gs_table_next(&core->rules->types, entry)) {
         const struct gs_rules *rules = gs_rules_find(core, entry->key);
         if (rules != NULL && rules->counts_gains) {
             retain_at_least(ret_retention, entry->key, behind_ms + gs_gains_span_ms(&rules->schema));

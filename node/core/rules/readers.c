@@ -1,6 +1,7 @@
 #include "node/core/rules/readers.h"
 
 #include "node/core/replica.h"
+#include "node/core/rules/private.h"
 #include "node/core/state/cells.h"
 
 #include <globalstate/fields.h>
@@ -213,7 +214,7 @@ static void write_report(struct gs_core *core, const struct gs_readers_watch *wa
         change.etag = gs_slice_make(state->etag, strlen(state->etag));
         change.document = state->json;
     }
-    gs_reader_change_write(&change, &core->rules.reader_changes);
+    gs_reader_change_write(&change, &core->rules->reader_changes);
     gs_view_release(state);
 }
 
@@ -249,7 +250,7 @@ void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, con
     }
     struct gs_readers *after = list_watched(watch, aggregate);
     if (watch->before == NULL || after == NULL) {
-        core->rules.reader_changes.failed = GS_ENOMEM;
+        core->rules->reader_changes.failed = GS_ENOMEM;
     } else {
         report_missing(core, watch, watch->before, after);
         report_missing(core, watch, after, watch->before);
@@ -284,6 +285,6 @@ void gs_readers_follow_rules(struct gs_core *core, struct gs_slice type, uint64_
     gs_cells_invalidate_views(core);
     if (!core->mode.recovering) {
         gs_reader_change_write(&(struct gs_reader_change){.type = type, .version = schema_version},
-                               &core->rules.reader_changes);
+                               &core->rules->reader_changes);
     }
 }

@@ -6,6 +6,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/rules/parted.h"
+#include "node/core/rules/private.h"
 #include "node/core/rules/readers.h"
 #include "node/core/state/cells.h"
 #include "node/model/command.h"
@@ -206,21 +207,21 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
 }
 
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type) {
-    if (core->rules.types.count == 0) {
+    if (core->rules->types.count == 0) {
         return NULL;
     }
-    const struct page *page = (const struct page *)gs_table_find(&core->rules.types, type);
+    const struct page *page = (const struct page *)gs_table_find(&core->rules->types, type);
     return page != NULL && page->readable ? &page->rules : NULL;
 }
 
 bool gs_rules_are_personal(const struct gs_core *core, struct gs_slice type) {
-    const struct page *page = (const struct page *)gs_table_find(&core->rules.types, type);
+    const struct page *page = (const struct page *)gs_table_find(&core->rules->types, type);
     return page != NULL && page->rules.personal;
 }
 
 void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context) {
-    for (const struct gs_table_entry *it = gs_table_next(&core->rules.types, NULL); it != NULL;
-         it = gs_table_next(&core->rules.types, it)) {
+    for (const struct gs_table_entry *it = gs_table_next(&core->rules->types, NULL); it != NULL;
+         it = gs_table_next(&core->rules->types, it)) {
         const struct page *page = (const struct page *)it;
         if (page->readable) {
             visit(context, it->key, &page->rules);
@@ -230,8 +231,8 @@ void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visi
 
 int gs_rules_visit(struct gs_core *core, gs_rules_fn visit) {
     int result = 0;
-    for (const struct gs_table_entry *it = gs_table_next(&core->rules.types, NULL); it != NULL && result == 0;
-         it = gs_table_next(&core->rules.types, it)) {
+    for (const struct gs_table_entry *it = gs_table_next(&core->rules->types, NULL); it != NULL && result == 0;
+         it = gs_table_next(&core->rules->types, it)) {
         const struct page *page = (const struct page *)it;
         result = page->readable ? visit(core, it->key, &page->rules) : 0;
     }
@@ -302,15 +303,15 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (!gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
         return 0;
     }
-    core->rules.judging.has_schemas = true;
-    struct page *old = (struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
+    core->rules->judging.has_schemas = true;
+    struct page *old = (struct page *)gs_table_find(&core->rules->types, gs_cell_id(cell));
     gs_indexes_note_schema_change(core);
     if (old != NULL) {
         if (old->rules.schema.rename_count > 0) {
             gs_cells_invalidate_views(core);
         }
-        core->rules.personal_count -= old->rules.personal ? 1 : 0;
-        gs_table_remove(&core->rules.types, &old->entry);
+        core->rules->personal_count -= old->rules.personal ? 1 : 0;
+        gs_table_remove(&core->rules->types, &old->entry);
     }
     struct page *page = gs_aggregate_exists(cell->aggregate) ? calloc(1, sizeof *page) : NULL;
     struct gs_problem problem;
@@ -332,8 +333,8 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         /* It compiled when it was written. Where it does not now, writes are refused: gs_check_judge. */
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
-    error = error != 0 ? error : gs_table_insert(&core->rules.types, &page->entry);
-    core->rules.personal_count += error == 0 && page->rules.personal ? 1 : 0;
+    error = error != 0 ? error : gs_table_insert(&core->rules->types, &page->entry);
+    core->rules->personal_count += error == 0 && page->rules.personal ? 1 : 0;
     if (error != 0) {
         free_page(core, page);
     }
@@ -346,27 +347,27 @@ bool gs_rules_are_current(const struct gs_core *core) {
          it = gs_table_next(&core->cells.table, it)) {
         const struct gs_cell *cell = (const struct gs_cell *)it;
         if (cell->listed && gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
-            const struct page *page = (const struct page *)gs_table_find(&core->rules.types, gs_cell_id(cell));
+            const struct page *page = (const struct page *)gs_table_find(&core->rules->types, gs_cell_id(cell));
             count++;
             if (page == NULL || page->version != cell->version) {
                 return false;
             }
         }
     }
-    return count == core->rules.types.count;
+    return count == core->rules->types.count;
 }
 
 int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
                    const struct gs_delta *delta) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     return rules != NULL && rules->counts_gains
-               ? gs_gains_note(&core->rules.gains, &rules->schema, cell->entry.key,
+               ? gs_gains_note(&core->rules->gains, &rules->schema, cell->entry.key,
                                (struct gs_gain_source){event->event_type, event->actor}, delta)
                : 0;
 }
 
 void gs_rules_close(struct gs_core *core) {
-    struct gs_rulebook *book = &core->rules;
+    struct gs_rulebook *book = core->rules;
     for (struct gs_table_entry *entry = gs_table_next(&book->types, NULL); entry != NULL;) {
         struct page *page = (struct page *)entry;
         entry = gs_table_next(&book->types, entry);
@@ -390,7 +391,7 @@ struct asker {
 static int64_t tell_gained(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
     const struct asker *asker = context;
     uint64_t now_ms = asker->core->now_ms;
-    int64_t sum = gs_gains_sum(&asker->core->rules.gains, asker->aggregate, path, rule, now_ms);
+    int64_t sum = gs_gains_sum(&asker->core->rules->gains, asker->aggregate, path, rule, now_ms);
     int64_t more = asker->rehearsed != NULL ? gs_gains_sum(asker->rehearsed, asker->aggregate, path, rule, now_ms) : 0;
     return __builtin_add_overflow(sum, more, &sum) ? INT64_MAX : sum;
 }

@@ -62,17 +62,6 @@ int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct g
 int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
                   bool *ret_readable);
 
-/* All that are in force; owned by the core. */
-struct gs_rulebook {
-    struct gs_table types;      /* by type */
-    struct gs_scripts *scripts; /* where checks run; NULL until there is one */
-    uint32_t personal_count;    /* of types that are personal */
-    struct gs_gains gains;
-    struct gs_judging judging;
-    struct gs_measured_size *sizes;  /* a cache for size_limit.h; owned, or NULL */
-    struct gs_buffer reader_changes; /* of this step, for gs_update (readers.h) */
-};
-
 /* The rules of a type, or NULL. Borrowed until its schema changes. */
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type);
 /* True if the type's schema says "personal", even if this version cannot read the rest of it. */

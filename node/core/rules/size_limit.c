@@ -1,6 +1,7 @@
 #include "node/core/rules/size_limit.h"
 
 #include "node/core/replica.h"
+#include "node/core/rules/private.h"
 #include "node/core/state/cells.h"
 
 #include <globalstate/growth.h>
@@ -37,13 +38,13 @@ struct sizing {
 /* NULL if the size is not cached. */
 static struct gs_measured_size *find_slot(struct gs_core *core, const struct gs_write_change *change) {
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-    if (core->rules.sizes == NULL) {
-        core->rules.sizes = calloc(SLOTS, sizeof *core->rules.sizes);
+    if (core->rules->sizes == NULL) {
+        core->rules->sizes = calloc(SLOTS, sizeof *core->rules->sizes);
     }
-    if (cell == NULL || core->rules.sizes == NULL) {
+    if (cell == NULL || core->rules->sizes == NULL) {
         return NULL;
     }
-    struct gs_measured_size *slot = &core->rules.sizes[cell->entry.hash % SLOTS];
+    struct gs_measured_size *slot = &core->rules->sizes[cell->entry.hash % SLOTS];
     if (slot->hash != cell->entry.hash) {
         *slot = (struct gs_measured_size){.hash = cell->entry.hash};
     }

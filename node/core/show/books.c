@@ -4,6 +4,7 @@
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
+#include "node/core/state/erasure.h"
 #include "node/core/state/ledger.h"
 #include "node/model/render/render.h"
 

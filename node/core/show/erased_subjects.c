@@ -2,7 +2,9 @@
 
 #include "node/base/order.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 #include "node/model/actor.h"
 #include "node/model/violations.h"
 

@@ -12,6 +12,7 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/rules/judging.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 

@@ -1,5 +1,6 @@
 /* GS_COMMAND_STABILITY: why an aggregate's bookkeeping, or a deleted aggregate, is still remembered: who has not shown
  * that it has applied what was written to it. The rule is that of compact.c; this says the same by name. */
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"

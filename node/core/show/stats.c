@@ -1,7 +1,9 @@
 /* Collects the counters and gauges of all modules. */
 #include "node/core/core.h"
+#include "node/core/drain/drain.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
+#include "node/core/index/indexes.h"
 #include "node/core/log/keeping.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"

@@ -4,6 +4,7 @@
 #include "node/core/closing/confirm.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
+#include "node/core/drain/drain.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"

@@ -13,6 +13,7 @@
 #include "node/core/log/group.h"
 #include "node/core/peers/sync.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/private.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/snapshot/staged.h"
 #include "node/core/write/backlog.h"
@@ -25,11 +26,11 @@
 enum { TICK_MS = 50 /* the tick interval while a snapshot is being loaded */ };
 
 void gs_bootstrap_close(struct gs_core *core) {
-    gs_snapshot_close(&core->bootstrap.root);
-    gs_staged_close(&core->bootstrap.staged);
-    gs_buffer_close(&core->bootstrap.besides);
-    gs_buffer_close(&core->bootstrap.leaf);
-    free(core->bootstrap.nodes);
+    gs_snapshot_close(&core->bootstrap->root);
+    gs_staged_close(&core->bootstrap->staged);
+    gs_buffer_close(&core->bootstrap->besides);
+    gs_buffer_close(&core->bootstrap->leaf);
+    free(core->bootstrap->nodes);
 }
 
 static bool is_avoided(const struct gs_bootstrap *bootstrap, const gs_public_key *key) {
@@ -70,7 +71,7 @@ static void let_go(struct gs_bootstrap *bootstrap) {
 
 /* The log it is, after all. */
 static int give_up(struct gs_core *core, const char *why, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     let_go(bootstrap);
     gs_staged_close(&bootstrap->staged);
     snprintf(bootstrap->trouble, sizeof bootstrap->trouble, "%s", why);
@@ -87,7 +88,7 @@ static int give_up(struct gs_core *core, const char *why, struct gs_update *upda
 
 /* This sender will not do: another one, or the same again a little later. */
 static int fail(struct gs_core *core, const char *why, uint64_t pause_ms, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (++bootstrap->failures >= GS_BOOTSTRAP_FAILURES) {
         return give_up(core, why, update);
     }
@@ -99,7 +100,7 @@ static int fail(struct gs_core *core, const char *why, uint64_t pause_ms, struct
 
 /* What it has sent does not fit what it has signed: it is named, and not asked again. */
 static int lies(struct gs_core *core, const char *what, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     uint64_t link = bootstrap->link;
     if (bootstrap->avoided_count < GS_BOOTSTRAP_AVOIDED) {
         bootstrap->avoided[bootstrap->avoided_count++] = bootstrap->key;
@@ -110,7 +111,7 @@ static int lies(struct gs_core *core, const char *what, struct gs_update *update
 }
 
 static int ask(struct gs_core *core, struct gs_snapshot *question, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     question->session = bootstrap->session;
     bootstrap->asked = true;
     bootstrap->question = question->op;
@@ -119,7 +120,7 @@ static int ask(struct gs_core *core, struct gs_snapshot *question, struct gs_upd
 }
 
 static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_snapshot question = {.op = GS_SNAPSHOT_ASK};
     bootstrap->link = peer->id;
     bootstrap->key = peer->key;
@@ -133,11 +134,11 @@ static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, st
 /* A peer whose log no longer has what we lack can help with a snapshot only, however little it is. */
 static bool is_useful(const struct gs_core *core, const struct gs_peer_state *peer) {
     uint64_t least = peer->has_lost ? 1 : threshold(core);
-    return !is_avoided(&core->bootstrap, &peer->key) && gs_vector_lacking(&core->log.stored, &peer->told) >= least;
+    return !is_avoided(core->bootstrap, &peer->key) && gs_vector_lacking(&core->log.stored, &peer->told) >= least;
 }
 
 int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (bootstrap->active || bootstrap->over || core->mode.recovering) {
         return 0;
     }
@@ -166,7 +167,7 @@ static struct gs_compare_prefix wire_prefix(const struct gs_digest_prefix *prefi
 
 static int take_root(struct gs_core *core, const struct gs_peer_state *peer, struct gs_snapshot *answer,
                      struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     uint64_t events = gs_vector_lacking(&core->log.stored, &answer->vector);
     if (gs_snapshot_verify(answer, &core->config.cluster, &peer->key, &bootstrap->root_hash) != 0) {
         return lies(core, "the signature of the peer's snapshot is invalid", update);
@@ -192,7 +193,7 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
 }
 
 static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_buffer stage = {0};
     int error = gs_snapshot_verify_chunk(answer, &bootstrap->root_hash, &bootstrap->key);
     error = error == 0 ? gs_bootstrap_take_chunk(core, answer, &stage) : error;
@@ -209,7 +210,7 @@ static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, st
 }
 
 static int take_part(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (answer->part != bootstrap->parts || answer->body.length > GS_SNAPSHOT_PART_BYTES) {
         return lies(core, "the peer sent a part of its snapshot that was not requested", update);
     }
@@ -221,7 +222,7 @@ static int take_part(struct gs_core *core, const struct gs_snapshot *answer, str
 
 /* The next part of the leaf. The last one is not full, and ends with the signature of the chunk that all make. */
 static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_buffer *leaf = &bootstrap->leaf;
     struct gs_compare_prefix prefix = wire_prefix(&bootstrap->asked_nodes[0].prefix);
     struct gs_snapshot chunk = {.op = GS_SNAPSHOT_CHUNK, .count = 1, .prefixes = &prefix};
@@ -261,7 +262,7 @@ static int take_large(struct gs_bootstrap *bootstrap) {
 
 /* END: it cannot, or this is more than a chunk. */
 static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (end == GS_SNAPSHOT_LARGE && bootstrap->question == GS_SNAPSHOT_WANT) {
         return take_large(bootstrap);
     }
@@ -275,7 +276,7 @@ static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_up
 
 int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct gs_snapshot *answer,
                         struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     static const enum gs_snapshot_op answers[] = {[GS_SNAPSHOT_ASK] = GS_SNAPSHOT_ROOT,
                                                   [GS_SNAPSHOT_OPEN] = GS_SNAPSHOT_NODES,
                                                   [GS_SNAPSHOT_WANT] = GS_SNAPSHOT_CHUNK,
@@ -327,7 +328,7 @@ static bool is_chunk(const struct gs_bootstrap *bootstrap, const struct gs_boots
 
 /* Chunks beyond the one that is asked for, as long as that is what comes next. */
 static int ask_ahead(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t max = bootstrap->rate > 0 ? 1 : GS_SNAPSHOT_AHEAD; /* under a cap they would come all at once */
     int error = 0;
     if (bootstrap->asked_nodes[0].alone) {
@@ -350,7 +351,7 @@ static int ask_ahead(struct gs_core *core, struct gs_update *update) {
 }
 
 static int ask_leaf_part(struct gs_core *core, struct gs_update *update) {
-    const struct gs_bootstrap *bootstrap = &core->bootstrap;
+    const struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t part = bootstrap->root.part_count + bootstrap->leaf_parts;
     struct gs_snapshot question = {.op = GS_SNAPSHOT_PART, .part = part};
     return bootstrap->leaf_parts < GS_SNAPSHOT_LEAF_PARTS_MAX && part < GS_SNAPSHOT_PARTS_MAX
@@ -360,7 +361,7 @@ static int ask_leaf_part(struct gs_core *core, struct gs_update *update) {
 
 /* The next subtree: a chunk, or several that are opened at once. */
 static int ask_next(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_compare_prefix prefixes[GS_SNAPSHOT_OPEN_MAX];
     struct gs_snapshot question = {.op = GS_SNAPSHOT_WANT, .prefixes = prefixes};
     while (bootstrap->node_count > 0 && question.count < GS_SNAPSHOT_OPEN_MAX) {
@@ -382,14 +383,14 @@ static int ask_next(struct gs_core *core, struct gs_update *update) {
 }
 
 static bool may_ask(const struct gs_core *core) {
-    const struct gs_bootstrap *bootstrap = &core->bootstrap;
+    const struct gs_bootstrap *bootstrap = core->bootstrap;
     uint64_t ms = core->mono_ms - bootstrap->began_mono_ms;
     return bootstrap->rate == 0 || bootstrap->bytes * 1000 <= bootstrap->rate * (ms + 1000);
 }
 
 /* Somebody else's word on the same cut, if there is somebody. */
 static int ask_second(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t weight = bootstrap->second_asked ? GS_BOOTSTRAP_UNANSWERED : 1;
     uint64_t patience = bootstrap->second_asked ? GS_COMPARE_ANSWER_MS : GS_BOOTSTRAP_SECOND_MS;
     if (bootstrap->confirmed || core->mono_ms - bootstrap->second_mono_ms < patience) {
@@ -418,7 +419,7 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
 
 int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct gs_compare *answer,
                         struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (!bootstrap->active || bootstrap->second_link != peer->id || answer->session != bootstrap->second_session ||
         bootstrap->root.vector.count == 0 || (answer->op != GS_COMPARE_ROOT && answer->op != GS_COMPARE_END)) {
         return 0;
@@ -451,7 +452,7 @@ int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct
 }
 
 static int install(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     uint64_t clock = 0;
     int error = gs_bootstrap_try(core, bootstrap, &clock);
     if (error != 0) {
@@ -472,7 +473,7 @@ static int install(struct gs_core *core, struct gs_update *update) {
 
 /* All states are there: then the rest, then the other member's word. */
 static int go_on(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (bootstrap->phase == GS_BOOTSTRAP_FETCHING) {
         gs_hash root;
         uint64_t count = 0;
@@ -502,7 +503,7 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
 }
 
 static int look_for_sender(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t heard = 0;
     if (core->mono_ms < bootstrap->retry_mono_ms) {
         return 0;
@@ -517,7 +518,7 @@ static int look_for_sender(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (!bootstrap->active || bootstrap->phase == GS_BOOTSTRAP_INSTALLING) {
         return 0;
     }
@@ -543,7 +544,7 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
 }
 
 void gs_bootstrap_peer_down(struct gs_core *core, uint64_t link) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     if (bootstrap->active && bootstrap->link == link && bootstrap->phase != GS_BOOTSTRAP_INSTALLING) {
         snprintf(bootstrap->trouble, sizeof bootstrap->trouble, "%.48s: the link was lost", bootstrap->region);
         let_go(bootstrap);
@@ -555,7 +556,7 @@ void gs_bootstrap_peer_down(struct gs_core *core, uint64_t link) {
 }
 
 void gs_core_take_staged(struct gs_core *core, struct gs_staged *ret_staged) {
-    struct gs_staged *staged = &core->bootstrap.staged;
+    struct gs_staged *staged = &core->bootstrap->staged;
     *ret_staged = *staged;
     *staged = gs_staged_like(ret_staged);
 }
@@ -569,7 +570,7 @@ int gs_bootstrap_installed(struct gs_core *core, int error, struct gs_update *up
 }
 
 uint32_t gs_bootstrap_percent(const struct gs_core *core) {
-    const struct gs_bootstrap *bootstrap = &core->bootstrap;
+    const struct gs_bootstrap *bootstrap = core->bootstrap;
     if (bootstrap->phase == GS_BOOTSTRAP_ASKING || bootstrap->root.leaves == 0) {
         return bootstrap->phase == GS_BOOTSTRAP_ASKING ? 1 : 75;
     }
@@ -584,9 +585,9 @@ const char *gs_bootstrap_stage(const struct gs_core *core) {
                                         [GS_BOOTSTRAP_BESIDES] = "fetching what a start needs",
                                         [GS_BOOTSTRAP_CONFIRMING] = "waiting for a second region's word",
                                         [GS_BOOTSTRAP_INSTALLING] = "installing"};
-    return names[core->bootstrap.phase];
+    return names[core->bootstrap->phase];
 }
 
 uint64_t gs_bootstrap_deadline(const struct gs_core *core) {
-    return core->bootstrap.active ? core->mono_ms + TICK_MS : UINT64_MAX;
+    return core->bootstrap->active ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

@@ -60,48 +60,7 @@ struct gs_bootstrap_node {
     bool alone; /* it is one leaf, and larger than a chunk */
 };
 
-struct gs_bootstrap {
-    bool active;
-    bool over; /* decided: not in this life of the core any more */
-    enum gs_bootstrap_phase phase;
-    uint64_t link; /* 0: none, another is looked for */
-    gs_public_key key;
-    char region[GS_REGION_NAME_MAX + 1];
-    uint64_t session;
-    struct gs_snapshot root; /* its vector is owned */
-    gs_hash root_hash;
-    struct gs_staged staged;
-    uint64_t staged_bytes;
-    struct gs_bootstrap_node *nodes; /* a stack; owned */
-    uint32_t node_count, node_capacity;
-    /* The question that is out. */
-    bool asked;
-    enum gs_snapshot_op question;
-    struct gs_bootstrap_node asked_nodes[GS_SNAPSHOT_OPEN_MAX];
-    uint32_t asked_count;
-    uint64_t asked_mono_ms, retry_mono_ms;
-    /* Chunks that are asked for while that question is out, the oldest first, so that neither side waits for the other:
-     * as many as the way there and back of a long link takes. */
-    struct gs_bootstrap_node ahead[GS_SNAPSHOT_AHEAD];
-    uint32_t ahead_count;
-    struct gs_buffer besides; /* parts so far; owned */
-    uint32_t parts;
-    bool in_parts;         /* asked_nodes[0] is one leaf that comes in parts */
-    struct gs_buffer leaf; /* … so far; owned */
-    uint32_t leaf_parts;
-    gs_hash parts_hash;
-    /* The other member. */
-    bool confirmed;
-    bool second_asked; /* and has not answered: it may have to rebuild a lot; a new question would begin that anew */
-    uint64_t second_link, second_session, second_mono_ms;
-    uint32_t second_tries;
-    char second_region[GS_REGION_NAME_MAX + 1];
-    gs_public_key avoided[GS_BOOTSTRAP_AVOIDED]; /* have been caught */
-    uint32_t avoided_count, failures;
-    uint64_t done_leaves, bytes, chunks; /* of this root; received; received */
-    uint64_t rate, began_mono_ms;        /* bytes a second; 0: no cap */
-    char trouble[160];                   /* what went wrong last */
-};
+struct gs_bootstrap;
 
 /* What the shell makes the store begin with. */
 struct gs_core_install {

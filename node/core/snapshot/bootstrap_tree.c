@@ -4,11 +4,13 @@
 #include "node/core/digest/digest.h"
 #include "node/core/digest/digest_tree.h"
 #include "node/core/exchange/update.h"
+#include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
+#include "node/core/snapshot/private.h"
 #include "node/core/snapshot/staged.h"
 #include "node/core/state/cells.h"
 
@@ -132,7 +134,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     if (reader->error != 0 || !gs_name_split(name, &type, &id) || !gs_id_valid(type) || !gs_id_valid(id)) {
         return GS_EFORMAT;
     }
-    gs_digest_path path = gs_digest_path_of(core->bootstrap.staged.tree.key, name);
+    gs_digest_path path = gs_digest_path_of(core->bootstrap->staged.tree.key, name);
     if (prefix == NULL && version == 0 && state.length == 0) {
         return gs_staged_remove(staged, &path, name); /* a removal, of the stage */
     }
@@ -141,7 +143,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     }
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
     if (error == 0) {
-        error = gs_digest_leaf_of(&core->bootstrap.staged.tree, name, aggregate, &hash);
+        error = gs_digest_leaf_of(&core->bootstrap->staged.tree, name, aggregate, &hash);
     }
     if (error != 0) {
         gs_aggregate_free(aggregate);
@@ -190,7 +192,7 @@ static int write_stage(struct gs_bootstrap *bootstrap, const struct gs_digest_pr
 }
 
 int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chunk, struct gs_buffer *ret_stage) {
-    struct gs_bootstrap *bootstrap = &core->bootstrap;
+    struct gs_bootstrap *bootstrap = core->bootstrap;
     const struct gs_bootstrap_node *node = &bootstrap->asked_nodes[0];
     struct gs_staged fresh = gs_staged_like(&bootstrap->staged);
     uint32_t count = 0;
@@ -215,8 +217,8 @@ int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chun
 
 int gs_bootstrap_staged(struct gs_core *core, struct gs_slice chunk) {
     uint32_t count = 0;
-    core->bootstrap.staged_bytes += chunk.length;
-    return read_leaves(core, chunk, NULL, &core->bootstrap.staged, &count);
+    core->bootstrap->staged_bytes += chunk.length;
+    return read_leaves(core, chunk, NULL, &core->bootstrap->staged, &count);
 }
 
 static int verify_tails(const struct gs_core *scratch) {

@@ -7,8 +7,10 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/private.h"
 #include "node/core/snapshot/ranges.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/erasure.h"
 
 #include <globalstate/parts.h>
 
@@ -62,7 +64,7 @@ static uint32_t make_room(struct gs_core *core, gs_peer peer) {
 
 int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *ask,
                   struct gs_update *update) {
-    struct gs_comparison *c = make_room(core, peer->id) < GS_GIVINGS_MAX && !core->bootstrap.active
+    struct gs_comparison *c = make_room(core, peer->id) < GS_GIVINGS_MAX && !core->bootstrap->active
                                   ? gs_comparison_new(core, peer->id, ask->session, false)
                                   : NULL;
     if (c == NULL) {

@@ -16,6 +16,7 @@
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/snapshot/private.h"
 #include "node/core/write/backlog.h"
 
 #include <string.h>
@@ -78,7 +79,7 @@ static bool is_superseded(struct gs_core *core) {
     bool superseded = false;
     bool confirmed = false;
     bool may_catch_up = false;
-    uint64_t since_ms = core->left_behind.gone_mono_ms != 0 ? core->left_behind.gone_mono_ms : core->mono_ms;
+    uint64_t since_ms = core->left_behind->gone_mono_ms != 0 ? core->left_behind->gone_mono_ms : core->mono_ms;
     for (uint32_t i = 0; i < core->peers.count; i++) {
         const struct gs_peer_state *peer = &core->peers.list[i];
         if (supersedes_us(core, peer)) {
@@ -88,18 +89,18 @@ static bool is_superseded(struct gs_core *core) {
             may_catch_up = true;
         }
     }
-    core->left_behind.gone_mono_ms = superseded ? since_ms : 0;
-    return superseded && (core->left_behind.is_stale || (confirmed && !may_catch_up));
+    core->left_behind->gone_mono_ms = superseded ? since_ms : 0;
+    return superseded && (core->left_behind->is_stale || (confirmed && !may_catch_up));
 }
 
 /* A write before the region has caught up would prevent the snapshot, or repeat a request whose key was in the old log.
  * After LEFT_BEHIND_MS without progress the region stops waiting: its peers are unreachable, or cannot help. An empty
  * region has nothing to serve, so it waits until a peer connects. */
 static bool is_rejoining(struct gs_core *core) {
-    struct gs_rejoin *rejoin = &core->left_behind.rejoin;
+    struct gs_rejoin *rejoin = &core->left_behind->rejoin;
     bool awaits_peer = core->mode.catching_up && core->log.stored.count == 0 && core->peers.count == 0;
     if (awaits_peer || rejoin->progress_mono_ms == 0 || rejoin->position != core->log.position ||
-        core->bootstrap.active) {
+        core->bootstrap->active) {
         rejoin->position = core->log.position;
         rejoin->progress_mono_ms = core->mono_ms;
     }
@@ -112,17 +113,17 @@ static bool is_rejoining(struct gs_core *core) {
 }
 
 static int update_staleness(struct gs_core *core, bool possible) {
-    core->left_behind.rejoin.active = core->left_behind.rejoin.active && is_rejoining(core);
-    core->left_behind.gone_mono_ms = possible ? core->left_behind.gone_mono_ms : 0;
-    bool stale = (possible && is_superseded(core)) || core->left_behind.rejoin.active;
-    if (stale == core->left_behind.is_stale) {
+    core->left_behind->rejoin.active = core->left_behind->rejoin.active && is_rejoining(core);
+    core->left_behind->gone_mono_ms = possible ? core->left_behind->gone_mono_ms : 0;
+    bool stale = (possible && is_superseded(core)) || core->left_behind->rejoin.active;
+    if (stale == core->left_behind->is_stale) {
         return 0;
     }
     struct gs_buffer note = {0};
     if (stale) {
         gs_buffer_byte(&note, 1);
     }
-    core->left_behind.is_stale = stale;
+    core->left_behind->is_stale = stale;
     return gs_update_note(&core->later, GS_NOTE_STALE, &note);
 }
 
@@ -144,14 +145,14 @@ int gs_left_behind_refuse(struct gs_command *command) {
 int gs_left_behind_consider(struct gs_core *core, struct gs_update *update) {
     (void)update;
     bool possible = core->config.sets_log_aside && core->log.stored.count > 0 && !core->mode.recovering &&
-                    !core->mode.store_away && !core->mode.waiting_for_peers && !core->bootstrap.active &&
+                    !core->mode.store_away && !core->mode.waiting_for_peers && !core->bootstrap->active &&
                     !core->mode.retired && !gs_fork_must_discard(core);
     if (!possible || !is_left_behind(core)) {
-        core->left_behind.since_mono_ms = 0;
-    } else if (core->left_behind.since_mono_ms == 0) {
-        core->left_behind.since_mono_ms = core->mono_ms;
-    } else if (core->mono_ms - core->left_behind.since_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core)) {
-        core->left_behind.must_set_aside = true;
+        core->left_behind->since_mono_ms = 0;
+    } else if (core->left_behind->since_mono_ms == 0) {
+        core->left_behind->since_mono_ms = core->mono_ms;
+    } else if (core->mono_ms - core->left_behind->since_mono_ms >= LEFT_BEHIND_MS && is_at_rest(core)) {
+        core->left_behind->must_set_aside = true;
     }
     return update_staleness(core, possible);
 }

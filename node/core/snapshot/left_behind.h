@@ -1,6 +1,6 @@
 /* A region that others' logs no longer reach.
  *
- * Such a region is *stale* (core->left_behind.is_stale) if a snapshot can repair it: it is not ready, and neither
+ * Such a region is *stale* (core->left_behind->is_stale) if a snapshot can repair it: it is not ready, and neither
  * clients nor the node itself write, so that the other regions come to have all of its log. It stays stale after its
  * log was put aside, because only an empty region is given a snapshot; a note carries that over the reload. A peer that
  * is unreachable never makes a region stale, and of two regions that each lack what the other's log has lost, neither
@@ -23,14 +23,6 @@ struct gs_rejoin {
     bool active;
     uint64_t position;         /* of the log, when it last grew */
     uint64_t progress_mono_ms; /* when that was; 0: not observed yet */
-};
-
-struct gs_left_behind {
-    uint64_t since_mono_ms; /* since when no peer can bring this region up to date; 0: one can */
-    uint64_t gone_mono_ms;  /* since when a member reports missing events as purged; 0: none does */
-    bool is_stale;          /* that is confirmed, and the region accepts no writes */
-    bool must_set_aside;    /* the store has to set the log aside */
-    struct gs_rejoin rejoin;
 };
 
 /* Decides whether this region is stale, and whether its log is to be put aside now (must_set_aside). 0 or GS_ENOMEM. */

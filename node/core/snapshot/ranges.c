@@ -9,6 +9,7 @@
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/giving.h"
+#include "node/core/snapshot/private.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -143,7 +144,7 @@ int gs_snapshot_message(struct gs_core *core, struct gs_peer_state *peer, struct
     case GS_SNAPSHOT_NODES:
     case GS_SNAPSHOT_CHUNK:
     case GS_SNAPSHOT_CORE:
-        core->bootstrap.bytes += core->bootstrap.active ? body.length : 0;
+        core->bootstrap->bytes += core->bootstrap->active ? body.length : 0;
         error = gs_bootstrap_answer(core, peer, &snapshot, update);
         break;
     case GS_SNAPSHOT_RECORDS:

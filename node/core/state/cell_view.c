@@ -1,9 +1,11 @@
 /* Renders the state document of a cell as a view, and caches the most recently rendered views. */
 #include "node/base/assertion.h"
 #include "node/base/local_memory.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
+#include "node/core/rules/rules.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"

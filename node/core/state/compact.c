@@ -19,6 +19,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/origins/stable.h"
 #include "node/core/replica.h"
+#include "node/core/state/private.h"
 
 #include <globalstate/parts.h>
 
@@ -30,7 +31,7 @@ enum {
 };
 
 void gs_compact_forget(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_compaction *compaction = &core->compaction;
+    struct gs_compaction *compaction = core->compaction;
     if (!cell->unclean) {
         return;
     }
@@ -43,7 +44,7 @@ void gs_compact_forget(struct gs_core *core, struct gs_cell *cell) {
 }
 
 void gs_compact_changed(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_compaction *compaction = &core->compaction;
+    struct gs_compaction *compaction = core->compaction;
     gs_compact_forget(core, cell);
     cell->unclean = true;
     cell->warm->unclean_older = compaction->newest;
@@ -55,12 +56,12 @@ void gs_compact_changed(struct gs_core *core, struct gs_cell *cell) {
 
 /* An undecided fork may end with a history in which its origin has not seen what it says now. */
 static bool is_possible(const struct gs_core *core) {
-    return core->compaction.oldest != NULL && core->stats.started && core->stats.forks == 0 &&
+    return core->compaction->oldest != NULL && core->stats.started && core->stats.forks == 0 &&
            !core->mode.waiting_for_peers;
 }
 
 uint64_t gs_compact_deadline(const struct gs_core *core) {
-    return is_possible(core) ? core->compaction.mono_ms : UINT64_MAX;
+    return is_possible(core) ? core->compaction->mono_ms : UINT64_MAX;
 }
 
 static bool is_stable(const struct gs_cell *cell, const struct gs_vector *stable) {
@@ -86,7 +87,7 @@ static int clean(struct gs_core *core, struct gs_cell *cell, size_t *bytes) {
 }
 
 int gs_compact_consider(struct gs_core *core) {
-    struct gs_compaction *compaction = &core->compaction;
+    struct gs_compaction *compaction = core->compaction;
     struct gs_vector stable = {0};
     bool known = false;
     if (!is_possible(core) || core->mono_ms < compaction->mono_ms) {

@@ -7,13 +7,6 @@
 struct gs_core;
 struct gs_cell;
 
-/* Cells that changed since they were cleaned, by their last change. */
-struct gs_compaction {
-    struct gs_cell *oldest, *newest;
-    uint64_t mono_ms;       /* the next step not before */
-    uint64_t large_mono_ms; /* a large aggregate is not cleaned before */
-};
-
 /* An aggregate has changed; its cell goes. */
 void gs_compact_changed(struct gs_core *core, struct gs_cell *cell);
 void gs_compact_forget(struct gs_core *core, struct gs_cell *cell);

@@ -6,6 +6,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/ledger.h"
+#include "node/core/state/private.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
 
@@ -15,7 +16,7 @@
 enum { LOOKUPS_MAX = 4096 };
 
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const struct gs_cell *cell = core->erasures.all.count > 0 ? gs_cell_find(core, type, id) : NULL;
+    const struct gs_cell *cell = core->erasures->all.count > 0 ? gs_cell_find(core, type, id) : NULL;
     return cell != NULL && cell->erased;
 }
 
@@ -28,17 +29,17 @@ bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, st
 
 /* This node's newest events enter the applied vector only when their batch is sealed. */
 static int move_horizon(struct gs_core *core) {
-    int error = gs_vector_copy(&core->erasures.horizon, &core->origins.applied);
+    int error = gs_vector_copy(&core->erasures->horizon, &core->origins.applied);
     if (error == 0 && core->origins.self != NULL && core->log.writer.count > 0) {
         const struct gs_head own = {.origin = core->origins.self->origin,
                                     .seq = core->log.writer.first_seq + core->log.writer.count - 1};
-        error = gs_vector_set(&core->erasures.horizon, &own);
+        error = gs_vector_set(&core->erasures->horizon, &own);
     }
     return error;
 }
 
 bool gs_erasures_are_recorded(struct gs_core *core) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     uint32_t next = erasures->recorded;
     while (
         next < erasures->all.count && next - erasures->recorded < LOOKUPS_MAX &&
@@ -52,7 +53,7 @@ bool gs_erasures_are_recorded(struct gs_core *core) {
 }
 
 bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector) {
-    const struct gs_vector *horizon = &core->erasures.horizon;
+    const struct gs_vector *horizon = &core->erasures->horizon;
     bool within = gs_erasures_are_recorded(core);
     for (uint32_t i = 0; within && i < horizon->count; i++) {
         within = horizon->heads[i].seq <= gs_vector_seq(vector, &horizon->heads[i].origin);
@@ -61,7 +62,7 @@ bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector
 }
 
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
-    for (uint32_t i = 0; core->erasures.all.count > 0 && i < write->change_count; i++) {
+    for (uint32_t i = 0; core->erasures->all.count > 0 && i < write->change_count; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
         struct gs_slice id = write->changes[i].aggregate_id;
         if (write->changes[i].kind != GS_WRITE_ERASE && gs_erasure_has(core, type, id)) {
@@ -83,11 +84,11 @@ static int mark(struct gs_core *core, struct gs_cell *cell) {
     cell->erased = true;
     gs_waits_wake(core);                    /* a write that waits for rights or for the home is rejected now */
     gs_quarantine_note_rights_change(core); /* a batch that overspent on this aggregate is valid now */
-    return push(&core->erasures.all, cell);
+    return push(&core->erasures->all, cell);
 }
 
 int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_erased_cells *unkept = &core->erasures.unkept;
+    struct gs_erased_cells *unkept = &core->erasures->unkept;
     int error = cell->erased ? 0 : mark(core, cell);
     bool is_listed = unkept->count > 0 && unkept->cells[unkept->count - 1] == cell;
     return error != 0 || !cell->behind || is_listed ? error : push(unkept, cell);
@@ -106,7 +107,7 @@ int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash
 }
 
 int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell) {
-    return cell->behind ? 0 : push(&core->erasures.kept, cell);
+    return cell->behind ? 0 : push(&core->erasures->kept, cell);
 }
 
 static int report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, struct gs_slice name) {
@@ -136,7 +137,7 @@ static int delete_volatile(struct gs_core *core, const struct gs_cell *erased, s
 
 /* After a start, erasures that a fork decision has removed from the log are reported before they are written again. */
 static int report_start(struct gs_core *core, struct gs_update *update) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     int error = 0;
     erasures->has_started = true;
     for (uint32_t i = 0; error == 0 && i < erasures->all.count; i++) {
@@ -149,7 +150,7 @@ static int report_start(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     int error = erasures->has_started ? 0 : report_start(core, update);
     if (erasures->reported < erasures->all.count) {
         gs_ledger_erase(core);
@@ -167,7 +168,7 @@ int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
 }
 
 void gs_erasures_close(struct gs_core *core) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     free(erasures->all.cells);
     free(erasures->unkept.cells);
     free(erasures->kept.cells);

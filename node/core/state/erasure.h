@@ -32,21 +32,6 @@ struct gs_cut_erasure {
     struct gs_slice name;             /* "type/id" */
 };
 
-struct gs_erasures {
-    struct gs_erased_cells all;    /* every erased cell, once */
-    struct gs_erased_cells unkept; /* those that are due for the next checkpoint */
-    struct gs_erased_cells kept;   /* those that the next update reports as checkpointed */
-    uint32_t reported;             /* so many of `all` have been in an update */
-    uint32_t recorded;             /* so many of `all` are known to have a record */
-    uint32_t awaited;              /* the number, from 1, of the cell in `all` whose record is awaited, … */
-    uint64_t repeat_mono_ms;       /* … and when the missing records are written */
-    struct gs_vector horizon;      /* owned: a vector that covers the events of the first `recorded` */
-    bool has_started;              /* the first update after the recovery has been made */
-    struct gs_cut_erasure *cut;    /* owned; bounded by the notes that hold the removed records */
-    uint32_t cut_count, cut_capacity;
-    struct gs_arena arena;
-};
-
 /* Functions that return an int return 0 or GS_ENOMEM. */
 
 /* erasure.c */

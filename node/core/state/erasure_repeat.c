@@ -6,6 +6,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/private.h"
 #include "node/core/write/write.h"
 
 #include <string.h>
@@ -40,7 +41,7 @@ static struct gs_erasure_record read_decision(const struct gs_core *core, const 
 }
 
 static int add_cut(struct gs_core *core, const struct gs_event *event, const struct gs_event_change *change) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     struct gs_cut_erasure cut = {.erasure = read_decision(core, event, change)};
     uint8_t key[GS_CELL_KEY_MAX];
     cut.name = copy_slice(&erasures->arena, gs_cell_key(change->aggregate_type, change->aggregate_id, key));
@@ -110,7 +111,7 @@ static int write_unless_recorded(struct gs_core *core, const struct gs_erasure_r
 
 /* The operators' decisions are written first, so that their reasons are the ones recorded. */
 static int write_cut(struct gs_core *core, uint32_t *written) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < erasures->cut_count; i++) {
         const struct gs_erasure_record *erasure = &erasures->cut[i].erasure;
@@ -139,7 +140,7 @@ static bool is_catching_up(const struct gs_core *core) {
 
 /* The wait begins again whenever a missing event has arrived. */
 static int write_missing(struct gs_core *core, uint32_t *written) {
-    struct gs_erasures *erasures = &core->erasures;
+    struct gs_erasures *erasures = core->erasures;
     if (gs_erasures_are_recorded(core)) {
         return 0;
     }

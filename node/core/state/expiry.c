@@ -2,7 +2,10 @@
 
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/removal_time.h"
@@ -11,6 +14,8 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
+#include "node/core/state/private.h"
+#include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
 
@@ -33,8 +38,8 @@ enum {
 };
 
 void gs_expiry_start(struct gs_core *core) {
-    core->expiries.not_before_mono_ms = core->mono_ms + START_MS;
-    core->expiries.started_mono_ms = core->mono_ms;
+    core->expiries->not_before_mono_ms = core->mono_ms + START_MS;
+    core->expiries->started_mono_ms = core->mono_ms;
 }
 
 static bool has_applied(const struct gs_core *core, const struct gs_vector *vector) {
@@ -47,7 +52,7 @@ static bool has_applied(const struct gs_core *core, const struct gs_vector *vect
 }
 
 bool gs_expiry_awaits_peers(const struct gs_core *core) {
-    if (core->mono_ms >= core->expiries.started_mono_ms + START_MS) {
+    if (core->mono_ms >= core->expiries->started_mono_ms + START_MS) {
         return false;
     }
     bool awaits = core->peers.count == 0 && gs_elsewhere_regions(core) > 1;
@@ -137,7 +142,7 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggre
 
 /* Those at the top of the heap whose states are not in memory. */
 static int ask_for_due(struct gs_core *core) {
-    const struct gs_expiry_heap *overdue = &core->expiries.overdue;
+    const struct gs_expiry_heap *overdue = &core->expiries->overdue;
     int error = 0;
     for (uint32_t i = 0; error == 0 && core->stats.cold > 0 && i < overdue->count && i < 2 * PER_TICK; i++) {
         error = overdue->items[i].ms <= gs_removal_time_ms(core) ? gs_cold_ask(core, overdue->items[i].cell) : 0;
@@ -178,7 +183,7 @@ static int take_turn(struct gs_core *core, struct gs_cell *cell) {
 
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    struct gs_expiries *expiries = &core->expiries;
+    struct gs_expiries *expiries = core->expiries;
     const struct gs_expiry_heap *overdue = &expiries->overdue;
     expiries->started_mono_ms = core->mode.waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
     if (overdue->count == 0 || overdue->items[0].ms > gs_removal_time_ms(core) ||
@@ -218,7 +223,7 @@ static uint64_t first_due(const struct gs_core *core, const struct gs_expiry_hea
 }
 
 uint64_t gs_expiry_deadline(const struct gs_core *core) {
-    const struct gs_expiries *expiries = &core->expiries;
+    const struct gs_expiries *expiries = core->expiries;
     uint64_t hiding = first_due(core, &expiries->upcoming, 0);
     uint64_t deleting = first_due(core, &expiries->overdue, expiries->not_before_mono_ms);
     return hiding < deleting ? hiding : deleting;
@@ -226,7 +231,7 @@ uint64_t gs_expiry_deadline(const struct gs_core *core) {
 
 void gs_expiry_close(struct gs_core *core) {
     gs_tombstones_close(core);
-    free(core->expiries.upcoming.items);
-    free(core->expiries.overdue.items);
-    core->expiries = (struct gs_expiries){0};
+    free(core->expiries->upcoming.items);
+    free(core->expiries->overdue.items);
+    *core->expiries = (struct gs_expiries){0};
 }

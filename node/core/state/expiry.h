@@ -53,16 +53,6 @@ struct gs_tombstones {
     uint64_t prune_mono_ms;
 };
 
-struct gs_expiries {
-    struct gs_expiry_heap upcoming; /* visible aggregates, by expiry time */
-    struct gs_expiry_heap overdue;  /* hidden aggregates, by the time of the next attempt to delete them */
-    uint64_t hidden;                /* cells that are marked `expired` */
-    uint64_t hidden_until_ms;       /* no expiry time in `overdue` is later; 0: none was hidden since the last review */
-    uint64_t not_before_mono_ms;    /* what was due could not be deleted */
-    uint64_t started_mono_ms;       /* when this node began to take writes */
-    struct gs_tombstones tombstones;
-};
-
 /* expiry_schedule.c */
 /* The one place that decides whether a time has passed for expiry. It goes by peers/removal_time.h, as the heaps do. */
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);

@@ -1,12 +1,17 @@
 #include "node/core/state/expiry_races.h"
 
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/expiry_grants.h"
+#include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/rights.h>
@@ -151,8 +156,9 @@ int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, co
 /* --- after a deletion --- */
 
 static struct gs_tombstone *find_tombstone(const struct gs_core *core, const struct gs_cell *cell) {
-    return cell->has_tombstone ? (struct gs_tombstone *)gs_table_find(&core->expiries.tombstones.table, cell->entry.key)
-                               : NULL;
+    return cell->has_tombstone
+               ? (struct gs_tombstone *)gs_table_find(&core->expiries->tombstones.table, cell->entry.key)
+               : NULL;
 }
 
 static void forget_late(struct gs_tombstone *tombstone) {
@@ -172,7 +178,7 @@ static void drop_oldest(struct gs_tombstones *all) {
 }
 
 static struct gs_tombstone *new_tombstone(struct gs_core *core, struct gs_cell *cell) {
-    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstones *all = &core->expiries->tombstones;
     struct gs_tombstone *tombstone = calloc(1, sizeof *tombstone);
     if (tombstone == NULL) {
         return NULL;
@@ -192,7 +198,7 @@ static struct gs_tombstone *new_tombstone(struct gs_core *core, struct gs_cell *
 
 int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
                      uint64_t seq) {
-    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstones *all = &core->expiries->tombstones;
     if (all->table.count == GS_TOMBSTONES_MAX && !all->oldest->is_queued) {
         drop_oldest(all);
     }
@@ -235,7 +241,7 @@ static void add_end(struct gs_tombstone *tombstone, const struct gs_delta *delta
 /* A change to an aggregate that has a tombstone. 0 or GS_ENOMEM. */
 static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, const struct gs_batch_head *head,
                         const struct gs_event *event, const struct gs_delta *delta) {
-    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstones *all = &core->expiries->tombstones;
     bool late = is_late(core, tombstone, head);
     bool ends = gs_delta_changes_expiry(delta);
     if (ends) {
@@ -315,7 +321,7 @@ static int delete_late(struct gs_core *core, struct gs_tombstone *tombstone) {
 
 /* No write that is concurrent with a causally stable deletion can arrive any more. */
 static int prune(struct gs_core *core) {
-    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstones *all = &core->expiries->tombstones;
     struct gs_vector stable = {0};
     all->prune_mono_ms = core->mono_ms + PRUNE_MS;
     int error = gs_stable_vector(core, &stable);
@@ -330,7 +336,7 @@ static int prune(struct gs_core *core) {
 }
 
 int gs_tombstones_step(struct gs_core *core) {
-    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstones *all = &core->expiries->tombstones;
     while (all->queued != NULL) {
         struct gs_tombstone *first = all->queued;
         int error = delete_late(core, first);
@@ -345,7 +351,7 @@ int gs_tombstones_step(struct gs_core *core) {
 }
 
 void gs_tombstones_close(struct gs_core *core) {
-    struct gs_tombstones *all = &core->expiries.tombstones;
+    struct gs_tombstones *all = &core->expiries->tombstones;
     while (all->oldest != NULL) {
         drop_oldest(all);
     }

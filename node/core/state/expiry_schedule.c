@@ -1,10 +1,13 @@
 /* When aggregates expire, and which of them are hidden. A cell that has an expiry time is in one of two heaps, so that
  * deletions that lag behind do not delay the hiding of other aggregates. */
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
+#include "node/core/index/indexes.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/private.h"
 
 #include <globalstate/expiry.h>
 
@@ -16,7 +19,7 @@ bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms) {
 }
 
 static struct gs_expiry_heap *heap_of(struct gs_core *core, const struct gs_cell *cell) {
-    return cell->expired ? &core->expiries.overdue : &core->expiries.upcoming;
+    return cell->expired ? &core->expiries->overdue : &core->expiries->upcoming;
 }
 
 static void put(struct gs_expiry_heap *heap, uint32_t place, struct gs_due due) {
@@ -89,14 +92,14 @@ static void mark(struct gs_core *core, struct gs_cell *cell, bool expired) {
         gs_expiry_forget(core, cell);
         gs_cell_drop_view(core, cell);
         cell->expired = expired;
-        core->expiries.hidden = expired ? core->expiries.hidden + 1 : core->expiries.hidden - 1;
+        core->expiries->hidden = expired ? core->expiries->hidden + 1 : core->expiries->hidden - 1;
     }
 }
 
 /* A region that received the time late is catching up, so the deletion or a postponement is probably on its way. */
 static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
-    if (cell->expired && at_ms > core->expiries.hidden_until_ms) {
-        core->expiries.hidden_until_ms = at_ms;
+    if (cell->expired && at_ms > core->expiries->hidden_until_ms) {
+        core->expiries->hidden_until_ms = at_ms;
     }
     return gs_expiry_put(
         core, cell, cell->expired && cell->expiry_came_late ? gs_removal_time_ms(core) + GS_EXPIRY_TURN_MS : at_ms);
@@ -139,7 +142,7 @@ int gs_expiry_check(struct gs_core *core, struct gs_cell *cell) {
     if (cell == NULL || cell->expiry == 0 || cell->expired) {
         return 0;
     }
-    uint64_t at_ms = core->expiries.upcoming.items[cell->expiry - 1].ms;
+    uint64_t at_ms = core->expiries->upcoming.items[cell->expiry - 1].ms;
     if (!gs_expiry_has_passed(core, at_ms)) {
         return 0;
     }
@@ -158,14 +161,14 @@ int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell) {
 
 /* The clock was set back, or is found to be wrong. An aggregate that is not in memory is reviewed when it is loaded. */
 static int review_all(struct gs_core *core) {
-    const struct gs_expiry_heap *overdue = &core->expiries.overdue;
+    const struct gs_expiry_heap *overdue = &core->expiries->overdue;
     uint32_t count = overdue->count;
     struct gs_due *items = malloc(count * sizeof *items); /* a review reorders the heap */
     if (items == NULL) {
         return GS_ENOMEM;
     }
     memcpy(items, overdue->items, count * sizeof *items);
-    core->expiries.hidden_until_ms = 0;
+    core->expiries->hidden_until_ms = 0;
     int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_cell *cell = items[i].cell;
@@ -176,12 +179,12 @@ static int review_all(struct gs_core *core) {
 }
 
 static bool is_first_due(const struct gs_core *core) {
-    const struct gs_expiry_heap *upcoming = &core->expiries.upcoming;
+    const struct gs_expiry_heap *upcoming = &core->expiries->upcoming;
     return upcoming->count > 0 && gs_expiry_has_passed(core, upcoming->items[0].ms);
 }
 
 int gs_expiry_advance(struct gs_core *core, uint32_t limit) {
-    const struct gs_expiries *expiries = &core->expiries;
+    const struct gs_expiries *expiries = core->expiries;
     bool went_back = expiries->overdue.count > 0 && expiries->hidden_until_ms != 0 &&
                      !gs_expiry_has_passed(core, expiries->hidden_until_ms);
     int error = went_back ? review_all(core) : 0;
@@ -192,5 +195,5 @@ int gs_expiry_advance(struct gs_core *core, uint32_t limit) {
 }
 
 bool gs_expiry_any(const struct gs_core *core) {
-    return core->expiries.hidden > 0 || is_first_due(core);
+    return core->expiries->hidden > 0 || is_first_due(core);
 }

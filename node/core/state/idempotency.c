@@ -3,6 +3,7 @@
 #include "node/base/table.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/state/private.h"
 #include "node/core/write/new_id.h"
 
 #include <stdio.h>
@@ -29,7 +30,7 @@ void gs_idempotency_name(const struct gs_idempotency *key, uint8_t ret_name[20])
 struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, const struct gs_idempotency *key) {
     uint8_t name[20];
     gs_idempotency_name(key, name);
-    return (struct gs_idempotency_entry *)gs_table_find(&core->idempotency.table, gs_slice_make(name, sizeof name));
+    return (struct gs_idempotency_entry *)gs_table_find(&core->idempotency->table, gs_slice_make(name, sizeof name));
 }
 
 /* What the shell has kept may be of a log that has gone back since, or older than it says. */
@@ -94,27 +95,27 @@ static bool names_answer(const struct gs_event *event, uint64_t *ret_version) {
 }
 
 static void drop_oldest(struct gs_core *core) {
-    struct gs_idempotency_entry *oldest = core->idempotency.oldest;
-    core->idempotency.oldest = oldest->newer;
+    struct gs_idempotency_entry *oldest = core->idempotency->oldest;
+    core->idempotency->oldest = oldest->newer;
     if (oldest->newer == NULL) {
-        core->idempotency.newest = NULL;
+        core->idempotency->newest = NULL;
     }
-    if (core->idempotency.unkept == oldest) {
-        core->idempotency.unkept = oldest->newer;
+    if (core->idempotency->unkept == oldest) {
+        core->idempotency->unkept = oldest->newer;
     }
-    if (core->idempotency.leaving.next == oldest) {
-        core->idempotency.leaving.next = oldest->newer;
+    if (core->idempotency->leaving.next == oldest) {
+        core->idempotency->leaving.next = oldest->newer;
     }
-    gs_table_remove(&core->idempotency.table, &oldest->entry);
+    gs_table_remove(&core->idempotency->table, &oldest->entry);
     free(oldest);
 }
 
 /* Puts the oldest entry that is not there yet into the run that is to leave. False: there is none, or it may not. */
 static bool gather(struct gs_core *core) {
-    struct gs_leaving_requests *leaving = &core->idempotency.leaving;
-    const struct gs_idempotency_entry *entry = leaving->next != NULL ? leaving->next : core->idempotency.oldest;
+    struct gs_leaving_requests *leaving = &core->idempotency->leaving;
+    const struct gs_idempotency_entry *entry = leaving->next != NULL ? leaving->next : core->idempotency->oldest;
     if (entry == NULL || leaving->count >= core->config.idempotency_run ||
-        core->idempotency.number - entry->number < core->config.idempotency_max ||
+        core->idempotency->number - entry->number < core->config.idempotency_max ||
         (!core->mode.recovering && gs_vector_seq(&core->log.stored, &entry->origin) < entry->seq)) {
         return false;
     }
@@ -137,7 +138,7 @@ uint64_t gs_idempotency_most(const struct gs_core *core) {
 
 /* Only while a run is under way: its completion ends the condition, whereas new runs are gathered only by writes. */
 bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command *command) {
-    const struct gs_idempotency_keys *keys = &core->idempotency;
+    const struct gs_idempotency_keys *keys = core->idempotency;
     uint64_t limit = most_without_spare(core) + core->config.idempotency_spare / 2;
     bool full = core->config.idempotency_spare > 0 && keys->leaving.under_way && keys->table.count >= limit;
     bool has_key = false;
@@ -150,11 +151,11 @@ bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command 
 /* There are more than should be here. */
 static void make_room(struct gs_core *core) {
     uint64_t most = gs_idempotency_most(core);
-    for (int i = 0; i < ROOM_STEPS && core->idempotency.table.count > core->config.idempotency_max; i++) {
-        bool elsewhere = core->idempotency.oldest->number <= core->idempotency.leaving.elsewhere &&
-                         (core->mode.recovering || core->mono_ms >= core->idempotency.leaving.sure_mono_ms ||
-                          core->idempotency.table.count > most_without_spare(core));
-        if (elsewhere || core->idempotency.table.count > most) {
+    for (int i = 0; i < ROOM_STEPS && core->idempotency->table.count > core->config.idempotency_max; i++) {
+        bool elsewhere = core->idempotency->oldest->number <= core->idempotency->leaving.elsewhere &&
+                         (core->mode.recovering || core->mono_ms >= core->idempotency->leaving.sure_mono_ms ||
+                          core->idempotency->table.count > most_without_spare(core));
+        if (elsewhere || core->idempotency->table.count > most) {
             drop_oldest(core);
         } else if (!gather(core)) {
             break;
@@ -163,7 +164,7 @@ static void make_room(struct gs_core *core) {
 }
 
 int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
-    struct gs_leaving_requests *leaving = &core->idempotency.leaving;
+    struct gs_leaving_requests *leaving = &core->idempotency->leaving;
     if (leaving->under_way || leaving->count == 0 || leaving->count < core->config.idempotency_run) {
         return 0;
     }
@@ -176,7 +177,7 @@ int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
 }
 
 void gs_idempotency_handed_out(struct gs_core *core, int error) {
-    struct gs_leaving_requests *leaving = &core->idempotency.leaving;
+    struct gs_leaving_requests *leaving = &core->idempotency->leaving;
     leaving->under_way = false;
     if (error == 0) {
         leaving->elsewhere = leaving->handed_out;
@@ -197,7 +198,7 @@ static int remember(struct gs_core *core, const struct gs_idempotency_entry *wan
      * regions: both were carried out, the first one known here answers for both (and the ledger tells:
      * gs_ledger_duplicate). */
     if (gs_clocks_have_passed(core, gs_hlc_ms(wanted->clock) + core->config.idempotency_ms) ||
-        gs_table_find(&core->idempotency.table, name) != NULL) {
+        gs_table_find(&core->idempotency->table, name) != NULL) {
         return 0;
     }
     struct gs_idempotency_entry *entry = calloc(1, sizeof *entry + size);
@@ -207,18 +208,18 @@ static int remember(struct gs_core *core, const struct gs_idempotency_entry *wan
     *entry = *wanted;
     memcpy(entry->versions, versions, size);
     entry->entry.key = gs_slice_make(entry->name, sizeof entry->name);
-    if (gs_table_insert(&core->idempotency.table, &entry->entry) != 0) {
+    if (gs_table_insert(&core->idempotency->table, &entry->entry) != 0) {
         free(entry);
         return GS_ENOMEM;
     }
-    if (core->idempotency.newest != NULL) {
-        core->idempotency.newest->newer = entry;
+    if (core->idempotency->newest != NULL) {
+        core->idempotency->newest->newer = entry;
     } else {
-        core->idempotency.oldest = entry;
+        core->idempotency->oldest = entry;
     }
-    core->idempotency.newest = entry;
-    entry->number = ++core->idempotency.number;
-    core->idempotency.unkept = core->idempotency.unkept != NULL ? core->idempotency.unkept : entry;
+    core->idempotency->newest = entry;
+    entry->number = ++core->idempotency->number;
+    core->idempotency->unkept = core->idempotency->unkept != NULL ? core->idempotency->unkept : entry;
     make_room(core);
     return 0;
 }
@@ -239,8 +240,8 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
 
 int gs_idempotency_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
-    while (core->idempotency.oldest != NULL &&
-           gs_clocks_have_passed(core, gs_hlc_ms(core->idempotency.oldest->clock) + core->config.idempotency_ms)) {
+    while (core->idempotency->oldest != NULL &&
+           gs_clocks_have_passed(core, gs_hlc_ms(core->idempotency->oldest->clock) + core->config.idempotency_ms)) {
         drop_oldest(core);
     }
     return 0;
@@ -298,16 +299,16 @@ struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struc
 }
 
 void gs_idempotency_close(struct gs_core *core) {
-    while (core->idempotency.oldest != NULL) {
+    while (core->idempotency->oldest != NULL) {
         drop_oldest(core);
     }
-    gs_table_close(&core->idempotency.table);
-    gs_buffer_close(&core->idempotency.leaving.entries);
+    gs_table_close(&core->idempotency->table);
+    gs_buffer_close(&core->idempotency->leaving.entries);
 }
 
 void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
                                   struct gs_keep_entries *journal) {
-    const struct gs_idempotency_keys *keys = &core->idempotency;
+    const struct gs_idempotency_keys *keys = core->idempotency;
     const struct gs_idempotency_entry *entry = newest > 0 ? keys->oldest : keys->unkept;
     for (uint32_t skip = newest; newest > 0 && skip < keys->table.count; skip++) {
         entry = entry->newer;
@@ -323,8 +324,8 @@ void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, ui
 
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader) {
     GS_ASSERT(number > 0);
-    core->idempotency.number = number - 1;
+    core->idempotency->number = number - 1;
     const int error = gs_idempotency_restore(core, reader);
-    core->idempotency.number = number;
+    core->idempotency->number = number;
     return error;
 }

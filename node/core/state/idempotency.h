@@ -42,15 +42,6 @@ struct gs_idempotency_entry {
     uint64_t versions[]; /* of the aggregates it changed, after it */
 };
 
-struct gs_idempotency_keys {
-    struct gs_table table;
-    struct gs_idempotency_entry *oldest;
-    struct gs_idempotency_entry *newest;
-    struct gs_idempotency_entry *unkept; /* the first entry that is in no checkpoint; NULL: none */
-    uint64_t number;                     /* of the newest entry ever */
-    struct gs_leaving_requests leaving;
-};
-
 /* A request that was answered without an event, because there was nothing to do or it was refused, has one of its own
  * if its key must be remembered: it changes nothing, and names what the answer was as an aggregate of this type, by the
  * error's name or "ok". */

@@ -11,6 +11,7 @@
 #include "node/core/origins/witness.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/private.h"
 
 #include <globalstate/json.h>
 
@@ -213,7 +214,7 @@ int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t typ
 }
 
 static int add(const struct meeting *meeting, uint64_t fingerprint, const struct gs_buffer *bytes) {
-    struct gs_ledger *ledger = &meeting->core->ledger;
+    struct gs_ledger *ledger = meeting->core->ledger;
     int error = gs_ledger_restore(ledger, fingerprint, gs_cell_type(meeting->cell).length,
                                   gs_cell_id(meeting->cell).length, gs_slice_make(bytes->bytes, bytes->length));
     if (error == 0) {
@@ -232,7 +233,7 @@ static int record(void *context, const struct gs_conflict *conflict) {
     gs_path_write(&conflict->path, &path);
     uint64_t fingerprint = fingerprint_of(meeting, gs_slice_make(path.bytes, path.length), conflict);
     int error = path.failed;
-    if (error == 0 && !is_recorded(&meeting->core->ledger, fingerprint)) {
+    if (error == 0 && !is_recorded(meeting->core->ledger, fingerprint)) {
         write_entry(meeting, gs_slice_make(path.bytes, path.length), conflict, &bytes);
         error = bytes.failed != 0 ? bytes.failed : add(meeting, fingerprint, &bytes);
     }
@@ -243,12 +244,12 @@ static int record(void *context, const struct gs_conflict *conflict) {
 
 void gs_ledger_erase(struct gs_core *core) {
     static const uint8_t empty[] = GS_LEDGER_EMPTY;
-    for (struct gs_ledger_entry *entry = core->ledger.oldest; entry != NULL; entry = entry->newer) {
+    for (struct gs_ledger_entry *entry = core->ledger->oldest; entry != NULL; entry = entry->newer) {
         size_t names = entry->type.length + entry->id.length;
         if (entry->length > names + sizeof empty && gs_erasure_has(core, entry->type, entry->id)) {
             sodium_memzero(entry->bytes + names, entry->length - names);
             memcpy(entry->bytes + names, empty, sizeof empty);
-            core->ledger.bytes -= entry->length - names - sizeof empty;
+            core->ledger->bytes -= entry->length - names - sizeof empty;
             entry->length = names + sizeof empty;
             entry->fingerprint = 0;
         }
@@ -305,14 +306,14 @@ int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const str
 
 void gs_ledger_write_journal(const struct gs_core *core, uint64_t after, struct gs_keep_entries *journal) {
     struct gs_buffer *out = &journal->entries;
-    const struct gs_ledger_entry *entry = core->ledger.newest;
+    const struct gs_ledger_entry *entry = core->ledger->newest;
     while (entry != NULL && entry->older != NULL && entry->older->number > after) {
         entry = entry->older;
     }
     bool any = entry != NULL && entry->number > after;
-    journal->first = any ? entry->number : core->ledger.recorded + 1;
-    journal->last = core->ledger.recorded;
-    journal->oldest = core->ledger.oldest != NULL ? core->ledger.oldest->number : core->ledger.recorded + 1;
+    journal->first = any ? entry->number : core->ledger->recorded + 1;
+    journal->last = core->ledger->recorded;
+    journal->oldest = core->ledger->oldest != NULL ? core->ledger->oldest->number : core->ledger->recorded + 1;
     for (; any && entry != NULL; entry = entry->newer) {
         gs_write_array(out, 4);
         gs_write_uint(out, entry->fingerprint);
@@ -332,6 +333,6 @@ int gs_ledger_read_entry(struct gs_core *core, struct gs_reader *reader, uint64_
     if (reader->error != 0 || bytes.length < type_length + id_length) {
         return reader->error != 0 ? reader->error : GS_ECORRUPT;
     }
-    core->ledger.recorded = number - 1;
-    return gs_ledger_restore(&core->ledger, fingerprint, type_length, id_length, bytes);
+    core->ledger->recorded = number - 1;
+    return gs_ledger_restore(core->ledger, fingerprint, type_length, id_length, bytes);
 }

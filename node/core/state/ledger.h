@@ -51,12 +51,7 @@ struct gs_ledger_entry {
     uint8_t bytes[]; /* see ledger.c; type and id point in here */
 };
 
-struct gs_ledger {
-    struct gs_ledger_entry *oldest, *newest; /* owned */
-    uint32_t count;
-    size_t bytes;
-    uint64_t recorded; /* ever */
-};
+struct gs_ledger;
 
 /* An event was just applied to `cell`: records what it met there. `alone`: its writer had not seen all that its own
  * origin had written, so one origin may have written both sides. 0 or GS_ENOMEM. */

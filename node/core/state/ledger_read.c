@@ -5,6 +5,7 @@
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/ledger.h"
+#include "node/core/state/private.h"
 
 #include <string.h>
 
@@ -91,8 +92,8 @@ int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct g
         command->request.conflicts.limit < GS_LEDGER_PAGE_MAX ? command->request.conflicts.limit : GS_LEDGER_PAGE_MAX;
     uint64_t group = 0;
     *page = (struct gs_conflicts_result){.items = gs_report_array(&report, limit, sizeof *page->items),
-                                         .recorded = core->ledger.recorded};
-    for (const struct gs_ledger_entry *entry = core->ledger.newest; entry != NULL && report.error == 0;
+                                         .recorded = core->ledger->recorded};
+    for (const struct gs_ledger_entry *entry = core->ledger->newest; entry != NULL && report.error == 0;
          entry = entry->older) {
         if (!is_wanted(entry, command) || gs_erasure_has(core, entry->type, entry->id)) {
             continue;

@@ -3,6 +3,7 @@
 #include "gossip/sealed.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/private.h"
 
 struct finding {
     const struct gs_core *core;
@@ -27,7 +28,7 @@ static const struct gs_removal *find(void *context, const struct gs_event_change
 int gs_strip_record(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out, bool *ret_changed) {
     struct finding finding = {.core = core};
     bool changed = false;
-    if (core->erasures.all.count > 0 &&
+    if (core->erasures->all.count > 0 &&
         gs_record_strip(record, &(struct gs_strip){.find = find, .context = &finding}, out, &changed) == GS_ENOMEM) {
         return GS_ENOMEM;
     }

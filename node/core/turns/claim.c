@@ -1,7 +1,12 @@
 /* Claims and releases turns, and makes a rollback wait until this region has the turns of all its aggregates. */
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
+#include "node/core/state/idempotency.h"
+#include "node/core/turns/private.h"
 #include "node/core/turns/turns.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
@@ -36,7 +41,7 @@ static bool needs_turn(const struct gs_write_change *change) {
 
 /* The entry for a change that needs a turn. With `add`, a missing entry is added if there is room. Otherwise NULL. */
 static struct gs_turn *find_turn(struct gs_core *core, const struct gs_write_change *change, bool add) {
-    struct gs_turns *turns = &core->turns;
+    struct gs_turns *turns = core->turns;
     struct gs_turn added = {.until_mono_ms = core->mono_ms + GS_TURN_LINGER_MS};
     if (!needs_turn(change)) {
         return NULL;
@@ -155,7 +160,7 @@ static int release(struct gs_core *core, struct gs_turn *turn) {
 }
 
 int gs_turns_tick(struct gs_core *core, struct gs_update *update) {
-    struct gs_turns *turns = &core->turns;
+    struct gs_turns *turns = core->turns;
     int error = 0;
     (void)update;
     for (uint32_t i = turns->count; error == 0 && i-- > 0;) {
@@ -178,7 +183,7 @@ static void retain_turns(struct gs_core *core, const struct gs_write *write, uin
 }
 
 void gs_turns_finish(struct gs_core *core, const struct gs_command *command) {
-    if (core->turns.count > 0 && command->result.write.items[0].error != GS_EVERSIONCONFLICT) {
+    if (core->turns->count > 0 && command->result.write.items[0].error != GS_EVERSIONCONFLICT) {
         retain_turns(core, &command->request.write.writes[0], 0);
     }
 }

@@ -4,8 +4,11 @@
 #include "gossip/identity.h"
 #include "node/base/assertion.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/members.h"
+#include "node/core/peers/sync.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
+#include "node/core/turns/private.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -18,9 +21,9 @@ void gs_turn_id(struct gs_slice type, struct gs_slice id, char ret_id[GS_TURN_ID
 }
 
 struct gs_turn *gs_turns_find(const struct gs_core *core, struct gs_slice record_id) {
-    for (uint32_t i = 0; i < core->turns.count; i++) {
-        if (gs_slice_is(record_id, core->turns.list[i].id)) {
-            return &core->turns.list[i];
+    for (uint32_t i = 0; i < core->turns->count; i++) {
+        if (gs_slice_is(record_id, core->turns->list[i].id)) {
+            return &core->turns->list[i];
         }
     }
     return NULL;
@@ -108,8 +111,8 @@ void gs_turns_notice(struct gs_core *core, const struct gs_cell *cell, const str
 
 uint64_t gs_turns_deadline(const struct gs_core *core) {
     uint64_t next = UINT64_MAX;
-    for (uint32_t i = 0; i < core->turns.count; i++) {
-        const struct gs_turn *turn = &core->turns.list[i];
+    for (uint32_t i = 0; i < core->turns->count; i++) {
+        const struct gs_turn *turn = &core->turns->list[i];
         uint64_t due = turn->is_void ? core->mono_ms : turn->until_mono_ms;
         next = due < next ? due : next;
     }
@@ -117,6 +120,6 @@ uint64_t gs_turns_deadline(const struct gs_core *core) {
 }
 
 void gs_turns_close(struct gs_core *core) {
-    free(core->turns.list);
-    core->turns = (struct gs_turns){0};
+    free(core->turns->list);
+    *core->turns = (struct gs_turns){0};
 }

@@ -61,11 +61,6 @@ struct gs_turn {
     uint64_t until_mono_ms;   /* the entry is released then, unless a command needs it again */
 };
 
-struct gs_turns {
-    struct gs_turn *list; /* owned */
-    uint32_t count, capacity;
-};
-
 /* turns.c: the state. These functions write no event. */
 
 /* The id of an aggregate's turn record. */

@@ -1,8 +1,11 @@
 #include "gossip/identity.h"
 #include "node/core/exchange/update.h"
+#include "node/core/index/indexes.h"
 #include "node/core/replica.h"
 #include "node/core/rules/readers.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/erasure.h"
+#include "node/core/volatile/private.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/render/document.h"
 
@@ -32,7 +35,7 @@ struct gs_volatile_cell *gs_volatile_find(const struct gs_core *core, struct gs_
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
     }
-    return (struct gs_volatile_cell *)gs_table_find(&core->volatiles.cells, make_key(type, id, bytes));
+    return (struct gs_volatile_cell *)gs_table_find(&core->volatiles->cells, make_key(type, id, bytes));
 }
 
 static bool exists(const struct gs_volatile_cell *cell) {
@@ -86,8 +89,8 @@ static void become_newest(struct gs_volatile *all, struct gs_volatile_cell *cell
 }
 
 void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell) {
-    leave_list(&core->volatiles, cell);
-    become_newest(&core->volatiles, cell);
+    leave_list(core->volatiles, cell);
+    become_newest(core->volatiles, cell);
     cell->from = 0;
     gs_volatile_send_soon(core);
 }
@@ -144,7 +147,7 @@ static int list(struct gs_volatile *all, struct gs_volatile_cell *cell, bool was
 }
 
 int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update) {
-    struct gs_volatile *all = &core->volatiles;
+    struct gs_volatile *all = core->volatiles;
     uint64_t until_mono_ms = core->mono_ms + state->left_ms;
     struct gs_volatile_cell *cell = gs_volatile_find(core, state->type, state->id);
     cell = cell != NULL ? cell : add_cell(all, state->type, state->id, until_mono_ms);
@@ -215,7 +218,7 @@ static void forget_gone(struct gs_volatile *all) {
 }
 
 int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
-    struct gs_volatile *all = &core->volatiles;
+    struct gs_volatile *all = core->volatiles;
     int error = 0;
     forget_gone(all);
     while (error == 0 && all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
@@ -302,7 +305,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
 }
 
 bool gs_volatile_is_counted(const struct gs_core *core) {
-    const struct gs_volatile *all = &core->volatiles;
+    const struct gs_volatile *all = core->volatiles;
     size_t bytes = 0;
     size_t count = 0;
     size_t listed = 0;
@@ -323,7 +326,7 @@ bool gs_volatile_is_counted(const struct gs_core *core) {
 }
 
 void gs_volatile_close(struct gs_core *core) {
-    struct gs_volatile *all = &core->volatiles;
+    struct gs_volatile *all = core->volatiles;
     forget_gone(all);
     while (all->oldest != NULL) {
         struct gs_volatile_cell *next = all->oldest->newer;

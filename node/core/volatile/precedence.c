@@ -3,6 +3,8 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/rules/access.h"
+#include "node/core/rules/rules.h"
 
 #include <globalstate/fields.h>
 

@@ -6,7 +6,9 @@
 #include "node/core/peers/forms.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
+#include "node/core/state/erasure.h"
 #include "node/core/volatile/precedence.h"
+#include "node/core/volatile/private.h"
 #include "node/core/volatile/volatile.h"
 
 enum {
@@ -20,8 +22,8 @@ enum {
 _Static_assert((int)GS_VOLATILE_AGGREGATE_BYTES_MAX <= (int)GS_VOLATILE_STATE_MAX, "what is taken can be sent");
 
 void gs_volatile_send_soon(struct gs_core *core) {
-    if (core->volatiles.send_mono_ms == 0) {
-        core->volatiles.send_mono_ms = core->mono_ms + GS_VOLATILE_BUNDLE_MS;
+    if (core->volatiles->send_mono_ms == 0) {
+        core->volatiles->send_mono_ms = core->mono_ms + GS_VOLATILE_BUNDLE_MS;
     }
 }
 
@@ -65,7 +67,7 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
                     struct gs_update *update) {
     struct gs_volatile_link *link = &peer->volatiles;
     struct gs_volatile_message message = {
-        .seen = link->seen, .missed = link->lacking, .relay = core->volatiles.lacks_link};
+        .seen = link->seen, .missed = link->lacking, .relay = core->volatiles->lacks_link};
     const bool with_access_clocks = *next != NULL && gs_forms_may_send(core, &peer->key, GS_FORM_ACCESS_CLOCKS);
     uint64_t before = link->told;
     struct gs_buffer items = {0};
@@ -108,16 +110,16 @@ static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_u
     }
     if (!link->begun) {
         link->begun = true;
-        link->all = core->volatiles.changes;
+        link->all = core->volatiles->changes;
     }
     bool open = may_send(link);
-    struct gs_volatile_cell *next = open ? first_untold(&core->volatiles, link) : NULL;
+    struct gs_volatile_cell *next = open ? first_untold(core->volatiles, link) : NULL;
     int error = send_one(core, peer, &next, update);
     while (error == 0 && next != NULL && may_send(link)) {
         error = send_one(core, peer, &next, update);
     }
     if (error == 0 && open && next == NULL) {
-        link->told = core->volatiles.changes;
+        link->told = core->volatiles->changes;
     }
     return error;
 }
@@ -149,7 +151,7 @@ static bool lacks_link(const struct gs_core *core) {
 
 /* Now and then: links that are new, or can read more than before, and those that are gone. */
 static void look(struct gs_core *core) {
-    struct gs_volatile *all = &core->volatiles;
+    struct gs_volatile *all = core->volatiles;
     bool lacks = core->peers.count > 0 && lacks_link(core);
     all->look_mono_ms = core->mono_ms + LOOK_INTERVAL_MS;
     for (uint32_t i = 0; i < core->peers.count; i++) {
@@ -167,7 +169,7 @@ static void look(struct gs_core *core) {
 }
 
 int gs_volatile_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_volatile *all = &core->volatiles;
+    struct gs_volatile *all = core->volatiles;
     int error = 0;
     if (core->peers.count > 0 && core->mono_ms >= all->look_mono_ms) {
         look(core);
@@ -183,14 +185,14 @@ int gs_volatile_step(struct gs_core *core, struct gs_update *update) {
 }
 
 uint64_t gs_volatile_deadline(const struct gs_core *core) {
-    const struct gs_volatile *all = &core->volatiles;
+    const struct gs_volatile *all = core->volatiles;
     uint64_t next = all->cells.count > 0 ? all->due[0]->due_mono_ms : UINT64_MAX;
     return all->send_mono_ms != 0 && all->send_mono_ms < next ? all->send_mono_ms : next;
 }
 
 /* Of a time that can be, and is there room for it? */
 static bool may_take(const struct gs_core *core, const struct gs_volatile_item *item, bool is_there) {
-    const struct gs_volatile *all = &core->volatiles;
+    const struct gs_volatile *all = core->volatiles;
     uint64_t now_ms = gs_clocks_now(core);
     uint64_t written_ms = gs_hlc_ms(item->clock);
     uint32_t ttl_ms = gs_volatile_ttl_ms(core, item->type);
@@ -219,8 +221,8 @@ static int take(struct gs_core *core, const struct gs_peer_state *peer, const st
 }
 
 void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *peer) {
-    struct gs_volatile_cell *cell = core->volatiles.oldest;
-    uint64_t last = core->volatiles.changes;
+    struct gs_volatile_cell *cell = core->volatiles->oldest;
+    uint64_t last = core->volatiles->changes;
     while (cell != NULL && cell->change <= last) {
         struct gs_volatile_cell *next = cell->newer;
         uint64_t written_ms = cell->until_mono_ms - gs_volatile_ttl_ms(core, cell->type);
@@ -250,7 +252,7 @@ static int hear(struct gs_core *core, struct gs_peer_state *peer, const struct g
         link->told = 0;
     }
     link->relays = message->relay;
-    if (link->told < core->volatiles.changes) {
+    if (link->told < core->volatiles->changes) {
         gs_volatile_send_soon(core);
     }
     if (message->number > 0) {
@@ -275,7 +277,7 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
         }
         error = may_take(core, item, cell != NULL) ? take(core, peer, item, update) : GS_EVERSION;
         if (error == GS_EVERSION) { /* perhaps a newer region's */
-            core->volatiles.refused++;
+            core->volatiles->refused++;
             error = 0;
         }
     }

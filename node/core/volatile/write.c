@@ -1,11 +1,16 @@
 #include "node/core/write/write.h"
 #include "node/base/assertion.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/rules/access.h"
+#include "node/core/rules/rules.h"
 #include "node/core/snapshot/left_behind.h"
+#include "node/core/state/erasure.h"
 #include "node/core/volatile/precedence.h"
+#include "node/core/volatile/private.h"
 #include "node/core/volatile/repeatable.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/counted.h"
@@ -48,7 +53,7 @@ static int refuse(struct gs_write_result *result, int error) {
 static struct gs_write_target find_target(const struct gs_core *core, const struct staging *staging,
                                           const struct gs_write_change *change, gs_hlc *ret_clock) {
     struct gs_write_target target = {.aggregate = core->cells.empty};
-    *ret_clock = core->volatiles.clock;
+    *ret_clock = core->volatiles->clock;
     for (uint32_t i = staging->count; i > 0; i--) {
         const struct gs_volatile_state *state = &staging->items[i - 1].state;
         if (gs_slice_compare(state->type, change->aggregate_type) == 0 &&
@@ -248,7 +253,7 @@ static int stage(struct gs_core *core, struct staging *staging, const struct gs_
 /* True if there is room for all of it. Players leave a quarter of the capacity to servers. */
 static bool has_room(const struct gs_core *core, const struct gs_command *command, const struct staging *staging) {
     const size_t quarters = command->player.length > 0 ? 3 : 4;
-    const struct gs_volatile *all = &core->volatiles;
+    const struct gs_volatile *all = core->volatiles;
     size_t count = all->cells.count;
     size_t bytes = all->bytes;
     for (uint32_t i = 0; i < staging->count; i++) {
@@ -269,7 +274,7 @@ static int put_all(struct gs_core *core, const struct gs_command *command, struc
     int error = 0;
     for (uint32_t i = 0; i < staging->count && error == 0; i++) {
         struct gs_volatile_state *state = &staging->items[i].state;
-        core->volatiles.clock = state->clock > core->volatiles.clock ? state->clock : core->volatiles.clock;
+        core->volatiles->clock = state->clock > core->volatiles->clock ? state->clock : core->volatiles->clock;
         error = gs_volatile_set_access_clock(core, command->player.length > 0, state);
         if (error == 0) {
             error = gs_volatile_put(core, state, update);
@@ -429,7 +434,7 @@ static int has_any(const struct gs_order *order, struct gs_slice type, bool *ret
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem) {
     bool was = gs_volatile_ttl_ms(core, type) > 0;
     bool has = false;
-    int error = was != (ttl_ms > 0) ? has_any(was ? &core->volatiles.listed : &core->cells.listed, type, &has) : 0;
+    int error = was != (ttl_ms > 0) ? has_any(was ? &core->volatiles->listed : &core->cells.listed, type, &has) : 0;
     const char *region = ttl_ms > 0 ? gs_forms_who_is_too_old(core, GS_FORM_VOLATILE) : NULL;
     if (error != 0) {
         return gs_problem_set(problem, error, "", "out of memory");

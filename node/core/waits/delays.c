@@ -6,15 +6,19 @@
  * - the steps by which the members give a type homes. Only then may a named change contain any op.
  *
  * When the time is up, the write is carried out with what is known. */
+#include "node/core/drain/drain.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/idempotency.h"
+#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
@@ -70,7 +74,7 @@ static uint32_t find_declaration_ms(const struct gs_core *core, const struct gs_
     if (undeclared != GS_UNDECLARED_UNLINKED) {
         return undeclared == GS_UNDECLARED_LINKED ? DECLARATION_MS : 0;
     }
-    return need == NEED_REQUIRED || core->mono_ms - core->waits.started_mono_ms < STARTUP_MS ? LINK_MS : 0;
+    return need == NEED_REQUIRED || core->mono_ms - core->waits->started_mono_ms < STARTUP_MS ? LINK_MS : 0;
 }
 
 static bool awaits_declarations(const struct gs_core *core, const struct gs_command *command,

@@ -1,6 +1,7 @@
 /* Stored elsewhere before the answer. Whom a write must have reached is a vector: its event, or, where there was
  * nothing to write, all that the answer shows. What a peer has on disk it says in its vectors, by what its own batches
  * name, and, if it can, as soon as we ask: one question a commit, one word for each of its own. */
+#include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
@@ -10,6 +11,7 @@
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 
 #include <string.h>
@@ -157,7 +159,7 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
     if (!word->asks) {
         peer->stored.origin = word->origin;
         peer->stored.seq = word->seq;
-        core->waits.news = true;
+        core->waits->news = true;
         return 0;
     }
     peer->wants.origin = word->origin;

@@ -1,10 +1,16 @@
 /* Another region lacks rights that we hold. It gets them by an ordinary transfer: what it asks for, or, when there is
  * plenty, an equal share, so that its next write need not ask. */
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
+#include "node/core/home/follow.h"
+#include "node/core/home/home.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
@@ -49,8 +55,8 @@ static bool is_wanted_here(const struct gs_core *core, const struct gs_rights_qu
     uint8_t counter[16];
     bool wanted = false;
     gs_rights_name(question->type, question->id, path, counter);
-    for (uint32_t i = 0; i < core->waits.count; i++) {
-        const struct gs_wait *wait = &core->waits.list[i];
+    for (uint32_t i = 0; i < core->waits->count; i++) {
+        const struct gs_wait *wait = &core->waits->list[i];
         for (uint32_t j = 0; j < wait->lacking_count; j++) {
             if (memcmp(wait->lacking[j].counter, counter, sizeof counter) == 0) {
                 wanted = true;

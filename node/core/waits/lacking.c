@@ -6,15 +6,18 @@
  * A grant that the writes make themselves exists in no other region, so no rights transfer can deliver it. To spend it,
  * this region must become the one that draws the aggregate's grants (node/core/home/follow.h). */
 #include "node/base/assertion.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/follow.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
@@ -276,9 +279,9 @@ static const struct counter *find_worst(const struct search *search) {
 /* What all who wait here lack together: the command comes on top of those before it. */
 static int64_t count_missing(const struct gs_core *core, const struct counter *counter) {
     int64_t missing = counter->lacking.needed - counter->held;
-    for (uint32_t i = 0; i < core->waits.count; i++) {
-        for (uint32_t j = 0; j < core->waits.list[i].lacking_count; j++) {
-            const struct gs_lacking *other = &core->waits.list[i].lacking[j];
+    for (uint32_t i = 0; i < core->waits->count; i++) {
+        for (uint32_t j = 0; j < core->waits->list[i].lacking_count; j++) {
+            const struct gs_lacking *other = &core->waits->list[i].lacking[j];
             bool same = memcmp(other->counter, counter->lacking.counter, sizeof other->counter) == 0;
             if (same && __builtin_add_overflow(missing, other->needed, &missing)) {
                 return INT64_MAX;

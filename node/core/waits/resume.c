@@ -2,12 +2,13 @@
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/show/show.h"
+#include "node/core/waits/private.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
 /* Each one that is looked at goes, or is added again behind those before it: the order stays, in the same memory. */
 int gs_waits_step(struct gs_core *core, struct gs_update *update) {
-    struct gs_waits *waits = &core->waits;
+    struct gs_waits *waits = core->waits;
     waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
     if (waits->count == 0 || (!waits->news && core->mono_ms < waits->look_mono_ms)) {
         waits->news = false;

@@ -1,17 +1,18 @@
 #include "node/core/waits/waits.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/waits/private.h"
 
 #include <stdlib.h>
 
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
-    return !core->waits.shut && core->mono_ms < command->progress.write.until_mono_ms &&
-           core->waits.count < GS_WAITS_MAX && core->waits.count < command->waits_max;
+    return !core->waits->shut && core->mono_ms < command->progress.write.until_mono_ms &&
+           core->waits->count < GS_WAITS_MAX && core->waits->count < command->waits_max;
 }
 
 int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update) {
-    struct gs_waits *waits = &core->waits;
+    struct gs_waits *waits = core->waits;
     if (gs_array_reserve((void **)&waits->list, &waits->capacity, waits->count, sizeof *waits->list) != 0 ||
         gs_update_wait(update, wait->command) != 0) {
         return GS_ENOMEM;
@@ -29,27 +30,27 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
 }
 
 uint64_t gs_waits_deadline(const struct gs_core *core) {
-    return core->waits.count == 0 ? UINT64_MAX : core->waits.news ? core->mono_ms : core->waits.look_mono_ms;
+    return core->waits->count == 0 ? UINT64_MAX : core->waits->news ? core->mono_ms : core->waits->look_mono_ms;
 }
 
 /* What others do with bounded counters, and what gives this region more rights. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
-    if (core->waits.count == 0) {
+    if (core->waits->count == 0) {
         return;
     }
-    core->waits.news = core->waits.news || core->waits.any_reads;
+    core->waits->news = core->waits->news || core->waits->any_reads;
     bool ours = gs_origin_equal(&delta->origin, &core->origins.self->origin);
-    for (uint32_t i = 0; !core->waits.news && i < delta->count; i++) {
+    for (uint32_t i = 0; !core->waits->news && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         bool bounded = change->kind == GS_OP_GRANT || change->kind == GS_OP_INCREMENT_BC ||
                        change->kind == GS_OP_TRANSFER || change->kind == GS_OP_TAKEOVER;
-        core->waits.news = change->kind == GS_OP_GRANT_ONCE ||
-                           (bounded && (!ours || (change->by > 0 && change->kind != GS_OP_TRANSFER)));
+        core->waits->news = change->kind == GS_OP_GRANT_ONCE ||
+                            (bounded && (!ours || (change->by > 0 && change->kind != GS_OP_TRANSFER)));
     }
 }
 
 void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *update) {
-    struct gs_waits *waits = &core->waits;
+    struct gs_waits *waits = core->waits;
     uint32_t count = waits->count;
     waits->count = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -69,9 +70,9 @@ void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *
 }
 
 void gs_waits_close(struct gs_core *core) {
-    for (uint32_t i = 0; i < core->waits.count; i++) {
-        gs_vector_close(&core->waits.list[i].needed);
+    for (uint32_t i = 0; i < core->waits->count; i++) {
+        gs_vector_close(&core->waits->list[i].needed);
     }
-    free(core->waits.list);
-    core->waits = (struct gs_waits){0};
+    free(core->waits->list);
+    *core->waits = (struct gs_waits){0};
 }

@@ -39,16 +39,6 @@ struct gs_wait {
     struct gs_lacking lacking[GS_LACKING_MAX];
 };
 
-struct gs_waits {
-    struct gs_wait *list; /* owned, as are the vectors in it; oldest first */
-    uint32_t count, capacity;
-    bool news;                /* something has moved that somebody may wait for */
-    bool shut;                /* nobody waits any more */
-    bool any_reads;           /* all that is applied is news */
-    uint64_t look_mono_ms;    /* the next look at the latest */
-    uint64_t started_mono_ms; /* of the core's first step */
-};
-
 /* True if the command may wait now: it wants to, its time is not up, and there is room. */
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command);
 /* Takes the command, and the wait's vector. GS_ENOMEM: neither. */

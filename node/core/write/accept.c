@@ -1,5 +1,7 @@
 /* Adds a prepared event to the open group and applies it. Client writes and the node's own events both end here. */
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"

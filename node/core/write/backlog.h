@@ -7,13 +7,6 @@
 struct gs_core;
 struct gs_update;
 
-struct gs_backlog {
-    struct gs_command **ring; /* owned array */
-    uint32_t head;
-    uint32_t count;
-    uint32_t capacity;
-};
-
 /* Takes the command, or answers it when there is no memory for it. */
 int gs_backlog_push(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 struct gs_command *gs_backlog_pop(struct gs_core *core);

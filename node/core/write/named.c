@@ -1,4 +1,5 @@
 /* Decides whether a named change (include/globalstate/once.h) is written, and which ops it may contain. */
+#include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"

@@ -1,7 +1,9 @@
 #include "node/core/write/new_id.h"
 
 #include "node/core/peers/forms.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
+#include "node/core/state/idempotency.h"
 #include "node/core/write/personal.h"
 
 #include <sodium.h>

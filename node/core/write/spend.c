@@ -1,9 +1,11 @@
 #include "node/core/write/spend.h"
 #include "node/base/assertion.h"
+#include "node/core/drain/drain.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
+#include "node/core/write/private.h"
 
 #include <globalstate/rights.h>
 
@@ -323,10 +325,10 @@ static int note(struct gs_core *core, struct gs_cell *cell) {
         return GS_ENOMEM;
     }
     *note = (struct gs_spend_note){
-        .next = core->spend.notes, .type_length = gs_cell_type(cell).length, .id_length = gs_cell_id(cell).length};
+        .next = core->spend->notes, .type_length = gs_cell_type(cell).length, .id_length = gs_cell_id(cell).length};
     memcpy(note->bytes, gs_cell_type(cell).bytes, gs_cell_type(cell).length);
     memcpy(note->bytes + gs_cell_type(cell).length, gs_cell_id(cell).bytes, gs_cell_id(cell).length);
-    core->spend.notes = note;
+    core->spend->notes = note;
     return 0;
 }
 

@@ -24,11 +24,6 @@ struct gs_spend_note {
     uint8_t bytes[]; /* type, id */
 };
 
-struct gs_spend {
-    struct gs_spend_note *notes; /* owned list */
-    bool again; /* all aggregates have to be scanned, because rights of others may have passed to this region */
-};
-
 /* Ops that take the whole aggregate away, in `arena`. 0 or GS_ENOMEM. */
 int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,

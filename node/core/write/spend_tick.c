@@ -1,8 +1,10 @@
 /* Writes the events that spend this region's remaining rights of dropped bounded counters. */
 #include "node/base/table.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/write/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write.h"
 
@@ -53,15 +55,15 @@ static int look_everywhere(struct gs_core *core) {
          entry = gs_table_next(&core->cells.table, entry)) {
         error = gs_spend_restored(core, (struct gs_cell *)entry);
     }
-    core->spend.again = error != 0;
+    core->spend->again = error != 0;
     return error;
 }
 
 /* Frees the notes before `kept`. */
 static void drop_notes(struct gs_core *core, const struct gs_spend_note *kept) {
-    while (core->spend.notes != kept) {
-        struct gs_spend_note *note = core->spend.notes;
-        core->spend.notes = note->next;
+    while (core->spend->notes != kept) {
+        struct gs_spend_note *note = core->spend->notes;
+        core->spend->notes = note->next;
         free(note);
     }
 }
@@ -72,9 +74,9 @@ int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
         gs_closing_has_ended_self(core) || core->mode.retired || core->mode.must_reload || core->mode.halted) {
         return 0;
     }
-    int error = core->spend.again ? look_everywhere(core) : 0;
-    for (int reads = 0; error == 0 && core->spend.notes != NULL && reads < READS_PER_TICK;) {
-        struct gs_spend_note *note = core->spend.notes;
+    int error = core->spend->again ? look_everywhere(core) : 0;
+    for (int reads = 0; error == 0 && core->spend->notes != NULL && reads < READS_PER_TICK;) {
+        struct gs_spend_note *note = core->spend->notes;
         struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),
                                             gs_slice_make(note->bytes + note->type_length, note->id_length));
         reads += cell != NULL && cell->aggregate == NULL ? 1 : 0;
@@ -91,6 +93,6 @@ void gs_spend_close(struct gs_core *core) {
 }
 
 uint64_t gs_spend_deadline(const struct gs_core *core) {
-    bool has_work = core->spend.notes != NULL && !core->mode.store_away && !core->mode.retired;
+    bool has_work = core->spend->notes != NULL && !core->mode.store_away && !core->mode.retired;
     return has_work ? core->mono_ms + TICK_MS : UINT64_MAX;
 }

@@ -3,6 +3,8 @@
 #include "node/base/local_memory.h"
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
+#include "node/core/cold/cold.h"
+#include "node/core/drain/drain.h"
 #include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
@@ -12,6 +14,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/rules/access.h"
 #include "node/core/show/report.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
@@ -25,6 +28,7 @@
 #include "node/core/write/new_id.h"
 #include "node/core/write/personal.h"
 #include "node/core/write/prepare.h"
+#include "node/core/write/private.h"
 #include "node/core/write/spend.h"
 #include "node/core/write/write_expired.h"
 #include "node/model/render/document.h"
@@ -902,15 +906,15 @@ int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs
 }
 
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update) {
-    uint32_t count = core->backlog.count;
+    uint32_t count = core->backlog->count;
     while (count-- > 0) {
-        uint32_t before = core->backlog.count;
+        uint32_t before = core->backlog->count;
         struct gs_command *command = gs_backlog_pop(core);
         int error = gs_write_command(core, command, update);
         if (error != 0) {
             return error;
         }
-        if (core->backlog.count == before && !command->progress.write.in_parts) {
+        if (core->backlog->count == before && !command->progress.write.in_parts) {
             /* No room again: it went to the back; keep the order. */
             gs_backlog_unpop(core, command);
             return 0;

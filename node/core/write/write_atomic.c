@@ -5,6 +5,8 @@
 #include "node/core/log/group.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
+#include "node/core/rules/gains.h"
+#include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/write/prepare.h"
 

@@ -1,5 +1,6 @@
 #include "node/core/write/write_expired.h"
 
+#include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"

@@ -8,7 +8,7 @@
 
 #include "node/core/core.h"
 #include "node/core/recover.h"
-#include "node/core/replica.h"
+#include "node/core/storage.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 #include "node/runtime/jobs/book_keeper.h"

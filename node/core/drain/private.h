@@ -1,0 +1,17 @@
+/* The state of the modules in drain/. Other folders use the functions in the headers of those modules. */
+#ifndef GS_NODE_CORE_DRAIN_PRIVATE_H
+#define GS_NODE_CORE_DRAIN_PRIVATE_H
+
+#include "node/core/drain/drain.h"
+
+/* The state of the module drain.h. */
+struct gs_drains {
+    struct gs_drain *list; /* owned; at most one for each origin */
+    uint32_t count, capacity;
+    uint32_t open_count;
+    bool changed;    /* since the last tick */
+    bool is_walking; /* through all aggregates, for dropped counters whose rights are now this node's to spend */
+    size_t walked;   /* buckets of core->cells.table */
+};
+
+#endif

@@ -1,0 +1,44 @@
+/* The state of the modules in forks/. Other folders use the functions in the headers of those modules. */
+#ifndef GS_NODE_CORE_FORKS_PRIVATE_H
+#define GS_NODE_CORE_FORKS_PRIVATE_H
+
+#include "node/core/forks/fork.h"
+#include "node/core/forks/fork_decision.h"
+
+/* The state of the module fork.h. */
+struct gs_forks {
+    bool reading; /* this node's branch of the fork of `read_origin` is being read from the log */
+    gs_origin read_origin;
+    struct gs_fork_read log_read;
+    struct gs_fork_search search;
+};
+
+/* The state of the module fork_decision.h. */
+struct gs_decisions {
+    struct gs_decision *list; /* owned */
+    uint32_t count;
+    uint32_t capacity;
+    uint64_t stuck_mono_ms; /* the next search for stuck causal queues */
+    bool must_cut;          /* the store has to remove a branch from the log */
+    struct gs_cut cut;      /* that branch; seq and origin are valid if must_cut is set */
+};
+
+/* The state of the module fork.h. */
+struct gs_import {
+    bool must_strip; /* gs_import_strip waits for the command under way */
+    struct gs_import_note *notes;
+    uint32_t note_count, note_capacity;
+    struct gs_import_item *items; /* in the order of the log that they were taken out of */
+    uint32_t item_count, item_capacity;
+    size_t bytes;
+    struct gs_command *command; /* under way; owned here only while the core does not have it */
+    uint32_t first, count;      /* items of the command: indices in `batch` */
+    uint32_t *batch;
+    uint64_t retry_mono_ms; /* refused ones are tried again */
+    uint64_t done;          /* events written again, ever */
+    uint32_t refused;
+    uint32_t untried;      /* items that are neither done nor refused */
+    uint32_t tried_prefix; /* no item before this index is untried */
+};
+
+#endif

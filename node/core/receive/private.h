@@ -1,0 +1,30 @@
+/* The state of the modules in receive/. Other folders use the functions in the headers of those modules. */
+#ifndef GS_NODE_CORE_RECEIVE_PRIVATE_H
+#define GS_NODE_CORE_RECEIVE_PRIVATE_H
+
+#include "node/core/receive/ack.h"
+#include "node/core/receive/apply.h"
+#include "node/core/receive/held.h"
+
+/* The state of the module apply.h. */
+struct gs_validation {
+    uint64_t round;           /* counts the calls of gs_events_check */
+    uint32_t tails_unchecked; /* origins whose newest batch has an unverified signature (vouch.c) */
+    struct gs_head invalid;   /* gs_core_invalid_batch */
+};
+
+/* The state of the module held.h. */
+struct gs_quarantine {
+    struct gs_held *oldest; /* owned list */
+    size_t bytes;
+    bool look_at_releases; /* the log may have a new release */
+    uint64_t rights_moves; /* counts the applied deltas that may give rights to an origin */
+};
+
+/* The state of the module ack.h. */
+struct gs_ack {
+    bool due;         /* a batch was received that no batch of this node acknowledges yet */
+    uint64_t mono_ms; /* when the acknowledgment is written */
+};
+
+#endif

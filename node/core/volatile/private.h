@@ -1,0 +1,24 @@
+/* The state of the modules in volatile/. Other folders use the functions in the headers of those modules. */
+#ifndef GS_NODE_CORE_VOLATILE_PRIVATE_H
+#define GS_NODE_CORE_VOLATILE_PRIVATE_H
+
+#include "node/core/volatile/volatile.h"
+
+/* The state of the module volatile.h. */
+struct gs_volatile {
+    struct gs_table cells;
+    struct gs_order listed; /* those that exist */
+    struct gs_volatile_cell *oldest, *newest;
+    struct gs_volatile_cell **due; /* owned: a heap, the earliest first */
+    uint32_t due_capacity;
+    struct gs_volatile_cell *gone; /* since the last step: their names may still be read */
+    uint64_t changes;
+    size_t bytes;
+    gs_hlc clock;          /* of our newest stamp */
+    uint64_t send_mono_ms; /* when the next messages leave; 0: nothing is to be sent */
+    uint64_t look_mono_ms; /* the next look at who lacks a link */
+    bool lacks_link;
+    uint64_t refused; /* states of others that were not taken */
+};
+
+#endif

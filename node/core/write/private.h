@@ -1,0 +1,22 @@
+/* The state of the modules in write/. Other folders use the functions in the headers of those modules. */
+#ifndef GS_NODE_CORE_WRITE_PRIVATE_H
+#define GS_NODE_CORE_WRITE_PRIVATE_H
+
+#include "node/core/write/backlog.h"
+#include "node/core/write/spend.h"
+
+/* The state of the module backlog.h. */
+struct gs_backlog {
+    struct gs_command **ring; /* owned array */
+    uint32_t head;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+/* The state of the module spend.h. */
+struct gs_spend {
+    struct gs_spend_note *notes; /* owned list */
+    bool again; /* all aggregates have to be scanned, because rights of others may have passed to this region */
+};
+
+#endif
