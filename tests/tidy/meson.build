@@ -5,6 +5,7 @@ test('tidy_rules', python3, args: files('test_tidy.py'), suite: 'tidy', timeout:
 test('lint', python3, args: [files('lint.py'), '--build', meson.project_build_root()], suite: 'tidy', timeout: 900)
 test('lint_rules', python3, args: [files('test_lint.py'), meson.project_build_root()], suite: 'tidy', timeout: 300)
 test('arrows', python3, args: [files('arrows.py'), crdt_lib, gossip_lib, base_lib, model_lib, core_lib, script_lib, past_lib, verdicts_lib], suite: 'tidy')
+test('layers', python3, args: [files('layers.py'), core_lib, files('../../node/core/layers.txt')], suite: 'tidy')
 # The size of the core's largest call cycle may only shrink.
 test('cycles', python3, args: [files('cycles.py'), core_lib, '21'], suite: 'tidy')
 test('holes', python3, args: [files('holes.py'), meson.project_source_root()], suite: 'tidy')

@@ -125,6 +125,14 @@ def adapter_problem(path, name):
     return None
 
 
+def exposes_core_state(path: str, target: str) -> bool:
+    """A private header of the core is for the source files of its folder, and must not leak through another header."""
+    storage = "node/core/storage.h"
+    is_private = target == storage or (target.startswith("node/core/") and target.endswith("/private.h"))
+    is_owner = path.endswith(".c") and posixpath.dirname(path) == posixpath.dirname(target)
+    return is_private and not (is_owner or path == storage or path.startswith("tests/"))
+
+
 def check(tree):
     for path in tree.c_files:
         layer = layer_of(path)
@@ -134,7 +142,7 @@ def check(tree):
         for line, is_system, name in c_source.includes(tree.text(path)):
             target = resolve(path, is_system, name, tree.present)
             if target is not None:
-                if not layer.allows(target):
+                if not layer.allows(target) or exposes_core_state(path, target):
                     yield path, line, "include", f"{layer.name} must not reach {target}"
             elif layer.system is not None and name not in layer.system:
                 yield path, line, "include", f"{layer.name} must not include <{name}>"

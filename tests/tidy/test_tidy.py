@@ -171,6 +171,14 @@ class Folders(Sample):
         self.include("node/store/bad.c", "node/core/core.h", "node/store/bad.c:1: include")
         self.include("node/core/bad.c", "node/base/system/log.h", "node/core/bad.c:1: include")
 
+    def test_private_state_of_the_core(self):
+        self.include("node/core/home/good.c", "node/core/home/private.h")
+        self.include("node/core/good.c", "node/core/storage.h")
+        for path, target in (("node/core/write/bad.c", "node/core/home/private.h"),
+                             ("node/core/write/bad.c", "node/core/storage.h"),
+                             ("node/runtime/bad.c", "node/core/storage.h")):
+            self.include(path, target, f"{path}:1: include")
+
     def test_permitted(self):
         self.include("node/front/binary/good.c", "node/service/service.h")
         self.include("node/front/http/good.c", "node/front/listen.h")
@@ -376,6 +384,16 @@ class Cycles(Sample):
         for flags in ("rcs", "rcsT"):  # meson builds thin archives
             done = self.check(self.calls, 3, flags)
             self.assertEqual((done.returncode, done.stdout), (0, "cycles: the largest call cycle has 3 of 6 files\n"))
+
+    def test_layers(self):
+        self.check(self.calls, 3)
+        for table, finding in (("3 top\n2 a b c # a cycle\n1 x y\n", None),
+                               ("3 top a\n2 b c x y\n", "c (layer 2) calls a (layer 3)"),
+                               ("1 a b c x y\n", "top.o has no layer"),
+                               ("1 top a b c x y z\n", "z is not in the library")):
+            self.write({"layers.txt": table})
+            done = run(os.path.join(HERE, "layers.py"), f"{self.root}/rcs.a", f"{self.root}/layers.txt")
+            self.assertEqual((done.returncode, done.stdout.splitlines()[:-1]), (1, [finding]) if finding else (0, []))
 
     def test_a_larger_cycle_is_listed(self):
         done = self.check(self.calls, 2)
