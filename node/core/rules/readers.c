@@ -208,7 +208,7 @@ static struct gs_readers *list_ids_of_subs(const struct gs_readers *readers) {
 
 static void write_report(struct gs_core *core, const struct gs_readers_watch *watch, struct gs_reader_change change) {
     struct gs_view *state = change.is_loss && change.is_volatile && !change.repeats_state
-                                ? gs_volatile_view(core, watch->volatile_cell, watch->type, watch->id)
+                                ? watch->render(core, watch->volatile_cell, watch->type, watch->id)
                                 : NULL;
     if (state != NULL) {
         change.etag = gs_slice_make(state->etag, strlen(state->etag));

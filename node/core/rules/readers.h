@@ -38,6 +38,9 @@ struct gs_readers_watch {
     /* The caller sets these before the report. */
     uint64_t version;                             /* of the aggregate before the change */
     const struct gs_volatile_cell *volatile_cell; /* still unchanged; NULL if the aggregate is durable */
+    /* Renders `volatile_cell`, which is necessary only if a player loses access. */
+    struct gs_view *(*render)(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
+                              struct gs_slice id);
 };
 
 /* Call before `aggregate` changes by `delta`, or in any way if `delta` is NULL. The cost is that of the delta if it

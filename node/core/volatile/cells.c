@@ -162,6 +162,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         gs_readers_watch(core, gs_rules_find(core, cell->type), cell->type, cell->id, watched, NULL);
     readers.version = cell->version;
     readers.volatile_cell = cell;
+    readers.render = gs_volatile_view;
     gs_readers_report(core, &readers, state->aggregate);
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = state->aggregate;

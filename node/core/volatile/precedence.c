@@ -8,10 +8,6 @@
 
 #include <globalstate/fields.h>
 
-static gs_hlc effective(gs_hlc access_clock, gs_hlc clock) {
-    return access_clock != 0 ? access_clock : clock;
-}
-
 static bool has_pointer_rule(const struct gs_access *access) {
     bool found = access->read.field_count > 0;
     for (uint32_t i = 0; i < access->write_count && !found; i++) {
@@ -59,7 +55,7 @@ int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, str
     if (cell == NULL || has_older_member(core)) {
         return 0;
     }
-    state->access_clock = effective(cell->access_clock, cell->clock);
+    state->access_clock = gs_volatile_access_clock(cell->access_clock, cell->clock);
     if (by_player) {
         return 0;
     }
@@ -72,19 +68,4 @@ int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, str
     gs_buffer_close(&before);
     gs_buffer_close(&after);
     return error;
-}
-
-bool gs_volatile_supersedes(const struct gs_volatile_item *item, const struct gs_volatile_cell *cell) {
-    if (cell == NULL) {
-        return true;
-    }
-    const gs_hlc theirs = effective(item->access_clock, item->clock);
-    const gs_hlc ours = effective(cell->access_clock, cell->clock);
-    if (theirs != ours) {
-        return theirs > ours;
-    }
-    if (item->clock != cell->clock) {
-        return item->clock > cell->clock;
-    }
-    return gs_origin_compare(&item->origin, &cell->origin) > 0;
 }

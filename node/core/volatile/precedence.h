@@ -15,7 +15,25 @@
 
 /* Sets the access clock of a state that was written in this region, just before gs_volatile_put. 0 or GS_ENOMEM. */
 int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, struct gs_volatile_state *state);
+
+static inline gs_hlc gs_volatile_access_clock(gs_hlc access_clock, gs_hlc clock) {
+    return access_clock != 0 ? access_clock : clock;
+}
+
 /* True if a received state replaces that of `cell`, which may be NULL. */
-bool gs_volatile_supersedes(const struct gs_volatile_item *item, const struct gs_volatile_cell *cell);
+static inline bool gs_volatile_supersedes(const struct gs_volatile_item *item, const struct gs_volatile_cell *cell) {
+    if (cell == NULL) {
+        return true;
+    }
+    const gs_hlc theirs = gs_volatile_access_clock(item->access_clock, item->clock);
+    const gs_hlc ours = gs_volatile_access_clock(cell->access_clock, cell->clock);
+    if (theirs != ours) {
+        return theirs > ours;
+    }
+    if (item->clock != cell->clock) {
+        return item->clock > cell->clock;
+    }
+    return gs_origin_compare(&item->origin, &cell->origin) > 0;
+}
 
 #endif
