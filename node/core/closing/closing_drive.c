@@ -2,6 +2,7 @@
  *
  * A proposal waits until the origin has not moved for a while, so that what is on its way still counts; nothing depends
  * on that wait but how much a closing leaves behind. A closing waits until it is proved by what is applied here. */
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/private.h"
@@ -26,6 +27,8 @@ enum {
 /* Sets /NAME of gs.origin/ORIGIN, as an event of ours; if `is_confirmed`, also /confirmed. */
 static int write_decision(struct gs_core *core, const gs_origin *of, const char *event_type, const char *name,
                           uint64_t value, bool is_confirmed) {
+    /* An origin is closed once, and each step has its own batch, on which the votes and the next step depend. */
+    GS_ASSERT(gs_closing_find(core, of) == NULL && core->log.writer.count == 0);
     char id[2 * GS_ORIGIN_SIZE + 1];
     struct gs_buffer number = {0};
     gs_write_uint(&number, value);

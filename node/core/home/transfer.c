@@ -1,4 +1,5 @@
 /* Writes the events that create, transfer and end the home of an aggregate. */
+#include "node/base/assertion.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
 #include "node/core/replica.h"
@@ -7,6 +8,13 @@
 #include <string.h>
 
 static const struct gs_slice field = {(const uint8_t *)"home", 4};
+
+/* `expected` is NULL for a home that does not exist. */
+static bool is_held_by(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                       const struct gs_origin_state *expected) {
+    const struct gs_origin_state *holder = NULL;
+    return gs_home_read_holder(core, type, id, &holder) == 0 && holder == expected;
+}
 
 /* Without ops, the record is deleted together with its right. */
 static int write_ops(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *event_type,
@@ -37,15 +45,18 @@ static struct gs_op make_transfer(const gs_origin *to) {
 }
 
 int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    GS_ASSERT(is_held_by(core, type, id, NULL)); /* step 1 of README.md: a home is created once */
     return write_ops(core, type, id, "gs.home.begun", &create, 1);
 }
 
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+    GS_ASSERT(is_held_by(core, type, id, core->origins.self)); /* step 2: only the holder transfers a home */
     const struct gs_op op = make_transfer(to);
     return write_ops(core, type, id, "gs.home.moved", &op, 1);
 }
 
 int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+    GS_ASSERT(is_held_by(core, type, id, NULL));
     const struct gs_op ops[] = {create, make_transfer(to)};
     return write_ops(core, type, id, "gs.home.begun", ops, 2);
 }
@@ -66,5 +77,6 @@ int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id
 }
 
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    GS_ASSERT(is_held_by(core, type, id, core->origins.self));
     return write_ops(core, type, id, "gs.home.ended", NULL, 0);
 }

@@ -1,5 +1,6 @@
 #include "node/core/receive/remote.h"
 #include "gossip/sealed.h"
+#include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
@@ -65,6 +66,11 @@ static int attach(const struct gs_core *core, const struct gs_batch_head *head, 
  * GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own signature was. */
 static int apply_record(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                         const struct gs_record *record, struct gs_slice bytes, bool checked) {
+    /* No event of a closed origin follows its final one (closing/README.md). */
+    GS_ASSERT(gs_closing_takes(core, head) == 0);
+    /* The log holds one branch of each origin, and every batch that this one names (forks/README.md). A transfer of a
+     * home therefore follows all earlier writes (step 3 of home/README.md). */
+    GS_ASSERT(place_in_chain(core, origin, head) == 0 && gs_causal_ready(core, head));
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     int error = gs_batch_decode(head, &arena, &events);

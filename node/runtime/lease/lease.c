@@ -1,5 +1,6 @@
 #include "node/runtime/lease/lease.h"
 
+#include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/base/system/output.h"
@@ -205,6 +206,11 @@ static int record_profile(struct gs_lease *lease, const struct gs_lease_row *row
 
 static int perform(struct gs_lease *lease, enum gs_lease_action action, const struct gs_lease_row *row) {
     const struct gs_lease_store_methods *methods = lease->store->methods;
+    /* Step 3 of README.md: a process that has lost the lease never claims it again, and only the holder evicts. */
+    GS_ASSERT(action == GS_LEASE_REST ||
+              lease->policy.phase == (action == GS_LEASE_CLAIM ? GS_LEASE_WAITING : GS_LEASE_HOLDING));
+    /* Step 2: a renewal makes the lease valid, so the predecessor's sessions must have been evicted. */
+    GS_ASSERT(action != GS_LEASE_RENEW || lease->policy.has_evicted);
     switch (action) {
     case GS_LEASE_CLAIM:
         return methods->claim(lease->store, row);
