@@ -1,7 +1,7 @@
 #include "node/cli/schema_text.h"
 
 #include "node/base/system/terminal.h"
-#include "node/core/rules/parted.h"
+#include "node/core/rules/schema_split.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json.h>

@@ -181,7 +181,7 @@ const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_che
         return &fields_unpack;
     }
     if (core->mode.recovering || core->mode.must_reload) {
-        return NULL; /* what was read so far is no whole yet, or goes with this core */
+        return NULL; /* the state is still incomplete, or is about to be discarded with this core */
     }
     for (size_t i = 0; i < sizeof invariants / sizeof invariants[0]; i++) {
         if (invariants[i].depth <= depth && !invariants[i].holds(core)) {

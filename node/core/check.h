@@ -1,22 +1,22 @@
-/* Invariants that run. What the READMEs of the rooms promise about the core's memory is a list of checks here, each
- * with a name and a sentence.
+/* Runtime checks of the invariants that the modules' READMEs state about the core's memory.
  *
- * Those of GS_CHECK_STEP cost the same however much the core holds. gs_core_step makes them before it hands out what a
- * step asks for: if one is broken, nothing of the step is written, sent or shown, and the update says `halt` and which.
- * GS_CHECK_ALL adds those that walk all of memory; the simulator makes them. */
+ * The checks of GS_CHECK_STEP take constant time. gs_core_step runs them before it returns its update. If one fails,
+ * nothing of the step is stored, sent or published, and the update sets `halt` and names the invariant. GS_CHECK_ALL
+ * adds the checks that scan all memory, which the simulator runs. */
 #ifndef GS_NODE_CORE_CHECK_H
 #define GS_NODE_CORE_CHECK_H
 
 struct gs_core;
 
 struct gs_invariant {
-    const char *name; /* [a-z-] */
-    const char *says; /* a sentence */
+    const char *name; /* an identifier of lowercase letters and hyphens */
+    const char *says; /* the invariant as a sentence */
 };
 
 enum gs_check { GS_CHECK_STEP, GS_CHECK_ALL };
 
-/* The first invariant that does not hold, or NULL. For a core that has started and is not about to be made anew. */
+/* Returns the first invariant that does not hold, or NULL. The core must have started, and must not be about to
+ * reload. */
 const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_check depth);
 
 #endif

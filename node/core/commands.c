@@ -27,7 +27,7 @@
 #include "node/core/write/prefetch.h"
 #include "node/core/write/write.h"
 
-enum { STEP_EVENTS_MAX = 256 /* of several commands in one step; then the store gets its commit */ };
+enum { STEP_EVENTS_MAX = 256 /* limits the events of the commands in one step, so that a commit can start */ };
 
 static int begin_write(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     gs_write_begin(core, command);
@@ -46,7 +46,7 @@ static int begin_write(struct gs_core *core, struct gs_command *command, struct 
         return gs_update_answer(update, command);
     }
     gs_new_id_choose(core, command);
-    if (gs_volatile_is_all(core, command)) { /* it waits for nothing, and no disk */
+    if (gs_volatile_is_all(core, command)) { /* a volatile write never waits, not even for the disk */
         return gs_metering_run(core, command, update, gs_volatile_command);
     }
     if (core->mode.store_away) {
@@ -146,21 +146,21 @@ int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *even
     return error;
 }
 
-/* A command that has waited for states which were not in memory. */
-static int go_on(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+/* Resumes a command that has waited for evicted states. */
+static int resume(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (command->kind != GS_COMMAND_WRITE) {
         return gs_commands_run(core, command, update);
     }
     return gs_write_command(core, command, update);
 }
 
-/* Commands first, so that none of them waits behind what others have written. */
+/* Commands are resumed first, so that they do not wait behind the batches of peers. */
 int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     int error = gs_cold_loaded(core, event, update);
-    error = error != 0 ? error : gs_cold_go_on(core, go_on, update);
+    error = error != 0 ? error : gs_cold_resume(core, resume, update);
     error = error != 0 ? error : gs_homes_loaded(core, update);
     error = error == 0 && core->stats.held > 0 ? gs_held_retry(core) : error;
-    return error == 0 && core->cold->batches_wait ? gs_causal_look_again(core) : error;
+    return error == 0 && core->cold->batches_wait ? gs_causal_retry(core) : error;
 }
 
 int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
@@ -169,6 +169,6 @@ int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
     }
     core->cold->retry_mono_ms = 0;
     core->cold->arrivals++;
-    int error = gs_cold_go_on(core, go_on, update);
-    return error != 0 ? error : gs_causal_look_again(core);
+    int error = gs_cold_resume(core, resume, update);
+    return error != 0 ? error : gs_causal_retry(core);
 }

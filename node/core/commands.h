@@ -7,7 +7,7 @@ struct gs_core;
 struct gs_core_event;
 struct gs_update;
 
-/* Takes the command, and answers it in this or a later update. All return 0 or a failure of the core. */
+/* Takes the command, and responds in this or a later update. All functions here return 0 or a failure of the core. */
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Runs the command of a GS_CORE_COMMAND event. If it is a write, also runs the writes that are queued directly behind
  * it. 0 or a failure of the core. */

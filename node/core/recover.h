@@ -1,4 +1,4 @@
-/* From a stored log to a running core. */
+/* Recovery: rebuilds the core's state from the stored log, and starts the core. */
 #ifndef GS_NODE_CORE_RECOVER_H
 #define GS_NODE_CORE_RECOVER_H
 
@@ -8,11 +8,11 @@ struct gs_core;
 struct gs_head;
 struct gs_update;
 
-/* Notes (see gs_core_note): the incarnation that this disk has numbered events for, and behind it the machine on which
- * it did, if that has a name. They are one note, so that neither is there without the other. */
+/* The note (metadata file, see gs_core_note) that names the incarnation which wrote events on this disk, followed by
+ * the machine's id if it has one. Both are in one note so that they are written atomically. */
 #define GS_NOTE_SELF "self"
 
-/* Hands that note out, if it is due. 0 or GS_ENOMEM. */
+/* Adds GS_NOTE_SELF to the update if it has to be written. Returns 0 or GS_ENOMEM. */
 int gs_core_note_self(struct gs_core *core, struct gs_update *update);
 
 int gs_core_recover(struct gs_core *core, struct gs_slice record);

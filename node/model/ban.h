@@ -1,9 +1,9 @@
-/* Bans: subjects whose requests no region answers.
+/* Bans. Every region rejects the requests of a banned subject.
  *
- * What was decided about a subject is the one register of the aggregate gs.ban/ID, a list that holds one map: "at",
- * "banned", "by", "reason", "subject", "until". A lifting is such a decision, too, with "banned" false. So of a ban and
- * a lifting that did not know of each other the same one holds everywhere, and the other is in the conflict ledger,
- * whole. Nobody writes that a ban is over: each region compares `until` with its clock. */
+ * The decision about a subject is the only register of the aggregate gs.ban/ID, a list that holds one map: "at",
+ * "banned", "by", "reason", "subject", "until". Lifting a ban is also a decision, with "banned" false. Of two
+ * concurrent decisions, the same one therefore wins everywhere, and the conflict ledger has the other in full. No event
+ * ends a temporary ban: each region compares `until` with its clock. */
 #ifndef GS_NODE_MODEL_BAN_H
 #define GS_NODE_MODEL_BAN_H
 
@@ -12,7 +12,7 @@
 #include <globalstate/memory.h>
 
 #define GS_BAN_TYPE "gs.ban"
-#define GS_BAN_MEMBER "ban" /* the register */
+#define GS_BAN_MEMBER "ban" /* the name of the register */
 
 enum {
     GS_BAN_SUBJECT_MAX = 256, /* bytes, as in tokens */
@@ -22,24 +22,25 @@ enum {
 
 #define GS_BAN_FOR_EVER UINT64_MAX
 
-/* A decision; slices are borrowed. */
+/* A decision to ban a subject or to lift its ban. The slices are borrowed. */
 struct gs_ban {
     struct gs_slice subject;
-    struct gs_slice reason; /* may be empty in a lifting */
-    struct gs_slice by;     /* the subject of who decided */
-    uint64_t at_ms;         /* since 1970 */
-    uint64_t until_ms;      /* no longer from then on; GS_BAN_FOR_EVER */
+    struct gs_slice reason; /* may be empty if the ban is lifted */
+    struct gs_slice by;     /* the subject that made the decision */
+    uint64_t at_ms;         /* the time of the decision, in milliseconds since 1970 */
+    uint64_t until_ms;      /* when the ban ends, or GS_BAN_FOR_EVER */
     bool banned;            /* false: lifted */
 };
 
-/* The id of the aggregate, in `ret_id`: the subject itself where that is an id without ":". Other bytes become ":" and
- * two hexadecimal digits; what is too long then, "::" and a hash. No two subjects share one. */
+/* Writes the unique id of the subject's aggregate to `ret_id`. It is the subject itself if that is a valid id without
+ * ":". Other bytes are escaped as ":" and two hexadecimal digits. If the result is too long, the id is "::" and a
+ * hash. */
 struct gs_slice gs_ban_id(struct gs_slice subject, char ret_id[GS_BAN_ID_SIZE]);
 
 /* Appends the register's value. */
 void gs_ban_write(const struct gs_ban *ban, struct gs_buffer *out);
-/* Reads one; `ret_ban` borrows from it. GS_EFORMAT for what gs_ban_write would not have written, or of a subject whose
- * decisions belong to another id. */
+/* Decodes the register's value, from which `ret_ban` borrows. Returns GS_EFORMAT if it is malformed, or if its subject
+ * does not match `id`. */
 int gs_ban_read(struct gs_slice id, struct gs_slice value, struct gs_ban *ret_ban);
 
 #endif

@@ -11,7 +11,7 @@ enum { GS_CLAIMS_MAX = 400000 }; /* beyond this, the oldest grant is dropped, an
 
 struct gs_claim;
 
-/* Zero-initialize. */
+/* The grants counted so far. A zeroed struct is empty. */
 struct gs_claims {
     struct gs_table table;
     struct gs_claim *oldest, *newest; /* owned */

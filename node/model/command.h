@@ -53,13 +53,13 @@ struct gs_command {
     enum gs_command_kind kind;
     bool needs_budget;     /* `meter` may reject the command before it begins */
     struct gs_arena arena; /* holds the request and the result */
-    void *owner;           /* for the shell's use */
+    void *owner;           /* reserved for the code that submits the command */
 
     /* The `sub` of a player token, or empty. The core then applies the access rules to a read or a write, and rejects
      * it with GS_EACCESS (node/core/rules/access.h). Borrowed. */
     struct gs_slice player;
-    struct gs_meter *meter; /* is charged for a read or a write; borrowed. May be NULL */
-    int64_t held_bytes;     /* of the result's views, as reported to `meter` */
+    struct gs_meter *meter; /* the budget that a read or write is charged to; borrowed, and may be NULL */
+    int64_t held_bytes;     /* the size of the result's views, as reported to `meter` */
 
     /* Limits on waiting for other regions (node/core/waits), which writes and reads of the newest state may do. */
     uint32_t wait_ms;

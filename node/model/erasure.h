@@ -22,7 +22,7 @@ struct gs_erasure_record {
     struct gs_slice type, id;
     struct gs_slice reason;
     struct gs_slice by; /* the subject of the request's token */
-    uint64_t at_ms;     /* since 1970 */
+    uint64_t at_ms;     /* the time of the erasure, in milliseconds since 1970 */
     bool is_repeated;   /* it is in the register GS_ERASURE_REPEATED_MEMBER */
 };
 

@@ -14,7 +14,7 @@ struct gs_prior_head {
 struct gs_prior {
     struct gs_slice key; /* "type/id" */
     uint64_t version;
-    struct gs_slice heads; /* for gs_prior_next_head */
+    struct gs_slice heads; /* the encoded vector clock, which gs_prior_next_head reads */
 };
 
 /* Appends an entry. If an aggregate has several entries, the first one is its prior. */

@@ -33,7 +33,7 @@ struct gs_reader_change {
     struct gs_slice player; /* the player id */
     bool is_loss;
     bool is_volatile;
-    uint64_t version; /* of the aggregate before the change, or of the new schema */
+    uint64_t version; /* the aggregate's version before the change, or the new schema's version */
     /* The state before the loss of a volatile aggregate, which no log can restore. Empty if it was omitted. */
     struct gs_slice etag, document;
     bool repeats_state; /* the state is that of the previous change, and is not encoded again */

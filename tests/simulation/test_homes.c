@@ -419,7 +419,7 @@ static void test_a_dead_home_is_named_within_a_second(void **state) {
     assert_in_range(finish(world, write, SIM_HOME_REFUSED), 1, 950);
     assert_false(write->starved);
     assert_in_range(finish(world, read, SIM_HOME_UNKNOWN), 1, 950);
-    sim_run(world, GS_HOME_GONE_MS); /* from then on nobody takes up room in waiting for it */
+    sim_run(world, GS_HOME_DOWN_MS); /* from then on nobody takes up room in waiting for it */
     assert_int_equal(finish(world, begin(world, 1, SIM_HOME_SET, 0), SIM_HOME_REFUSED), 0);
     assert_int_equal(finish(world, begin(world, 2, SIM_HOME_READ, 0), SIM_HOME_UNKNOWN), 0);
 }
@@ -438,7 +438,7 @@ static void test_a_large_batch_waits_for_a_busy_region(void **state) {
     world->nodes[1].paused_until_ms = world->now_ms + 10000; /* a region that stays silent is still named */
     sim_run(world, 100);
     const struct sim_home_call *refused = sim_homes_call(world, &world->nodes[0], &wanted, 0);
-    assert_in_range(finish(world, refused, SIM_HOME_REFUSED), 1, GS_HOME_GONE_MS);
+    assert_in_range(finish(world, refused, SIM_HOME_REFUSED), 1, GS_HOME_DOWN_MS);
     assert_false(refused->starved);
 }
 
@@ -459,7 +459,7 @@ static void test_a_query_for_the_newest_state_does_not_block_the_home(void **sta
     struct sim_world *world = *state;
     write_at(world, 0);
     uint64_t fetched = await_eviction(world, 0);
-    assert_in_range(finish(world, begin(world, 1, SIM_HOME_READ, 0), SIM_HOME_SAW), 2 * FAR_MS, GS_WAIT_LOOK_MS - 1);
+    assert_in_range(finish(world, begin(world, 1, SIM_HOME_READ, 0), SIM_HOME_SAW), 2 * FAR_MS, GS_WAIT_RETRY_MS - 1);
     assert_int_equal(world->nodes[0].core->stats.cold_fetched, fetched);
 }
 
@@ -469,10 +469,10 @@ static void test_those_that_wait_leave_threads_to_others(void **state) {
     const struct gs_command of_four_threads = {.waits_max = 1};
     write_at(world, 0);
     for (uint32_t waiting = 0; waiting <= 3; waiting++) {
-        assert_int_equal(gs_homes_have_room(world->nodes[1].core, &of_four_threads), waiting < 3);
+        assert_int_equal(gs_homes_may_wait(world->nodes[1].core, &of_four_threads), waiting < 3);
         begin(world, 1, SIM_HOME_SET, 0);
     }
-    assert_true(gs_homes_have_room(world->nodes[1].core, &(struct gs_command){0}));
+    assert_true(gs_homes_may_wait(world->nodes[1].core, &(struct gs_command){0}));
     sim_run(world, 200);
 }
 

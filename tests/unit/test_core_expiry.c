@@ -90,9 +90,9 @@ static void test_others_wait_for_who_set_it(void **state) {
     push(fixture, 0, "[{'op':'set','path':'/n','value':1},{'op':'expire','at':'2026-01-01T00:02:00Z'}]");
     uint64_t left_ms = UINT64_C(1767225720000) - fixture->now_ms;
     pass(fixture, left_ms);
-    pass(fixture, GS_EXPIRY_TURN_MS - 1);
+    pass(fixture, GS_EXPIRY_SLOT_MS - 1);
     assert_shows(fixture, "a", "{'n':1}");
-    pass(fixture, (CORE_AUTHORS - 1) * GS_EXPIRY_TURN_MS + 1);
+    pass(fixture, (CORE_AUTHORS - 1) * GS_EXPIRY_SLOT_MS + 1);
     assert_gone(fixture, "a");
     assert_int_equal(scheduled(fixture), 0);
 }

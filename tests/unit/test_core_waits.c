@@ -115,7 +115,7 @@ static void test_rights_are_asked_for_and_come(void **state) {
     give(fixture, 0, 2);
     assert_int_equal(answered, 0);
     core_settle(fixture);
-    core_tick(fixture, GS_WAIT_LOOK_MS);
+    core_tick(fixture, GS_WAIT_RETRY_MS);
     assert_rights_asked(fixture, 0, 1, 2);
     give(fixture, 0, 1);
     assert_int_equal(answered, 0); /* not before it is stored */
@@ -330,7 +330,7 @@ static void test_gifts_are_bounded(void **state) {
     struct gs_command *command = ask_for(TAKE(1000005), &answered); /* so that no more is given than is asked for */
     core_ask(fixture, command);
     uint64_t before = core_stats(fixture).open_events;
-    for (int i = 0; i < GS_RIGHTS_GIFTS_MAX + 50; i++) { /* as if each gift had arrived at once */
+    for (int i = 0; i < GS_RIGHTS_TRANSFERS_MAX + 50; i++) { /* as if each gift had arrived at once */
         struct gs_buffer message = {0};
         struct gs_rights_question question = {.asker = fixture->authors[0].origin,
                                               .type = gs_slice_make("t", 1),
@@ -346,12 +346,12 @@ static void test_gifts_are_bounded(void **state) {
         gs_buffer_close(&message);
     }
     /* The first is on its way to the disk, the others wait for it. */
-    assert_int_equal(core_stats(fixture).open_events - before, GS_RIGHTS_GIFTS_MAX - 1);
+    assert_int_equal(core_stats(fixture).open_events - before, GS_RIGHTS_TRANSFERS_MAX - 1);
     core_settle(fixture);
     fixture->mono_ms += 1000;
     be_asked(fixture, 0, 1, INT64_MAX, 0);
     gs_origin self = gs_core_origin(fixture->core);
-    assert_int_equal(core_seq(fixture, &self), 3 + GS_RIGHTS_GIFTS_MAX + 1);
+    assert_int_equal(core_seq(fixture, &self), 3 + GS_RIGHTS_TRANSFERS_MAX + 1);
     core_tick(fixture, 1);
     core_settle(fixture);
     assert_int_equal(answered, 1);

@@ -198,7 +198,7 @@ static void close_world(struct world *world) {
 struct asked {
     bool has_price, has_name, has_tag, with_prefix;
     int low, high, name, tag;
-    struct gs_index_question question;
+    struct gs_index_query query;
     struct gs_index_range ranges[3];
     uint8_t bytes[4][GS_INDEX_KEY_MAX];
     char after_id[16];
@@ -217,11 +217,11 @@ static void draw(struct world *world, struct asked *asked) {
                             .has_name = random_below(random, 3) == 0,
                             .has_tag = random_below(random, 3) == 0,
                             .with_prefix = random_below(random, 3) == 0};
-    struct gs_index_question *question = &asked->question;
+    struct gs_index_query *query = &asked->query;
     if (asked->has_price) {
         asked->low = (int)random_below(random, VALUES - 1);
         asked->high = asked->low + (int)random_below(random, (uint32_t)(VALUES - 1 - asked->low));
-        asked->ranges[question->range_count++] =
+        asked->ranges[query->range_count++] =
             (struct gs_index_range){.place = PRICE,
                                     .from = world->of_value[asked->low],
                                     .last = end_of(world->of_value[asked->high], asked->bytes[0])};
@@ -229,22 +229,22 @@ static void draw(struct world *world, struct asked *asked) {
     if (asked->has_name) {
         asked->name = random_below(random, 2) == 0 ? 1 : 25;
         struct gs_slice key = world->of_value[asked->name];
-        asked->ranges[question->range_count++] =
+        asked->ranges[query->range_count++] =
             (struct gs_index_range){.place = NAME, .from = key, .last = end_of(key, asked->bytes[1])};
     }
     if (asked->has_tag) {
         asked->tag = (int)random_below(random, SCALARS);
         struct gs_slice key = world->of_element[asked->tag];
-        asked->ranges[question->range_count++] = (struct gs_index_range){
+        asked->ranges[query->range_count++] = (struct gs_index_range){
             .place = TAGS | GS_INDEX_ELEMENTS, .from = key, .last = end_of(key, asked->bytes[2]), .value = key};
     }
-    question->ranges = asked->ranges;
-    question->prefix = asked->with_prefix ? gs_slice_make("eu-", 3) : (struct gs_slice){0};
-    question->counts = random_below(random, 4) == 0;
-    question->by_field = random_below(random, 3) > 0;
-    question->field = random_below(random, 3) > 0 ? PRICE : NAME;
-    question->descending = random_below(random, 2) == 0;
-    question->limit = 1 + random_below(random, 40);
+    query->ranges = asked->ranges;
+    query->prefix = asked->with_prefix ? gs_slice_make("eu-", 3) : (struct gs_slice){0};
+    query->counts = random_below(random, 4) == 0;
+    query->by_field = random_below(random, 3) > 0;
+    query->field = random_below(random, 3) > 0 ? PRICE : NAME;
+    query->descending = random_below(random, 2) == 0;
+    query->limit = 1 + random_below(random, 40);
 }
 
 static bool is_wanted(const struct asked *asked, const struct aggregate *aggregate, uint32_t number) {
@@ -255,8 +255,8 @@ static bool is_wanted(const struct asked *asked, const struct aggregate *aggrega
 
 static int value_of(const struct world *world, const struct asked *asked, uint32_t number) {
     const struct aggregate *aggregate = &world->aggregates[number];
-    int value = asked->question.field == PRICE ? aggregate->price : aggregate->name;
-    return !asked->question.by_field ? 0 : asked->question.descending && value < VALUES - 1 ? -value : value;
+    int value = asked->query.field == PRICE ? aggregate->price : aggregate->name;
+    return !asked->query.by_field ? 0 : asked->query.descending && value < VALUES - 1 ? -value : value;
 }
 
 /* All that fit, in their order. */
@@ -282,38 +282,38 @@ static uint32_t look_at_each(const struct world *world, const struct asked *aske
 /* Finds all pages; between two parts of an answer something changes if `meanwhile`, and pages then stand alone. */
 static void ask(struct world *world, struct asked *asked, bool meanwhile) {
     uint32_t expected[AGGREGATES];
-    struct gs_finding finding;
+    struct gs_index_scan scan;
     char id[16];
     uint32_t shown = 0;
     bool more = true;
     while (more) {
-        assert_int_equal(gs_finding_open(&finding, &world->index, &asked->question), 0);
-        while (!gs_finding_run(&finding, meanwhile ? 1 + random_below(&world->random, 30) : UINT32_MAX)) {
+        assert_int_equal(gs_index_scan_open(&scan, &world->index, &asked->query), 0);
+        while (!gs_index_scan_run(&scan, meanwhile ? 1 + random_below(&world->random, 30) : UINT32_MAX)) {
             for (uint32_t i = random_below(&world->random, 4); i > 0; i--) {
                 change(world);
             }
         }
         uint32_t count = look_at_each(world, asked, expected);
-        if (asked->question.counts) {
-            assert_int_equal(finding.count, count);
-            gs_finding_close(&finding);
+        if (asked->query.counts) {
+            assert_int_equal(scan.count, count);
+            gs_index_scan_close(&scan);
             return;
         }
         uint32_t left = count - shown;
-        assert_int_equal(finding.found_count, left > asked->question.limit ? asked->question.limit + 1 : left);
-        for (uint32_t i = 0; i < finding.found_count; i++) {
-            assert_int_equal(gs_slice_compare(finding.found[i]->entry.key, id_of(expected[shown + i], id)), 0);
+        assert_int_equal(scan.found_count, left > asked->query.limit ? asked->query.limit + 1 : left);
+        for (uint32_t i = 0; i < scan.found_count; i++) {
+            assert_int_equal(gs_slice_compare(scan.found[i]->entry.key, id_of(expected[shown + i], id)), 0);
         }
-        more = !meanwhile && finding.found_count > asked->question.limit;
-        shown += asked->question.limit;
-        gs_finding_close(&finding);
+        more = !meanwhile && scan.found_count > asked->query.limit;
+        shown += asked->query.limit;
+        gs_index_scan_close(&scan);
         if (more) {
             asked->after = expected[shown - 1];
-            asked->question.goes_on = true;
-            asked->question.after_id = id_of(asked->after, asked->after_id);
-            int value = asked->question.field == PRICE ? world->aggregates[asked->after].price
-                                                       : world->aggregates[asked->after].name;
-            asked->question.after_value = asked->question.by_field ? world->of_value[value] : (struct gs_slice){0};
+            asked->query.goes_on = true;
+            asked->query.after_id = id_of(asked->after, asked->after_id);
+            int value = asked->query.field == PRICE ? world->aggregates[asked->after].price
+                                                    : world->aggregates[asked->after].name;
+            asked->query.after_value = asked->query.by_field ? world->of_value[value] : (struct gs_slice){0};
         }
     }
 }
@@ -354,18 +354,18 @@ static void test_costs_what_the_fewest_cost(void **state) {
     struct gs_slice key = world.of_value[14];
     uint8_t bytes[GS_INDEX_KEY_MAX];
     const struct gs_index_range range = {.place = PRICE, .from = key, .last = end_of(key, bytes)};
-    struct gs_index_question question = {
+    struct gs_index_query query = {
         .ranges = &range, .range_count = 1, .limit = 100, .by_field = true, .field = NAME, .descending = true};
     uint32_t fitting = 0;
     for (uint32_t i = 0; i < AGGREGATES; i++) {
         fitting += world.aggregates[i].there && world.aggregates[i].price == 14 ? 1 : 0;
     }
     assert_true(fitting > 3);
-    struct gs_finding finding;
-    assert_int_equal(gs_finding_open(&finding, &world.index, &question), 0);
-    assert_true(gs_finding_run(&finding, 2 * fitting + 2));
-    assert_int_equal(finding.found_count, fitting);
-    gs_finding_close(&finding);
+    struct gs_index_scan scan;
+    assert_int_equal(gs_index_scan_open(&scan, &world.index, &query), 0);
+    assert_true(gs_index_scan_run(&scan, 2 * fitting + 2));
+    assert_int_equal(scan.found_count, fitting);
+    gs_index_scan_close(&scan);
     close_world(&world);
 }
 

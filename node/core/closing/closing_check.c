@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* True if the closing follows from its batch's past, whatever is here. */
+/* True if the closing follows from its batch's causal past, regardless of the local state. */
 static bool is_proved(const struct gs_core *core, const struct gs_past *past,
                       const struct gs_closing_decision *decision) {
     const struct gs_proposal *proposal = gs_closing_find_proposal(core, &decision->of, &past->origin->origin);
@@ -14,8 +14,8 @@ static bool is_proved(const struct gs_core *core, const struct gs_past *past,
            gs_proof_is_complete(core, past, proposal);
 }
 
-/* A confirmed closing needs no votes, but only the origin's own key may write one. It is no proof: a node that has more
- * of the origin holds the closing, and never cuts its log for it (gs_closing_overtaken). */
+/* A confirmed closing needs no votes, but only the origin's own key may write one. It is not a proof: a node with more
+ * events of the origin quarantines the closing, and never removes events for it (gs_closing_overtaken). */
 static bool is_confirmed(const struct gs_core *core, const struct gs_past *past,
                          const struct gs_closing_decision *decision) {
     const struct gs_origin_state *of = gs_registry_find(core, &decision->of);
@@ -42,7 +42,7 @@ static bool is_borne_out(const struct gs_core *core, const struct gs_past *past,
 int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                      const struct gs_event *events) {
     struct gs_past past = {.origin = origin, .head = head};
-    for (uint32_t i = 0; i < head->count && !core->mode.recovering; i++) { /* what the log has was found in order */
+    for (uint32_t i = 0; i < head->count && !core->mode.recovering; i++) { /* logged batches were validated before */
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             struct gs_closing_decision decision = gs_closing_read_change(&events[i].changes[j]);
             if (decision.kind != GS_DECIDES_NOTHING && !is_borne_out(core, &past, &decision)) {

@@ -190,7 +190,7 @@ const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, co
     return first;
 }
 
-/* Two runs with one key take each other's links: that nothing comes of the other does not mean that it has ended. */
+/* Two processes with one key replace each other's links, so silence does not prove that the other one has ended. */
 bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origin_state *of) {
     uint64_t told = core->closings->rival_mono_ms;
     return told != 0 && core->mono_ms - told < core->config.close_after_ms &&

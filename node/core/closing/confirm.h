@@ -24,7 +24,7 @@
 #include <globalstate/error.h>
 
 #define GS_NOTE_UNCONFIRMED "unconfirmed"
-#define GS_CONFIRMED_FIELD "confirmed" /* of gs.origin/ORIGIN, set together with /closed */
+#define GS_CONFIRMED_FIELD "confirmed" /* a field of gs.origin/ORIGIN, set together with /closed */
 
 struct gs_command;
 struct gs_core;
@@ -33,16 +33,17 @@ struct gs_update;
 
 enum { GS_UNCONFIRMED_MAX = 32 /* reboots during one outage; later incarnations wait for the votes */ };
 
-/* Records that the present incarnation is about to end for one of those two reasons. 0 or GS_ENOMEM. */
+/* Records that the current incarnation is about to end because of a missing response or a database restart. Returns 0
+ * or GS_ENOMEM. */
 int gs_confirm_remember(struct gs_core *core);
 /* Reads the note at a start. One that is malformed is ignored. */
 void gs_confirm_recover(struct gs_core *core, struct gs_slice note);
 /* The name of an unlinked member whose vote a confirmation would replace; NULL if there is nothing to confirm. */
 const char *gs_confirm_awaited(const struct gs_core *core);
-/* The operator's confirmation; it may be repeated. `*ret_done`: the rights and homes have passed to this incarnation.
- * 0, or with a `problem`: GS_ENOTFOUND, GS_EOLDREGION, GS_ERETIRED, GS_EBUSY. */
+/* Applies the operator's confirmation, which is idempotent. Sets `*ret_done` if the rights and homes have passed to
+ * this incarnation. Returns 0, or GS_ENOTFOUND, GS_EOLDREGION, GS_ERETIRED or GS_EBUSY with a `problem`. */
 int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem);
-/* The same for GS_COMMAND_CONFIRM_DISK, which is answered at once. */
+/* Runs gs_confirm_disk for GS_COMMAND_CONFIRM_DISK, and responds at once. */
 int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* True if this node may close the origin on its operator's confirmation. */
 bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state *origin);

@@ -5,7 +5,7 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 
-/* What the log has decided; all in the order of application. */
+/* The proposals, closings and retirements in the log, each in the order in which they were applied. */
 struct gs_closings {
     struct gs_proposal *proposals; /* owned */
     uint32_t proposal_count, proposal_capacity;
@@ -13,24 +13,24 @@ struct gs_closings {
     uint32_t closed_count, closed_capacity;
     struct gs_retired *retired; /* owned */
     uint32_t retired_count, retired_capacity;
-    uint32_t folded_count; /* of the closed ones, that are folded */
-    uint64_t fold_mono_ms; /* when that was last looked at */
-    uint64_t
-        orphan_mono_ms;     /* since when there is something that nobody else has, nor will (gs_proof_is_orphaned); 0 */
-    uint64_t rival_mono_ms; /* when a peer has last said that another run with our key lives; 0: never */
-    bool look_for_rights;   /* an origin that has been closed may hold some */
-    bool is_looking;        /* … and somebody is on the way through all aggregates */
-    size_t looked;          /* … so many buckets of core->cells.table */
-    bool self_ended;        /* our own origin is to be closed: it writes nothing more */
-    bool key_ended;         /* another key closes what ours has written: ours has given way to it, or is retired */
+    uint32_t folded_count;   /* the number of closed origins that responses omit from vectors */
+    uint64_t fold_mono_ms;   /* when `folded_count` was last updated */
+    uint64_t orphan_mono_ms; /* since when only this node has events of a closing origin (gs_proof_is_orphaned), or 0 */
+    uint64_t rival_mono_ms;  /* when a peer last reported another process with this node's key, or 0 */
+    bool look_for_rights;    /* a closed origin may hold rights, so a scan is due */
+    bool is_looking;         /* the scan for those rights is running */
+    size_t looked;           /* the number of buckets of core->cells.table that the scan has visited */
+    bool self_ended;         /* this node's origin is being closed, and writes nothing more */
+    bool key_ended;          /* another key closes this key's origins, after a rotation or retirement */
 };
 
-/* Incarnations of this key that ended because a member did not answer at a start. A note has them across restarts. */
+/* The incarnations of this key that ended because a member did not respond at a start. A note (metadata file) preserves
+ * them across restarts. */
 struct gs_unconfirmed {
     struct gs_unconfirmed_origin {
         gs_origin origin;
         uint64_t seq;      /* its last event on this disk at that start */
-        bool is_confirmed; /* by an operator, since this process started */
+        bool is_confirmed; /* an operator has confirmed it since this process started */
     } origins[GS_UNCONFIRMED_MAX];
     uint32_t count;
 };

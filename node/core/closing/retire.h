@@ -1,4 +1,4 @@
-/* A region ends for good, on an operator's order. */
+/* Retires a region permanently at an operator's request. */
 #ifndef GS_NODE_CORE_CLOSING_RETIRE_H
 #define GS_NODE_CORE_CLOSING_RETIRE_H
 

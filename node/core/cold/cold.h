@@ -1,15 +1,16 @@
-/* Aggregates that are out of memory: a cell stays, with its name, its version and what keep.h calls marks; the state is
- * where it was kept. So a region can hold far more state than its machine has memory.
+/* Evicts aggregates from memory and loads them again, so that a region can hold more state than fits in memory.
  *
- * *Cold* is a cell whose `aggregate` is NULL. Only what is stored, kept and hashed goes out, so nothing is lost with
- * it, and digests, lists and ends know cold ones as they know the others. The node's own aggregates ("gs.…") never go,
- * but for those of which there are many: violations, turns, homes, erasures.
+ * A cell is *cold* (evicted) if its `aggregate` is NULL. It retains its name, its version and its marks (keep.h), and
+ * its state is in a checkpoint. Only a state that is stored, checkpointed and hashed is evicted, so nothing is lost,
+ * and digests, lists and expiry also cover cold cells. Internal aggregates ("gs.…") are never evicted, except for the
+ * numerous kinds: violations, rollback turns, homes and erasures.
  *
- * Whoever needs a state says so before it does anything: a write, a read, a page of a list or a batch of another region
- * waits until what it touches has been loaded, and the rest goes on. What is asked for many times is loaded once.
- * gs_cold_fetch is for what happens rarely and cannot wait: it blocks for as long as the store takes to read a row.
+ * A write, a read, a page of a list or a peer's batch first requests the states that it needs. It waits until they are
+ * loaded, while other work continues. Concurrent requests for a state share one load. gs_cold_fetch is for rare cases
+ * that cannot wait: it blocks while the store reads a row.
  *
- * Who stays is up to evict.h. What was loaded only to be shown leaves first: its view is what the next reader gets. */
+ * evict.h chooses what to evict. A state that was loaded only for a read is evicted first, because its view serves the
+ * next reader. */
 #ifndef GS_NODE_CORE_COLD_H
 #define GS_NODE_CORE_COLD_H
 
@@ -25,9 +26,10 @@ struct gs_core_stats;
 struct gs_update;
 
 enum {
-    GS_COLD_LOADS_MAX = 4096, /* that are under way at once; more wait in the core */
-    GS_COLD_STAY_MS = 250,    /* what was loaded stays so long for whoever has asked, or until it was used, … */
-    GS_COLD_WAITED_MS = 10000 /* … or so long while anybody waits: it may need this one and others */
+    GS_COLD_LOADS_MAX = 4096, /* the limit of concurrent loads; the core queues the others */
+    GS_COLD_STAY_MS = 250,    /* A loaded state is protected from eviction for this long, or until it is used. */
+    /* The protection lasts this long while any request waits, because a request may need several states. */
+    GS_COLD_WAITED_MS = 10000
 };
 
 /* A command that waits for the state of a cell, and maybe others. */
@@ -36,20 +38,21 @@ struct gs_cold_wait {
     const struct gs_cell *missing;
 };
 
-/* True if nothing ever leaves: there is no way back. */
+/* True if eviction is disabled, because the core has no function to load states. */
 bool gs_cold_is_off(const struct gs_core *core);
-/* All that letting go of every state would free: the states, and what their cells have only while they are there. */
+/* Returns the bytes that evicting every state would free, including the cells' struct gs_warm. */
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats);
-/* Asks for the state of a cold cell; once, however often it is called. 0 or GS_ENOMEM. */
+/* Requests the state of a cold cell. Repeated calls cause only one load. Returns 0 or GS_ENOMEM. */
 int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
-/* Reads it now. 0; GS_ESTORE and the like, and it is as cold as before; GS_ENOMEM. */
+/* Loads the state synchronously. Returns 0, GS_ENOMEM, or a store error such as GS_ESTORE, which leaves the cell
+ * cold. */
 int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell);
 
-/* … and leaves it cold: the state is the caller's. */
+/* Like gs_cold_fetch, but the cell stays cold and the caller owns the state. */
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate);
 
-/* True if the command waits for a state, or has failed: then it is taken, and comes back through gs_cold_go_on.
- * `*ret_error`: 0 or GS_ENOMEM. */
+/* These return true if they have taken the command, because it has failed or must wait for a state. gs_cold_resume
+ * resumes a waiting command. `*ret_error` is 0 or GS_ENOMEM. */
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                         uint32_t count, struct gs_update *update, int *ret_error);
@@ -59,7 +62,7 @@ bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct
  */
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
                         struct gs_slice after, struct gs_update *update, int *ret_error);
-/* False: some of what the events change is cold, and was asked for. */
+/* True if all aggregates that the events change are in memory. Otherwise requests the missing states. */
 bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
 
 /* Waiting commands and batches are tried again within `ms`, even if no state arrives. */
@@ -67,28 +70,28 @@ void gs_cold_retry_in(struct gs_core *core, uint64_t ms);
 /* Takes a command that cannot go on yet for another reason than a missing state, and tries it again shortly. */
 void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
-/* GS_CORE_LOADED: 0 or GS_ENOMEM. */
+/* Handles GS_CORE_LOADED. Returns 0 or GS_ENOMEM. */
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* Hands the commands that may go on to `go_on`, which may give them back to wait for more. 0 or its error. */
+/* Passes each command that can continue to `go_on`, which may make it wait again. Returns 0 or the callback's error. */
 typedef int (*gs_cold_command_fn)(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update);
-/* Those that wait hear of an error. */
+int gs_cold_resume(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update);
+/* Fails all waiting commands with `error`. */
 void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
-/* A cell has a state from now on, or another one; a cell goes for good. */
+/* Call gs_cold_follow when a cell's state is new or has changed, and gs_cold_forget before a cell is removed. */
 void gs_cold_follow(struct gs_core *core, struct gs_cell *cell);
 void gs_cold_forget(struct gs_core *core, struct gs_cell *cell);
-/* A write needs the state, which is in memory: it stays as one that is written to does. */
+/* Records that a write needs this in-memory state, so that eviction treats it as recently written. */
 void gs_cold_use(struct gs_core *core, struct gs_cell *cell);
-/* At the end of a step: asks for what is wanted, and lets go what there is no room for. 0 or GS_ENOMEM. */
+/* Requests the queued loads and evicts states above the memory limit, at the end of a step. Returns 0 or GS_ENOMEM. */
 int gs_cold_step(struct gs_core *core, struct gs_update *update);
-void gs_cold_make_room(struct gs_core *core);
+void gs_cold_evict(struct gs_core *core);
 uint64_t gs_cold_deadline(const struct gs_core *core);
 void gs_cold_close(struct gs_core *core);
 
-/* What a keep says of a cell whose state it has. 0 or GS_ENOMEM. */
+/* Computes the metadata that a checkpoint stores with the cell's state. Returns 0 or GS_ENOMEM. */
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
-/* A start finds a kept state with marks: the cell begins cold. 0 or GS_ENOMEM. */
+/* Initializes a cell as cold at a start, from a checkpointed state that has marks. Returns 0 or GS_ENOMEM. */
 int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state);
 

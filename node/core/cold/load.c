@@ -1,4 +1,4 @@
-/* States that come back, and who waits for them. */
+/* Loads evicted states, and manages the commands that wait for them. */
 #include "node/base/order.h"
 #include "node/base/table.h"
 #include "node/core/cold/cold.h"
@@ -18,7 +18,7 @@
 #include <string.h>
 
 enum {
-    RETRY_MS = 250, /* after a load that failed, for what must not fail */
+    RETRY_MS = 250, /* the delay after a failed load, for work that must not fail */
     DEFER_MS = 5
 };
 
@@ -54,7 +54,8 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
     uint32_t taken = 0;
     for (; taken < cold->wanted_count && cold->under_way < GS_COLD_LOADS_MAX; taken++) {
         const struct gs_core_load load = describe(cold->wanted[taken]);
-        if (cold->wanted[taken]->aggregate != NULL) { /* it was fetched meanwhile: no load will wake who waits */
+        /* It was fetched meanwhile, so no load will resume the waiting work. */
+        if (cold->wanted[taken]->aggregate != NULL) {
             cold->wanted[taken]->asked = false;
             cold->retry_mono_ms = cold->wait_count > 0 || cold->batches_wait ? core->mono_ms + 1 : cold->retry_mono_ms;
             continue;
@@ -73,7 +74,7 @@ static int hand_out(struct gs_core *core, struct gs_update *update) {
 
 int gs_cold_step(struct gs_core *core, struct gs_update *update) {
     gs_lost_step(core, update);
-    gs_cold_make_room(core);
+    gs_cold_evict(core);
     return core->cold->wanted_count > 0 ? hand_out(core, update) : 0;
 }
 
@@ -83,7 +84,7 @@ uint64_t gs_cold_deadline(const struct gs_core *core) {
     return again < retry ? again : retry;
 }
 
-/* The state is back. One that is not what was kept, but was made again from the log, is to be kept anew. */
+/* Installs a loaded state. A state that was rebuilt from the log needs a new checkpoint. */
 static int warm(struct gs_core *core, struct gs_cell *cell, struct gs_slice state, bool is_rebuilt, uint8_t level) {
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
@@ -135,12 +136,12 @@ int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell) {
     return error;
 }
 
-static void answer_error(struct gs_command *command, int error, struct gs_update *update) {
+static void respond_error(struct gs_command *command, int error, struct gs_update *update) {
     command->error = gs_command_abandon_error(command, error);
     (void)gs_update_answer(update, command);
 }
 
-/* True: the command is taken. */
+/* Returns true if it has taken the command. */
 static bool hold(struct gs_core *core, struct gs_command *command, const struct gs_cell *missing,
                  struct gs_update *update) {
     struct gs_cold *cold = core->cold;
@@ -149,7 +150,7 @@ static bool hold(struct gs_core *core, struct gs_command *command, const struct 
     }
     if (cold->wait_count >= GS_CORE_COMMANDS_MAX ||
         gs_array_reserve((void **)&cold->waits, &cold->wait_capacity, cold->wait_count, sizeof *cold->waits) != 0) {
-        answer_error(command, GS_EOVERLOADED, update);
+        respond_error(command, GS_EOVERLOADED, update);
         return true;
     }
     cold->waits[cold->wait_count++] = (struct gs_cold_wait){.command = command, .missing = missing};
@@ -163,13 +164,13 @@ void gs_cold_retry_in(struct gs_core *core, uint64_t ms) {
 }
 
 void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
-    static const struct gs_cell no_load; /* nothing is asked for it, so the command goes on at every retry */
+    static const struct gs_cell no_load; /* no load is pending for it, so every retry resumes the command */
     gs_cold_retry_in(core, DEFER_MS);
     (void)hold(core, command, &no_load, update);
 }
 
-/* Asks for it if it is cold; then it is `*missing`. `cell` may be NULL. */
-static int look(struct gs_core *core, struct gs_cell *cell, const struct gs_cell **missing) {
+/* If the cell is cold, requests its state and sets `*missing` to it. `cell` may be NULL. */
+static int require_cell(struct gs_core *core, struct gs_cell *cell, const struct gs_cell **missing) {
     if (cell == NULL || cell->aggregate != NULL) {
         return 0;
     }
@@ -177,23 +178,23 @@ static int look(struct gs_core *core, struct gs_cell *cell, const struct gs_cell
     return gs_cold_ask(core, cell);
 }
 
-/* A read returns the aggregate's home, too. NULL: it has none. */
+/* Returns the home record, which a read also needs, or NULL. */
 static struct gs_cell *home_of(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     return gs_home_type_find(core, type) != NULL ? gs_home_record(core, type, id) : NULL;
 }
 
-static int look_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_cell *home,
-                          const struct gs_cell **missing) {
-    int error = look(core, home, missing);
-    return error != 0 ? error : look(core, cell, missing);
+static int require_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_cell *home,
+                             const struct gs_cell **missing) {
+    int error = require_cell(core, home, missing);
+    return error != 0 ? error : require_cell(core, cell, missing);
 }
 
-static int look_at_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
+static int require_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
     struct gs_cell *home = gs_home_record(core, change->aggregate_type, change->aggregate_id); /* also for grants */
     if (home != NULL && home->aggregate != NULL) {
         gs_cold_use(core, home);
     }
-    return look_with_home(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), home, missing);
+    return require_with_home(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), home, missing);
 }
 
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
@@ -203,7 +204,7 @@ bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struc
     for (uint32_t i = command->progress.write.next; core->stats.cold > 0 && i < command->request.write.count; i++) {
         const struct gs_write *write = &command->request.write.writes[i];
         for (uint32_t j = 0; *ret_error == 0 && j < write->change_count; j++) {
-            *ret_error = look_at_change(core, &write->changes[j], &missing);
+            *ret_error = require_change(core, &write->changes[j], &missing);
         }
     }
     return hold(core, command, missing, update);
@@ -216,7 +217,7 @@ bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const 
     for (uint32_t i = 0; core->stats.cold > 0 && *ret_error == 0 && i < count; i++) {
         struct gs_slice type = keys[i].aggregate_type;
         struct gs_slice id = keys[i].aggregate_id;
-        *ret_error = look_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
+        *ret_error = require_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
     }
     return hold(core, command, missing, update);
 }
@@ -224,7 +225,7 @@ bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const 
 bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
     GS_ASSERT_KIND(command, GS_COMMAND_HOME);
     const struct gs_cell *missing = NULL;
-    *ret_error = look(core, home_of(core, command->request.home.type, command->request.home.id), &missing);
+    *ret_error = require_cell(core, home_of(core, command->request.home.type, command->request.home.id), &missing);
     return hold(core, command, missing, update);
 }
 
@@ -242,7 +243,7 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const 
             (prefix.length > 0 && (id.length < prefix.length || memcmp(id.bytes, prefix.bytes, prefix.length) != 0))) {
             break;
         }
-        *ret_error = look_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
+        *ret_error = require_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
         entry = gs_order_next(&core->cells.listed, &place);
     }
     return hold(core, command, missing, update);
@@ -254,7 +255,7 @@ bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uin
     for (uint32_t i = 0; core->stats.cold > 0 && i < count; i++) {
         for (uint32_t j = 0; *ret_error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
-            *ret_error = look(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), &missing);
+            *ret_error = require_cell(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), &missing);
         }
     }
     core->cold->batches_wait = core->cold->batches_wait || missing != NULL;
@@ -266,7 +267,7 @@ static void fail_waits(struct gs_core *core, const struct gs_cell *missing, int 
     uint32_t left = 0;
     for (uint32_t i = 0; i < cold->wait_count; i++) {
         if (missing == NULL || cold->waits[i].missing == missing) {
-            answer_error(cold->waits[i].command, error, update);
+            respond_error(cold->waits[i].command, error, update);
         } else {
             cold->waits[left++] = cold->waits[i];
         }
@@ -285,7 +286,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
         const struct gs_core_loaded *item = &event->loaded.items[i];
         struct gs_cell *cell = gs_cell_find(core, item->type, item->id);
         if (cell == NULL || !cell->asked) {
-            continue; /* asked for by a core that is gone */
+            continue; /* an earlier core requested this load */
         }
         cell->asked = false;
         cold->under_way--;
@@ -310,7 +311,7 @@ int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, stru
     return 0;
 }
 
-int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update) {
+int gs_cold_resume(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     struct gs_cold_wait *waits = cold->waits;
     uint32_t count = cold->wait_count;
@@ -319,7 +320,7 @@ int gs_cold_go_on(struct gs_core *core, gs_cold_command_fn go_on, struct gs_upda
     cold->wait_count = cold->wait_capacity = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (error != 0) {
-            answer_error(waits[i].command, error, update);
+            respond_error(waits[i].command, error, update);
         } else if (waits[i].missing->aggregate == NULL && waits[i].missing->asked) {
             (void)hold(core, waits[i].command, waits[i].missing, update);
         } else {

@@ -6,20 +6,20 @@
 
 /* The state of the module cold.h. */
 struct gs_cold {
-    struct gs_evict recent;  /* cells that are not cold and may become so, … */
-    struct gs_evict passing; /* … and those that were loaded and nobody has written to since */
-    size_t room, spare;      /* gs_core_set_room */
-    struct gs_cell **wanted; /* owned: to be asked for with the next update */
+    struct gs_evict recent;  /* the cells in memory that may be evicted, except those in `passing` */
+    struct gs_evict passing; /* the cells that have not been written since they were loaded */
+    size_t room, spare;      /* the memory limits in bytes, from gs_core_set_room */
+    struct gs_cell **wanted; /* owned; the cells whose loads the next update requests */
     uint32_t wanted_count, wanted_capacity;
     struct gs_cold_wait *waits; /* owned; oldest first */
     uint32_t wait_count, wait_capacity;
-    uint32_t under_way;      /* loads */
-    uint32_t arrivals;       /* events that brought states: a batch that waits looks again after each */
-    bool batches_wait;       /* a batch of another region does */
-    uint64_t keeps, written; /* number of the last keep that was made; of the last one that is on the disk */
-    bool is_pressed;         /* there is no room, and what may not leave yet is to be kept soon */
-    uint64_t again_mono_ms;  /* 0, or when to look again for who may leave */
-    uint64_t retry_mono_ms;  /* 0, or when those who wait look again although nothing has come */
+    uint32_t under_way;      /* the number of loads in progress */
+    uint32_t arrivals;       /* counts the events that delivered states; a waiting batch is retried after each */
+    bool batches_wait;       /* a peer's batch is waiting for a state */
+    uint64_t keeps, written; /* the numbers of the last checkpoint created and the last one stored */
+    bool is_pressed;         /* memory is full, so states that cannot be evicted yet need a checkpoint soon */
+    uint64_t again_mono_ms;  /* the time of the next eviction attempt, or 0 */
+    uint64_t retry_mono_ms;  /* when waiting work is retried even if no state arrives, or 0 */
     struct gs_lost lost;
 };
 

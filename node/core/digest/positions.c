@@ -11,7 +11,7 @@
 #include "node/core/show/report.h"
 #include "node/core/snapshot/giving.h"
 
-/* Of memory as it is. */
+/* Captures the digest trees of the current state. */
 static int take_trees(struct gs_core *core, struct gs_digest_trees *ret_trees) {
     struct gs_digest_trees trees = {0};
     int error = gs_digest_flush(core);
@@ -49,9 +49,9 @@ int gs_digest_sealed(struct gs_core *core) {
     return error;
 }
 
-/* With the root that all regions can make. */
-static int answer(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
-                  struct gs_update *update) {
+/* Responds with the root of the tree that all regions can compute. */
+static int respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_trees *trees,
+                   struct gs_update *update) {
     const struct gs_digest_tree *tree = trees->whole.is_whole && gs_whole_is_common(core) ? &trees->whole : &trees->own;
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_digest_result *result = &command->result.digest;
@@ -75,7 +75,7 @@ int gs_digest_command(struct gs_core *core, struct gs_command *command, struct g
     struct gs_digest_trees trees;
     int error = gs_digest_take(core, &trees);
     if (error == 0) {
-        error = answer(core, command, &trees, update);
+        error = respond(core, command, &trees, update);
         gs_digest_trees_close(&trees);
         return error;
     }
@@ -108,7 +108,7 @@ int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     while (error == 0 && digest->waiting_count > 0) {
-        error = answer(core, digest->waiting[--digest->waiting_count], &trees, update);
+        error = respond(core, digest->waiting[--digest->waiting_count], &trees, update);
     }
     if (error == 0) {
         error = gs_compares_take(core, &trees, update);

@@ -15,7 +15,7 @@ struct path {
     const struct gs_core *core;
     const struct gs_drain *voids[VOIDS_MAX];
     uint32_t void_count;
-    bool has_drain; /* void or not */
+    bool has_drain; /* the path has a drain, which may be void */
 };
 
 static bool is_void(const struct path *path, const struct gs_drain *drain) {

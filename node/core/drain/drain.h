@@ -54,25 +54,27 @@ struct gs_drain {
     uint64_t number;
     uint64_t run, since_ms; /* the process that began it, and when; a later incarnation's renewal has the same */
     uint64_t recalled, ended;
-    /* At the actor: the seq of its own that the returning region has to reach, since when, and how often it was set. */
+    /* Used by the actor: its own sequence number that the returning region must reach, when that target was set, and
+     * how many times. */
     uint64_t aim_seq, aim_mono_ms;
     uint32_t aims;
 };
 
 /* records.c */
-/* A cell has changed that may hold a drain. 0 or GS_ENOMEM. */
+/* Updates the drains after a change to a cell that may record one. Returns 0 or GS_ENOMEM. */
 int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell);
 /* Decodes the value of /drain. False if it is malformed. */
 bool gs_drain_read(struct gs_slice value, struct gs_drain *ret_drain);
 bool gs_drain_is_open(const struct gs_drain *drain);
-/* The open drain of an origin, or NULL. Borrowed until the next event is applied, like the next one. */
+/* Returns the origin's open drain, or NULL. This result and that of gs_drain_of_region are valid until the next event
+ * is applied. */
 const struct gs_drain *gs_drain_of_origin(const struct gs_core *core, const gs_origin *origin);
 /* An open drain of any incarnation of the region, preferably of the latest; or NULL. Retired keys do not count. */
 const struct gs_drain *gs_drain_of_region(const struct gs_core *core, const char *region);
 uint32_t gs_drains_count_regions(const struct gs_core *core);
 /* True if this node's region is drained. */
 bool gs_drain_is_on(const struct gs_core *core);
-/* True if a drain forbids this event of the node's own: any but those about membership. */
+/* True if a drain forbids this internal write. A drain permits only writes about membership. */
 bool gs_drain_blocks(const struct gs_core *core, const struct gs_write *write);
 /* 0, or GS_EDRAINING with a problem if this node's region is drained. */
 int gs_drain_admit_write(const struct gs_core *core, struct gs_problem *problem);

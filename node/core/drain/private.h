@@ -9,9 +9,9 @@ struct gs_drains {
     struct gs_drain *list; /* owned; at most one for each origin */
     uint32_t count, capacity;
     uint32_t open_count;
-    bool changed;    /* since the last tick */
-    bool is_walking; /* through all aggregates, for dropped counters whose rights are now this node's to spend */
-    size_t walked;   /* buckets of core->cells.table */
+    bool changed;    /* a drain has changed since the last tick */
+    bool is_walking; /* a scan is looking for dropped counters whose rights this node must now spend */
+    size_t walked;   /* the number of buckets of core->cells.table scanned so far */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* Appending to what a step asks of the shell (struct gs_update, core.h). Each returns 0 or GS_ENOMEM. */
+/* Functions that append to struct gs_update (core.h), the list of actions that a step requests from the runtime. */
 #ifndef GS_NODE_CORE_EXCHANGE_UPDATE_H
 #define GS_NODE_CORE_EXCHANGE_UPDATE_H
 
@@ -7,22 +7,22 @@
 struct gs_command;
 struct gs_view;
 
-/* appending to an update; 0 or GS_ENOMEM. */
+/* The functions that return an int return 0 or GS_ENOMEM. */
 int gs_update_answer(struct gs_update *update, struct gs_command *command);
 int gs_update_wait(struct gs_update *update, struct gs_command *command);
 int gs_update_publish(struct gs_update *update, struct gs_view *view, struct gs_slice key);
-/* Empties `changes`. A failure is passed on in the buffer. */
+/* Moves `changes` to the update, including the buffer's `failed` status. */
 void gs_update_take_reader_changes(struct gs_update *update, struct gs_buffer *changes);
-/* Takes the buffer's contents, also when it fails; the first by the control lane. */
+/* Both take the buffer's contents, even on failure. gs_update_send uses the control lane. */
 int gs_update_send_in(struct gs_update *update, gs_peer peer, enum gs_lane lane, struct gs_buffer *message);
 int gs_update_send(struct gs_update *update, gs_peer peer, struct gs_buffer *message);
 /* Takes the buffer's contents. */
 int gs_update_stage(struct gs_update *update, struct gs_buffer *bytes);
-/* Takes the buffer's contents; empty: forget the note. */
+/* Writes a note (metadata file), and takes the buffer's contents. An empty buffer deletes the note. */
 int gs_update_note(struct gs_update *update, const char *name, struct gs_buffer *bytes);
 int gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_vector *have);
 int gs_update_load(struct gs_update *update, const struct gs_core_load *load);
-/* Copies the request, its cut too. */
+/* Copies the request, including its version vector. */
 int gs_update_rebuild(struct gs_update *update, const struct gs_core_rebuild *rebuild);
 /* `name`: at most GS_CORE_NAME_MAX bytes. */
 int gs_update_repaired(struct gs_update *update, struct gs_slice name);

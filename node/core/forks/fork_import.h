@@ -1,4 +1,4 @@
-/* Events that a decision took out of the log are written again; see fork.h. */
+/* Writes again the events that a fork decision removed from the log; see fork.h. */
 #ifndef GS_NODE_CORE_FORKS_FORK_IMPORT_H
 #define GS_NODE_CORE_FORKS_FORK_IMPORT_H
 
@@ -19,9 +19,9 @@ bool gs_import_may_write(const struct gs_core *core);
 /* True if this node has yet to finish its first attempt at an event, and does not leave that event to its author. */
 bool gs_import_has_work(const struct gs_core *core);
 /* True if the command, which has at least one write, repeats a request whose events this node is about to write again.
- * The node must not decide that request a second time: it could refuse what it then writes. */
+ * The node must not decide that request a second time: it could reject what it then writes. */
 bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command);
-/* Takes the answers to our own command out of the update. */
+/* Removes the responses to the import's own command from the update. */
 int gs_import_answered(struct gs_core *core, struct gs_update *update);
 /* How many events are still to be written. Events that are only listed, for an operator to repeat, do not count. */
 uint32_t gs_import_waiting(const struct gs_import *import);

@@ -1,4 +1,4 @@
-/* Where two histories part; see fork.h. */
+/* Finds the point at which two histories of an origin diverge; see fork.h. */
 #ifndef GS_NODE_CORE_FORKS_FORK_POINT_H
 #define GS_NODE_CORE_FORKS_FORK_POINT_H
 
@@ -10,7 +10,8 @@ struct gs_core;
 struct gs_origin_state;
 struct gs_peer_state;
 
-/* Asks for the record of our own log that holds the event; GS_EBUSY: not now. */
+/* Requests the local log record that contains the event. Returns GS_EBUSY if another read is in progress or the event
+ * is not stored. */
 int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
                        gs_peer peer, struct gs_update *update);
 int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
@@ -21,8 +22,8 @@ int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const s
 int gs_fork_search_tick(struct gs_core *core, struct gs_update *update);
 /* Reads evidence from the log and searches for the fork point, while any origin is forked. */
 int gs_forks_tick(struct gs_core *core, struct gs_update *update);
-/* True if there is no point to be found: every live member is linked, takes no more of the origin, and has our history
- * of it as far as both go. */
+/* True if no fork point can be found: every live member is linked, accepts no more batches of the origin, and agrees
+ * with this node on the events that both have. */
 bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_state *origin);
 void gs_fork_search_close(struct gs_core *core);
 

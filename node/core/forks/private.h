@@ -5,7 +5,7 @@
 #include "node/core/forks/fork.h"
 #include "node/core/forks/fork_decision.h"
 
-/* The state of the module fork.h. */
+/* The log reads and searches that locate a fork. */
 struct gs_forks {
     bool reading; /* this node's branch of the fork of `read_origin` is being read from the log */
     gs_origin read_origin;
@@ -23,21 +23,21 @@ struct gs_decisions {
     struct gs_cut cut;      /* that branch; seq and origin are valid if must_cut is set */
 };
 
-/* The state of the module fork.h. */
+/* The events of a discarded branch that this node writes again. */
 struct gs_import {
     bool must_strip; /* gs_import_strip waits for the command under way */
     struct gs_import_note *notes;
     uint32_t note_count, note_capacity;
-    struct gs_import_item *items; /* in the order of the log that they were taken out of */
+    struct gs_import_item *items; /* the events, in the order of the log from which they were removed */
     uint32_t item_count, item_capacity;
     size_t bytes;
-    struct gs_command *command; /* under way; owned here only while the core does not have it */
+    struct gs_command *command; /* the write in progress; owned here unless the core is running it */
     uint32_t first, count;      /* items of the command: indices in `batch` */
     uint32_t *batch;
-    uint64_t retry_mono_ms; /* refused ones are tried again */
-    uint64_t done;          /* events written again, ever */
+    uint64_t retry_mono_ms; /* when rejected events are retried */
+    uint64_t done;          /* the number of events that have been imported */
     uint32_t refused;
-    uint32_t untried;      /* items that are neither done nor refused */
+    uint32_t untried;      /* the number of items that are neither imported nor rejected */
     uint32_t tried_prefix; /* no item before this index is untried */
 };
 

@@ -1,12 +1,12 @@
-/* How a type changes to homes. Each member declares, in gs.homes/TYPE, what it has done:
+/* Switches a type to homes. Each member declares its progress in gs.homes/TYPE:
  *
- *     KNOWS   it has read the schema that says "home"; it goes on writing
- *     STOPS   all live members know: it writes no more to the type
- *     OWNED   all live members have stopped: from here on the home writes, which has applied what they wrote before
+ * - KNOWS: it has applied the schema that says "home", and continues to write.
+ * - STOPS: all live members have declared KNOWS, so it stops writing to the type.
+ * - OWNED: all live members have stopped. From now on only the home writes, and it has applied their earlier writes.
  *
- * Who finds that somebody is at OWNED goes there, too: that was seen of all who lived then. A member that comes later
- * is at none, and never wrote to the type. When the schema says "anywhere" again, each goes back to NONE, before it
- * writes; a later change begins a new round, in which nothing counts that was declared in earlier ones. */
+ * A member that finds another at OWNED also moves to OWNED, because all members of that time had stopped. A member that
+ * joins later is at NONE, and has never written to the type. When the schema says "anywhere" again, each member returns
+ * to NONE before it writes. A later switch begins a new round, in which earlier declarations do not count. */
 #include "node/core/home/home.h"
 
 #include "node/core/closing/closing.h"
@@ -46,7 +46,7 @@ static bool is_greater(struct gs_home_step_taken a, struct gs_home_step_taken b)
     return a.round != b.round ? a.round > b.round : a.step > b.step;
 }
 
-/* All that was declared of the type, as a map; the caller closes it. */
+/* Reads all declarations for the type as a map, which the caller closes. */
 static int read_steps(const struct gs_core *core, struct gs_slice type, struct gs_buffer *ret_map) {
     const struct gs_cell *cell = gs_cell_find(core, gs_slice_make(GS_HOMES_TYPE, strlen(GS_HOMES_TYPE)), type);
     return cell != NULL && gs_aggregate_exists(cell->aggregate) ? gs_aggregate_write_value(cell->aggregate, ret_map)
@@ -57,7 +57,7 @@ const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct 
     return core->homes->types.count == 0 ? NULL : (const struct gs_home_type *)gs_table_find(&core->homes->types, type);
 }
 
-/* What the schema says is in force for this node once it has taken the step that the log has of it. */
+/* The schema's setting takes effect on this node only when the log has the node's corresponding step. */
 enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type) {
     const struct gs_home_type *home = gs_home_type_find(core, type);
     if (home != NULL && gs_home_is_only_told(home)) {
@@ -70,7 +70,8 @@ enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice ty
     if (current && home->ours.step == GS_HOME_OWNED) {
         return GS_HOME_OWNED;
     }
-    /* Others may write as homes already, or think that we have stopped: the next tick goes there. */
+    /* Other members may already write as homes, or rely on this node having stopped. The next tick declares that
+     * step. */
     bool stopped = home->stopped_round > 0 && home->stopped_round == home->greatest.round;
     if (home->wanted && (stopped || home->ours.step >= GS_HOME_STOPS || home->greatest.step == GS_HOME_OWNED)) {
         return GS_HOME_STOPS;
@@ -92,7 +93,7 @@ struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type
     return home;
 }
 
-/* Names the live members that have not taken the step of this round, up to `max`; all of them count. */
+/* Counts the live members that have not reached the step in this round, and lists up to `max` of them. */
 static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, struct gs_home_step_taken wanted,
                              uint32_t max, const char **ret_regions) {
     uint32_t missing = 0;
@@ -114,8 +115,9 @@ static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, st
     return missing;
 }
 
-/* Steps are kept by key: what a lost life of ours declared may arrive late, and hide that this one has stopped. That is
- * declared again with the next tick, and holds until then. After a start, that all know of the round says as much. */
+/* Steps are recorded by key, so a late declaration of a lost incarnation can overwrite this one's STOPS.
+ * `stopped_round` keeps the stop in force until the next tick declares it again. After a start, the stop is inferred if
+ * all members have declared the round. */
 static void note_stop(const struct gs_core *core, struct gs_home_type *home, struct gs_slice map) {
     if (home->ours.step >= GS_HOME_STOPS ||
         (home->ours.step == GS_HOME_KNOWS && find_missing(core, map, home->ours, 0, NULL) == 0)) {
@@ -191,7 +193,7 @@ static struct gs_home_step_taken find_next(const struct gs_core *core, const str
         return ours;
     }
     if (ours.round < greatest.round || ours.step == GS_HOME_NONE) {
-        bool left = ours.round > 0 && ours.round == greatest.round; /* this round is over for us */
+        bool left = ours.round > 0 && ours.round == greatest.round; /* this node has left the round */
         ours.round = left || greatest.round == 0 ? greatest.round + 1 : greatest.round;
         ours.step = !left && greatest.step == GS_HOME_OWNED ? GS_HOME_OWNED : GS_HOME_KNOWS;
         return ours;

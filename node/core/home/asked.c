@@ -19,7 +19,7 @@ static struct gs_home_wanted *find_wanted(const struct gs_homes_asked *asked, st
     return (struct gs_home_wanted *)gs_table_find(&asked->table, gs_cell_key(type, id, key));
 }
 
-/* One more is passed over, also for want of memory: it comes again. */
+/* Ignores the request at the limit or when out of memory. The peer repeats it. */
 static struct gs_home_wanted *add_wanted(struct gs_homes_asked *asked, struct gs_slice type, struct gs_slice id) {
     if (asked->count == GS_HOME_WANTED_MAX ||
         gs_array_reserve((void **)&asked->all, &asked->capacity, asked->count, sizeof(struct gs_home_wanted *)) != 0) {
@@ -108,7 +108,7 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
     return 0;
 }
 
-/* A question that is answered has had its time, and goes with the next look: it may be in use now. */
+/* A fulfilled request may still be in use, so it is only marked as expired here and freed by the next pass. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to) {
     struct gs_home_wanted *wanted = find_wanted(&core->homes->asked, type, id);
     struct gs_home_ask *ask = wanted != NULL && given_to != NULL ? find_ask(wanted, given_to) : NULL;

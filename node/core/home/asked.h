@@ -18,11 +18,11 @@ struct gs_home_ask {
 struct gs_home_wanted {
     struct gs_table_entry entry;     /* key: "type/id" */
     struct gs_home_ask *asks;        /* owned */
-    struct gs_home_wanted *next_due; /* if `is_due` */
+    struct gs_home_wanted *next_due; /* the next entry in the queue, if `is_due` is set */
     bool is_due;
     const struct gs_home_ask *kept_from; /* the oldest request, if an older local client blocks it */
-    uint32_t place;                      /* in gs_homes_asked.all */
-    uint64_t name;                       /* gs_home_name */
+    uint32_t place;                      /* its index in gs_homes_asked.all */
+    uint64_t name;                       /* the home's hash, from gs_home_name */
     uint64_t look_mono_ms;
     size_t type_length;
     uint8_t key[];

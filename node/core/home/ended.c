@@ -1,6 +1,7 @@
-/* Homes of aggregates that are deleted, or were never made: nobody needs them, and things that are made and sold all
- * day would leave one behind each. The home gives its right up a moment later; the record is then cleaned as all
- * deleted aggregates are. The keeper, who makes a home anew, does so only once it has applied that (README.md). */
+/* Releases the homes of aggregates that were deleted or never created, because each short-lived aggregate would
+ * otherwise leave a record behind. The holder gives up its right after a short delay, and the record is then compacted
+ * like any deleted aggregate. The designated owner creates a new home only after it has applied the release
+ * (README.md). */
 #include "node/core/home/home.h"
 
 #include "node/core/home/private.h"

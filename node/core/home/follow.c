@@ -63,7 +63,7 @@ static bool declares_bounded(const struct gs_core *core, struct gs_slice type) {
 /* What a delta does to bounded counters. */
 struct use {
     bool is_bounded;
-    bool spends; /* other than to delete the aggregate or the counter (node/core/write/spend.h) */
+    bool spends; /* it spends rights, other than for a deletion (node/core/write/spend.h) */
 };
 
 static struct use find_use(const struct gs_delta *delta) {

@@ -1,4 +1,5 @@
-/* Writes whose homes are elsewhere: whom to ask, how long to wait, and what to say when nothing can come. */
+/* Acquires the homes that a write needs: sends the requests, bounds the wait, and rejects the write if a home is
+ * unavailable. */
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/home/private.h"
@@ -21,29 +22,29 @@ enum { HLC_TEXT_SIZE = 25, NAME_SHOWN = 40, NEXT_GROUP_MS = 1 };
 /* The home of one aggregate that a write changes. */
 struct home {
     struct gs_slice type, id;
-    const struct gs_origin_state *holder; /* who is to be asked; NULL: nobody, it comes by itself */
+    const struct gs_origin_state *holder; /* the origin to request it from; NULL: no request is needed */
     bool here;
-    bool away;     /* it cannot come now, … */
-    bool gone;     /* … and will not in a moment */
-    char why[160]; /* … or has not yet */
+    bool away;     /* the home is unavailable now */
+    bool gone;     /* the home is not expected to become available soon */
+    char why[160]; /* why the home is missing, for the error message */
     struct gs_home_shown shown;
-    uint64_t patience_mono_ms; /* what is silent or away is waited for until then */
+    uint64_t patience_mono_ms; /* the end of the wait for a silent or unreachable holder */
 };
 
 /* The homes of some writes. */
 struct gathering {
     struct gs_core *core;
     struct gs_command *command;
-    uint32_t missing;               /* that may come */
-    struct gs_wait_watched watched; /* … the one of them … */
-    uint64_t watched_name;          /* … whose name is the greatest */
-    uint64_t look_mono_ms;          /* gs_wait.look_mono_ms */
-    bool refused;                   /* one cannot come: its write has an error */
-    uint32_t failed;                /* … which is this one */
-    struct gs_keeper keeper;        /* the last one that was looked up */
+    uint32_t missing;               /* the number of missing homes that may still arrive */
+    struct gs_wait_watched watched; /* the missing home with the greatest hash */
+    uint64_t watched_name;          /* the hash of `watched` */
+    uint64_t look_mono_ms;          /* the time of the next retry */
+    bool refused;                   /* a write was rejected because a home is unavailable */
+    uint32_t failed;                /* the index of the rejected write */
+    struct gs_keeper keeper;        /* the designated owner that was looked up last */
 };
 
-struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder) {
+struct gs_home_shown gs_home_show_unreachable(const struct gs_core *core, const struct gs_origin_state *holder) {
     const struct gs_member_entry *member = gs_members_find(core, &holder->key);
     struct gs_home_shown shown = {0};
     if (member != NULL && member->news_mono_ms != 0) {
@@ -53,16 +54,16 @@ struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct 
     return shown;
 }
 
-bool gs_home_is_gone(const struct gs_core *core, const struct gs_origin_state *holder) {
-    uint64_t heard_ms = gs_home_show_away(core, holder).heard_ms;
-    return heard_ms != 0 && core->now_ms - heard_ms >= GS_HOME_GONE_MS;
+bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *holder) {
+    uint64_t heard_ms = gs_home_show_unreachable(core, holder).heard_ms;
+    return heard_ms != 0 && core->now_ms - heard_ms >= GS_HOME_DOWN_MS;
 }
 
-static void say_silent(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {
+static void mark_unreachable(const struct gs_core *core, const struct gs_origin_state *holder, struct home *home) {
     char since[HLC_TEXT_SIZE] = "this region was started";
     home->away = true;
-    home->shown = gs_home_show_away(core, holder);
-    home->gone = gs_home_is_gone(core, holder);
+    home->shown = gs_home_show_unreachable(core, holder);
+    home->gone = gs_home_is_down(core, holder);
     if (home->shown.heard_ms != 0) {
         gs_hlc_format(gs_hlc_from_ms(home->shown.heard_ms), since);
     }
@@ -73,26 +74,26 @@ static bool is_large(const struct gs_command *command) {
     return command->progress.write.need_count > GS_HOME_FEW;
 }
 
-/* Whoever is asked has a moment to show that he is there, and again after each word. Large requests can keep a healthy
- * region busy for longer than that, so they wait for as long as its link is up and it does not count as gone. */
-static void look_at_region(const struct gathering *gathering, const struct gs_origin_state *holder, struct home *home) {
+/* The holder has a short time to respond, which restarts with each message from it. Large requests can keep a healthy
+ * region busy for longer, so they wait while its link is up, until it has been silent for GS_HOME_DOWN_MS. */
+static void check_holder(const struct gathering *gathering, const struct gs_origin_state *holder, struct home *home) {
     const struct gs_core *core = gathering->core;
     const struct gs_peer_state *peer = gs_members_link(core, &holder->key);
     bool large = is_large(gathering->command);
-    bool linked = peer != NULL && (large ? !gs_home_is_gone(core, holder) : gs_detector_hears(core, peer)) &&
+    bool linked = peer != NULL && (large ? !gs_home_is_down(core, holder) : gs_detector_hears(core, peer)) &&
                   gs_forms_may_send(core, &holder->key, GS_FORM_HOMES);
-    uint64_t silence_ms = large ? GS_HOME_GONE_MS : GS_HOME_SILENCE_MS;
+    uint64_t silence_ms = large ? GS_HOME_DOWN_MS : GS_HOME_SILENCE_MS;
     home->holder = holder;
     if (linked && peer->heard_mono_ms + silence_ms > home->patience_mono_ms) {
         home->patience_mono_ms = peer->heard_mono_ms + silence_ms;
     }
     if (!linked || core->mono_ms >= home->patience_mono_ms) {
-        say_silent(core, holder, home);
+        mark_unreachable(core, holder, home);
     }
 }
 
-/* Nobody holds it: it is its keeper's to make. */
-static int look_at_keeper(struct gathering *gathering, struct home *home) {
+/* Handles a home that no origin holds, which the designated owner must create. */
+static int check_unheld(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
     gs_keeper_find_designated(core, home->type, home->id, &gathering->keeper);
     const struct gs_keeper keeper = gathering->keeper;
@@ -100,9 +101,9 @@ static int look_at_keeper(struct gathering *gathering, struct home *home) {
         home->away = !keeper.soon;
         snprintf(home->why, sizeof home->why, "%s", keeper.why);
     } else if (keeper.origin != core->origins.self) {
-        look_at_region(gathering, keeper.origin, home);
+        check_holder(gathering, keeper.origin, home);
     } else if (core->log.writer.count + gathering->command->request.write.count >= GS_BATCH_EVENTS_MAX) {
-        /* To make it is an event, too, and the room that is left in the group is promised to the command. */
+        /* Creating the home takes an event, and the group's remaining space is reserved for the command. */
         home->patience_mono_ms = core->mono_ms + NEXT_GROUP_MS;
     } else {
         int error = gs_home_begin(core, home->type, home->id);
@@ -112,7 +113,7 @@ static int look_at_keeper(struct gathering *gathering, struct home *home) {
     return 0;
 }
 
-static int look_at(struct gathering *gathering, struct home *home) {
+static int locate_home(struct gathering *gathering, struct home *home) {
     struct gs_core *core = gathering->core;
     uint64_t since = gathering->command->progress.write.home_mono_ms;
     home->patience_mono_ms = (since != 0 ? since : core->mono_ms) + GS_HOME_SILENCE_MS;
@@ -138,18 +139,18 @@ static int look_at(struct gathering *gathering, struct home *home) {
     }
     home->here = holder != NULL && holder == core->origins.self;
     if (holder == NULL) {
-        return look_at_keeper(gathering, home);
+        return check_unheld(gathering, home);
     }
     if (home->here && core->log.writer.count + gathering->command->request.write.count < GS_BATCH_EVENTS_MAX) {
         error = gs_home_adopt(core, home->type, home->id);
         return error == GS_EBUSY || error == GS_EINVAL ? 0 : error;
     }
     if (!home->here && gs_registry_is_present(core, holder)) {
-        look_at_region(gathering, holder, home);
+        check_holder(gathering, holder, home);
     } else if (!home->here) {
         home->away = holder->closed == 0;
         if (home->away) {
-            home->shown = gs_home_show_away(core, holder);
+            home->shown = gs_home_show_unreachable(core, holder);
         }
         snprintf(home->why, sizeof home->why,
                  "ownership is transferred only after an earlier incarnation of its home %s is closed", holder->region);
@@ -157,24 +158,24 @@ static int look_at(struct gathering *gathering, struct home *home) {
     return 0;
 }
 
-/* What is away may be back in a moment: a link that broke is made again at once. */
+/* An unreachable holder may return shortly, because a broken link is reconnected at once. */
 static bool may_come(const struct gs_core *core, const struct home *home) {
     return !home->away || (!home->gone && core->mono_ms < home->patience_mono_ms);
 }
 
-bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command) {
+bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *command) {
     uint32_t most = command->waits_max > 0 ? command->waits_max * GS_HOME_WAITS_SHARE : GS_HOME_WAITS_OWN;
     return !gs_waits_are_shut(core) && gs_waits_count(core) < GS_WAITS_MAX && gs_waits_count(core) < most;
 }
 
 static bool may_wait(const struct gs_core *core, const struct gs_command *command) {
-    return gs_homes_have_room(core, command) && core->mono_ms < command->progress.write.home_until_mono_ms;
+    return gs_homes_may_wait(core, command) && core->mono_ms < command->progress.write.home_until_mono_ms;
 }
 
-static void refuse(struct gathering *gathering, uint32_t index, const struct home *home) {
+static void reject(struct gathering *gathering, uint32_t index, const struct home *home) {
     struct gs_write_result *result = &gathering->command->result.write.items[index];
     const char *busy = "the request timed out while other regions were using the aggregate";
-    if (!gs_homes_have_room(gathering->core, gathering->command)) {
+    if (!gs_homes_may_wait(gathering->core, gathering->command)) {
         busy = "too many requests are already waiting for homes in this region";
     } else if (is_large(gathering->command)) {
         busy = "the ownership transfers for this large request did not all finish in time; send a longer Wait, or "
@@ -199,7 +200,7 @@ bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write,
         gs_erasure_has(core, *ret_type, write->changes[index].aggregate_id)) {
         return false;
     }
-    if (write->internal) { /* a client's is refused, and is to move nothing */
+    if (write->internal) { /* a client's write to a home record is rejected, and must not move the home */
         (void)gs_home_names(write->changes[index].aggregate_type, ret_type);
     }
     return gs_home_step_of(core, *ret_type) >= GS_HOME_STOPS;
@@ -211,8 +212,8 @@ static bool is_concerned(const struct gs_core *core, const struct gs_write *writ
     return gs_home_is_needed(core, write, index, &ret_home->type);
 }
 
-/* Another number with each move, never 0. A home that we have given away has one more once that is stored: a question
- * is taken for an old one until the gift has left. */
+/* Returns a nonzero number that changes with each move. It changes again when an outgoing transfer is stored, because
+ * peers treat a request as outdated until that transfer is sent. */
 static uint64_t mark_of(const struct gs_core *core, const struct home *home) {
     const struct gs_cell *record = gs_home_record(core, home->type, home->id);
     bool leaving = record != NULL && record->aggregate != NULL &&
@@ -220,7 +221,7 @@ static uint64_t mark_of(const struct gs_core *core, const struct home *home) {
     return (record != NULL ? record->version : 0) << 2 | (leaving ? 2 : 1);
 }
 
-/* Names are as good as random: in whatever order n homes come, about log n of them are watched. */
+/* The hashes are effectively random, so about log n of n homes get watched, in whatever order they arrive. */
 static void count_missing(struct gathering *gathering, const struct home *home, uint32_t write, uint32_t change) {
     uint64_t name = gs_home_name(home->type, home->id);
     if (name >= gathering->watched_name) {
@@ -233,7 +234,7 @@ static void count_missing(struct gathering *gathering, const struct home *home, 
     }
 }
 
-static int look_at_write(struct gathering *gathering, uint32_t index) {
+static int locate_homes(struct gathering *gathering, uint32_t index) {
     const struct gs_write *write = &gathering->command->request.write.writes[index];
     int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0 && !gathering->refused; i++) {
@@ -241,11 +242,11 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
         if (!is_concerned(gathering->core, write, i, &home)) {
             continue;
         }
-        error = look_at(gathering, &home);
+        error = locate_home(gathering, &home);
         gathering->command->result.write.items[index].at_home = true;
         if (error == 0 && !home.here &&
             !(may_come(gathering->core, &home) && may_wait(gathering->core, gathering->command))) {
-            refuse(gathering, index, &home);
+            reject(gathering, index, &home);
         } else if (error == 0 && !home.here) {
             count_missing(gathering, &home, index, i);
         }
@@ -253,11 +254,11 @@ static int look_at_write(struct gathering *gathering, uint32_t index) {
     return error;
 }
 
-/* A home that is on the move may have left before the question is there, each time: then all are asked, and wherever it
- * goes the question waits for it. */
+/* A home that moves often could always leave before the request arrives. The request then goes to all peers, so that
+ * the next holder already has it. */
 static int ask(const struct gathering *gathering, const struct home *home, struct gs_update *update) {
     struct gs_core *core = gathering->core;
-    const struct gs_peer_state *holder = gs_members_link(core, &home->holder->key); /* NULL: it is on its way back */
+    const struct gs_peer_state *holder = gs_members_link(core, &home->holder->key); /* NULL while the link reconnects */
     uint64_t name = gs_home_name(home->type, home->id);
     struct gs_home_need *need = gs_home_need_find(gathering->command, name);
     uint64_t mark = mark_of(core, home);
@@ -266,7 +267,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
     }
     if (is_large(gathering->command) &&
         gs_homes_comes_first(core, name, &core->origins.self->origin, gathering->command->progress.write.since_ms)) {
-        return 0; /* an older client here asks for it: the questions of many batches would fill the links */
+        return 0; /* an older local write requests it; duplicates from many batches would fill the links */
     }
     need->asked = mark;
     need->asked_of = home->holder->origin;
@@ -281,7 +282,7 @@ static int ask(const struct gathering *gathering, const struct home *home, struc
         if (peer == holder || (all && gs_forms_may_send(core, &peer->key, GS_FORM_HOMES))) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
-            error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &message); /* behind a gift */
+            error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &message); /* must not overtake a transfer */
         }
     }
     return error;
@@ -293,7 +294,7 @@ static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         struct home home;
         if (is_concerned(gathering->core, write, i, &home)) {
-            error = look_at(gathering, &home);
+            error = locate_home(gathering, &home);
             error =
                 error == 0 && !home.here && !home.away && home.holder != NULL ? ask(gathering, &home, update) : error;
         }
@@ -301,7 +302,7 @@ static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_
     return error;
 }
 
-/* Who is asked answers the ping, too: so a region that has gone is noticed while its link still stands. */
+/* The pings reveal an unresponsive holder even while its link is still open. */
 static int ping_all(struct gs_core *core, struct gs_update *update) {
     int error = 0;
     for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
@@ -312,7 +313,8 @@ static int ping_all(struct gs_core *core, struct gs_update *update) {
     return error;
 }
 
-/* At once where a home has moved, or is missing for the first time; else, and those of later writes, now and then. */
+/* Requests a home at once if it has moved or is newly missing. Periodically requests all missing homes, including those
+ * of later writes. */
 static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end, struct gs_update *update) {
     struct gs_core *core = gathering->core;
     struct gs_command *command = gathering->command;
@@ -325,7 +327,7 @@ static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end
         error = ask_for_write(gathering, i, update);
     }
     if (again) {
-        command->progress.write.home_ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+        command->progress.write.home_ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
         error = error != 0 ? error : ping_all(core, update);
     }
     return error;
@@ -349,10 +351,10 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     }
     *ret_ready = GS_HOME_HERE;
     for (uint32_t i = first; i < end && error == 0 && !gathering.refused; i++) {
-        error = core->homes->types.count > 0 ? look_at_write(&gathering, i) : 0;
+        error = core->homes->types.count > 0 ? locate_homes(&gathering, i) : 0;
     }
     if (gathering.refused) {
-        *ret_ready = GS_HOME_AWAY;
+        *ret_ready = GS_HOME_UNAVAILABLE;
         *ret_failed = gathering.failed;
     }
     if (error != 0 || gathering.refused || gathering.missing == 0) {

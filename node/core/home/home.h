@@ -1,18 +1,20 @@
-/* One owner at a time: of types whose schema says "writes":"home" each aggregate has one region that decides about it,
- * its *home*. README.md has the argument that there are never two.
+/* Single ownership. If a type's schema says "writes":"home", each of its aggregates has one owner region, its *home*.
+ * README.md shows why there are never two.
  *
- * A home is a right that exists once: a bounded counter of 1 in the aggregate gs.home.TYPE/ID, which an origin holds,
- * transfers and inherits as it does all rights (globalstate/rights.h). Who holds it has applied all that was ever
- * written to the aggregate. What nobody has written to yet is its keeper's (node/core/peers/keepers.h).
+ * A home is a single right: a bounded counter of 1 in the aggregate gs.home.TYPE/ID, the *home record*. An origin
+ * holds, transfers and inherits it like any other right (globalstate/rights.h). The holder has applied every write to
+ * the aggregate. An aggregate that was never written belongs to its designated owner (node/core/peers/keepers.h).
  *
- * A write that comes to another region waits while its region takes the home over, and is then judged and carried out
- * here, as all others are (gather.c). So a home follows its use. Who is asked gives it at once (serve.c), but
- *   - not while a client waits here that came earlier: of two writes that need the same homes the older one gets all of
- *     them first, so none waits for ever, and no two for each other;
- *   - where two regions take a home from each other again and again it stays longer with each: GS_HOME_STAY_MS, doubled
- *     up to two times. All that wait for it meanwhile are carried out together.
+ * A write that arrives in another region waits while that region acquires the home, and is then validated and executed
+ * there like any other write (gather.c). A home therefore moves to where it is used. The holder transfers it as soon as
+ * it is requested (serve.c), with two exceptions:
+ *   - An older local write needs it. Of two writes that need the same homes, the older one gets all of them first,
+ *     which prevents starvation and deadlock.
+ *   - Two regions contend for it. It then stays in each for GS_HOME_STAY_MS, doubled up to two times, and the writes
+ *     that queue up meanwhile are executed together.
  *
- * A type changes to homes in three steps that each member declares (agree.c); types without them cost nothing. */
+ * A type switches to homes in three steps, which each member declares (agree.c). Types without homes have no
+ * overhead. */
 #ifndef GS_NODE_CORE_HOME_H
 #define GS_NODE_CORE_HOME_H
 
@@ -30,40 +32,42 @@ struct gs_peer_state;
 struct gs_update;
 struct gs_wait;
 
-/* Who holds the home of TYPE/ID: gs.home.TYPE/ID, in its bounded counter /home. */
+/* The type prefix of home records. The bounded counter /home of gs.home.TYPE/ID records the holder for TYPE/ID. */
 #define GS_HOME_PREFIX "gs.home."
-/* How far each member is with the change of a type: gs.homes/TYPE, {"KEY": [round, step]}. */
+/* gs.homes/TYPE records each member's progress in switching the type to homes, as {"KEY": [round, step]}. */
 #define GS_HOMES_TYPE "gs.homes"
 
 enum {
-    GS_HOME_TYPE_MAX = GS_ID_BYTES_MAX - 8, /* bytes of a type's name that can have homes */
-    GS_HOME_WAIT_MS = 3000,                 /* a write waits for its homes no longer */
-    GS_HOME_SILENCE_MS = 900,               /* a region that says nothing for so long while it is asked is away */
-    GS_HOME_GONE_MS = 3000,                 /* one that was last heard of so long ago is not waited for */
+    GS_HOME_TYPE_MAX = GS_ID_BYTES_MAX - 8, /* the longest name, in bytes, of a type with homes */
+    GS_HOME_WAIT_MS = 3000,                 /* the longest time that a write waits for its homes */
+    GS_HOME_SILENCE_MS = 900,               /* a region that is silent for this long after a request is unreachable */
+    GS_HOME_DOWN_MS = 3000,                 /* writes do not wait for a region that has been silent for this long */
     GS_HOME_STAY_MS = 50,
     GS_HOME_STAY_LEVELS = 3,
-    GS_HOME_WAITS_SHARE = 3, /* so many times as many requests may wait for homes as for other things */
-    GS_HOME_WAITS_OWN = 64,  /* … and so many commands of the node's own, which name no such number */
-    GS_HOME_BACK_MS = 1500,  /* a home that comes back within that was taken from another one who uses it, too */
-    GS_HOME_FEW = 32, /* a command of more aggregates asks again for a home that has moved on only now and then */
-    GS_HOME_WANTED_MAX = 65536,  /* homes that others have asked for */
-    GS_HOME_DEFERRED_MAX = 1024, /* queries of peers that wait for a home record to load */
-    GS_HOME_TOLD_MAX = 4096,     /* types that are taken on a peer's word */
+    GS_HOME_WAITS_SHARE = 3, /* multiplies the limit of waiting requests for those that wait for homes */
+    GS_HOME_WAITS_OWN = 64,  /* the limit of waiting requests for internal commands, which set none */
+    GS_HOME_BACK_MS = 1500,  /* a home that returns within this time counts as contended */
+    /* A command with more aggregates than this repeats its request for a moved home only periodically. */
+    GS_HOME_FEW = 32,
+    GS_HOME_WANTED_MAX = 65536,  /* the limit of homes with pending requests from peers */
+    GS_HOME_DEFERRED_MAX = 1024, /* the limit of peers' queries that wait for a home record to load */
+    GS_HOME_TOLD_MAX = 4096,     /* the limit of types whose homes are known only from a peer's message */
     GS_HOME_MOVES_KEPT = 4096,
     GS_HOME_ENDED_MAX = 4096,
-    GS_HOME_END_MS = 1000 /* after it was deleted: it may be made anew at once */
+    /* A home outlasts its deleted aggregate by this time, because the aggregate may be created again at once. */
+    GS_HOME_END_MS = 1000
 };
 
-/* How far this node is with the change of a type. */
+/* This node's progress in switching a type to homes. */
 enum gs_home_step {
-    GS_HOME_NONE,  /* writes go on in all regions */
-    GS_HOME_KNOWS, /* … but this one is ready */
-    GS_HOME_STOPS, /* no writes here, until all have stopped */
+    GS_HOME_NONE,  /* all regions accept writes */
+    GS_HOME_KNOWS, /* all regions still accept writes, and this one is ready to switch */
+    GS_HOME_STOPS, /* this region accepts no writes until all regions have stopped */
     GS_HOME_OWNED  /* each aggregate has its home */
 };
 
 struct gs_home_step_taken {
-    uint64_t round; /* a type that goes back to "anywhere", and then to "home" again, begins a new one; 0: never */
+    uint64_t round; /* increases each time the type switches from "anywhere" to "home"; 0: it never has */
     enum gs_home_step step;
 };
 
@@ -71,38 +75,39 @@ struct gs_home_type {
     struct gs_table_entry entry; /* key: the type */
     bool wanted;                 /* the schema says "home" */
     struct gs_home_step_taken ours;
-    struct gs_home_step_taken greatest; /* of all */
-    uint64_t stopped_round;             /* the last one in which this node has stopped writing; 0: none */
-    uint64_t told_round;                /* a peer has said that it has homes in this one; 0: none has */
+    struct gs_home_step_taken greatest; /* the furthest step that any member has declared */
+    uint64_t stopped_round;             /* the last round in which this node stopped writing; 0: none */
+    uint64_t told_round;                /* the round in which the type has homes, according to a peer; 0: none */
     char name[];
 };
 
-/* What other regions want of us (asked.c). */
+/* The homes that other regions have requested from this one (asked.c). */
 struct gs_homes_asked {
     struct gs_table table;
-    struct gs_home_wanted **all; /* owned, each */
+    struct gs_home_wanted **all; /* the array and its entries are owned */
     uint32_t count, capacity;
-    struct gs_home_wanted *first_due, *last_due; /* to be looked at after this step */
-    uint64_t look_mono_ms;                       /* one of the others may be from then on, … */
-    bool line_moved;                             /* … or now, if it was kept for a client here */
+    struct gs_home_wanted *first_due, *last_due; /* the queue of entries to process after this step */
+    uint64_t look_mono_ms;                       /* the earliest time at which another entry may become due */
+    bool line_moved;                             /* entries that a local write was blocking may be due now */
 };
 
 /* A home that a waiting command needs. */
 struct gs_home_need {
     uint64_t name;
-    uint32_t last_write; /* that needs it */
-    uint64_t asked;      /* after which move it was asked for, as a mark; 0: it was not */
+    uint32_t last_write; /* the index of the command's last write that needs this home */
+    uint64_t asked;      /* identifies the move after which the home was requested; 0: not requested */
     gs_origin asked_of;
 };
 
-/* An aggregate that was deleted here, which is its home. */
+/* A deleted aggregate whose home is this region. */
 struct gs_home_ended {
     uint64_t due_mono_ms;
     uint8_t type_length, id_length;
     char names[2 * GS_ID_BYTES_MAX];
 };
 
-/* When a home came, went, or moved at all; one forgets another now and then, which only costs a move. */
+/* A cache entry that records when a home last arrived, left or moved. Another home may overwrite the entry, which costs
+ * only an extra transfer. */
 struct gs_home_moves {
     uint64_t name;
     uint8_t level;
@@ -110,42 +115,44 @@ struct gs_home_moves {
 };
 
 /* agree.c */
-/* A cell has changed that may be a schema, or the steps of a type. 0 or GS_ENOMEM. */
+/* Call after a change to a cell that may hold a schema or a type's declared steps. Returns 0 or GS_ENOMEM. */
 int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);
-/* The type's state here, or NULL: it never had homes. */
+/* Returns the type's entry, or NULL if the type never had homes. */
 const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type);
-/* A type that is not there yet; the core's. NULL when out of memory. */
+/* Adds an entry, which the core owns, for a type that has none. Returns NULL when out of memory. */
 struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type);
-/* False while this node does not know whether its life goes on, or knows that it does not. */
+/* False while this node may not act as a home: it is still starting or catching up, or its incarnation has ended. */
 bool gs_homes_may_decide(const struct gs_core *core);
-/* How far this node is with it: who writes looks at this, not at the schema. */
+/* Returns this node's step for the type. Writes must check this step instead of the schema. */
 enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type);
 /* The step that this node has to declare next; its current step if there is none. 0 or GS_ENOMEM. */
 int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home, struct gs_home_step_taken *ret_next);
-/* The regions that are behind with the type's next step: up to `max` names, static until the trust file changes. */
+/* Lists up to `max` regions that delay the type's next step. The names are valid until the trust file changes. */
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
-/* Whether a schema of the type may say "home": 0, or GS_EINVAL, GS_EOLDREGION with a problem. */
+/* Checks whether the type's schema may say "home". Returns 0, or GS_EINVAL or GS_EOLDREGION with a problem. */
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem);
 
-/* told.c */
-/* A link is up: the peer hears which types have homes. 0 or GS_ENOMEM, as the next one. */
+/* announce.c */
+/* These send the types that have homes to a newly linked peer, and receive such a message. Both return 0 or
+ * GS_ENOMEM. */
 int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
 int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word);
-/* True if the type has homes, and our log does not say so yet. */
+/* True if a peer has reported that the type has homes, but the local log does not show that yet. */
 bool gs_home_is_only_told(const struct gs_home_type *home);
 
 /* record.c */
-/* The type and id of the aggregate whose home this one is; false: it is no such aggregate. */
+/* Extracts TYPE from the type gs.home.TYPE of a home record. Returns false for any other type. */
 bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type);
 /* The type of the home records of `type`, gs.home.TYPE; empty if that name is too long. */
 struct gs_slice gs_home_record_type(struct gs_slice type, char ret_type[GS_ID_BYTES_MAX]);
-/* The aggregate that says who holds the home; NULL: nobody ever did. */
+/* Returns the aggregate's home record, or NULL if no origin has ever held its home. */
 struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* 0 if the functions below can read the home record without blocking on the store. GS_EBUSY: the record is not in
- * memory, and an asynchronous load was requested. GS_ENOMEM. */
+/* Returns 0 if the functions below can read the home record without blocking on the store. Otherwise requests an
+ * asynchronous load, and returns GS_EBUSY or GS_ENOMEM. */
 int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Who holds it, or acts for a drained holder; NULL: nobody. 0; GS_EBUSY: an origin does whose log has not begun here
- * yet, as after a crash of this node; or why a record that is not in memory could not be read. */
+/* Finds the origin that holds the home or acts for a drained holder, or NULL if there is none. Returns 0, the error
+ * from reading an evicted record, or GS_EBUSY if this node has no event of the holder yet, as can happen after a
+ * crash. */
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                    const struct gs_origin_state **ret_holder);
 /* The same, but an evicted record is read without being put back into memory. */
@@ -154,103 +161,109 @@ int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct
 /* The same without regard to drains. */
 int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                             const struct gs_origin_state **ret_holder);
-/* True if this node may write to the aggregate by itself: it is its home, or the type has none. */
+/* True if this region is the aggregate's home, or if the type has no homes. */
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* The name of the home's region, for the state document; NULL: none is known, or the type has no homes. */
 const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* A number for it; two homes may have the same, which nothing depends on but who waits a moment longer. */
+/* Returns a hash that identifies the home. A collision is harmless: it only makes a request wait a little longer. */
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
 
 /* gather.c */
 enum gs_home_ready {
     GS_HOME_HERE,
-    GS_HOME_COMING, /* the command waits for them, and is taken */
-    GS_HOME_AWAY    /* a write was refused: its result says why */
+    GS_HOME_COMING,     /* the command was taken, and waits for its homes */
+    GS_HOME_UNAVAILABLE /* a write was rejected, and its result has the reason */
 };
-/* Whether this region is the home of all that the writes from `first` to `end` change. The others are asked for; so are
- * those of the later writes. `*ret_failed`: the write that was refused. 0 or a failure of the core. */
+/* Checks whether this region holds the homes for the writes from `first` to `end`. Requests the missing homes,
+ * including those of later writes. `*ret_failed` is the index of a rejected write. Returns 0 or a failure of the
+ * core. */
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                     enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update);
-/* True if a command that waits for many homes need not gather now: one of them, which stands for all, is where it was.
- * Else each that comes would cost a look at all. */
+/* True if a command that waits for many homes can skip gs_homes_gather, because the one home that it watches has not
+ * moved. This avoids checking all homes each time one arrives. */
 bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait);
-/* True if the change is about an aggregate that has a home, of `*ret_type`: itself, or the one whose home it moves. */
+/* True if the change needs a home, because it changes an aggregate that has one or moves that home. Sets `*ret_type` to
+ * the aggregate's type. */
 bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write, uint32_t index,
                        struct gs_slice *ret_type);
 /* True if one more request may wait for a home. */
-bool gs_homes_have_room(const struct gs_core *core, const struct gs_command *command);
-/* The region of a home that is away, and when it was heard last. */
-struct gs_home_shown gs_home_show_away(const struct gs_core *core, const struct gs_origin_state *holder);
-/* True if nothing that waits for it has a hope. */
-bool gs_home_is_gone(const struct gs_core *core, const struct gs_origin_state *holder);
+bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *command);
+/* Returns the region of an unreachable holder, and the time of the last contact with it. */
+struct gs_home_shown gs_home_show_unreachable(const struct gs_core *core, const struct gs_origin_state *holder);
+/* True if the holder has been silent for GS_HOME_DOWN_MS, so that waiting for it is pointless. */
+bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *holder);
 
-/* turns.c */
-/* The place in line of a client that comes now: the time, but behind all who have asked, whatever their clocks say. */
+/* priority.c */
+/* Returns the queue timestamp for a new write: the current time, but later than all requests received from peers,
+ * regardless of their clocks. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core);
-/* The command is about to wait, and keeps the homes of all its writes that are to come from younger ones: else a batch
- * would fetch one again for each event. Until it goes on. 0 or GS_ENOMEM. */
+/* Queues a command that is about to wait. Until it resumes, it has priority over newer commands for the homes of all
+ * its remaining writes. Otherwise a batch would acquire a home again for each event. Returns 0 or GS_ENOMEM. */
 int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
-/* Of a command that has stood in line; in its arena. NULL: none of its writes needs it. */
+/* Returns a queued command's entry for the home, in the command's arena, or NULL if none of its writes needs the
+ * home. */
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name);
-/* True if a client here needs the home that somebody has asked for, and came before him. He keeps his place while he
- * waits for the disk, too. */
+/* True if a local write needs this home and is older than the peer's request, even if that write waits for the disk. */
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms);
 /* How many requests wait for homes. */
 uint32_t gs_homes_waiting(const struct gs_core *core);
 
 /* newest.c */
-/* True if a read of the newest state waits for what its home has written, or was refused: it is taken. `*ret_error`: 0
- * or a failure of the core. */
+/* Returns true if it has taken a read of the newest state, because the read must wait for the home's events or was
+ * rejected. `*ret_error` is 0 or a failure of the core. */
 bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
-/* Loads have finished: answers the queries of peers that waited for home records. 0 or GS_ENOMEM. */
+/* Responds to the peers' queries whose home records have now been loaded. Returns 0 or GS_ENOMEM. */
 int gs_homes_loaded(struct gs_core *core, struct gs_update *update);
 
 /* show.c */
-/* A write is answered again, which `by` has carried out: its result says so if it needed homes. */
+/* If a replayed write needed homes, records in its result that `by` executed it. */
 void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,
                            struct gs_write_result *result);
-/* GS_COMMAND_HOME. A move to `home_to` is refused as a read of the newest state is. */
+/* Runs GS_COMMAND_HOME. A request with `move_to` is rejected in the same way as a read of the newest state. */
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* asked.c */
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
-/* Something has happened to the home. If it was given to somebody (else NULL), his question is over. */
+/* Schedules the requests for a home that has changed. If the home was transferred, `given_to` is the recipient, whose
+ * request ends. Otherwise it is NULL. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to);
 void gs_homes_close(struct gs_core *core);
 
 /* moves.c */
-/* A delta was applied: a home may have come or gone. 0 or GS_ENOMEM. */
+/* Records the move of a home that an applied delta may have caused. Returns 0 or GS_ENOMEM. */
 int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta);
-/* The monotonic time before which a home of ours does not go; 0: it was not taken from another region that uses it. */
+/* Returns the monotonic time before which this region does not transfer the home, or 0 if the home is not contended. */
 uint64_t gs_home_stays_until(const struct gs_core *core, uint64_t name);
-/* True if it has moved within GS_HOME_BACK_MS, between whomever. */
+/* True if the home has moved between any two regions within GS_HOME_BACK_MS. */
 bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name);
 
 /* ended.c */
-/* An aggregate has changed. 0 or GS_ENOMEM. */
+/* Schedules the release of the home if a change has deleted its aggregate. Returns 0 or GS_ENOMEM. */
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
-/* A write has got its homes, and has changed nothing: they may be those of nothing. 0 or GS_ENOMEM. */
+/* Call after a write that acquired homes but changed nothing, because their aggregates may not exist. Returns 0 or
+ * GS_ENOMEM. */
 int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);
 /* True if the aggregate exists, even if it is evicted or has expired. `cell` may be NULL. */
 bool gs_home_aggregate_exists(const struct gs_cell *cell);
 
 /* transfer.c */
-/* Events of ours: the home is ours, which was nobody's and ours to take; it is the other origin's, and was ours. 0,
- * GS_EBUSY: another time, or a failure of the core. */
+/* Each writes an event. gs_home_begin claims an unheld home to which this node is entitled, and gs_home_give transfers
+ * a home that it holds. They return 0, GS_EBUSY (retry later), or a failure of the core. */
 int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
-/* Both in one event. */
+/* Claims an unheld home and transfers it, in one event. */
 int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
 /* This node is the home. If it only acts for a drained holder, it takes the home over, so that the home stays here
  * after the drain. It may use the home either way. */
 int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* The aggregate is deleted, and its home is nobody's again: who makes it anew asks the keeper. */
+/* Releases the home of a deleted aggregate. A region that creates the aggregate again must ask its designated owner. */
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 
 /* serve.c */
-/* Gives what was asked for and may go. After the commands that wait. 0 or a failure of the core. */
+/* Transfers the requested homes that are free to move. Runs after the waiting commands. Returns 0 or a failure of the
+ * core. */
 int gs_homes_serve(struct gs_core *core);
 
 /* tick.c */

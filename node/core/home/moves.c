@@ -1,4 +1,4 @@
-/* What this region remembers of the latest moves of homes: how long one stays, and whether others want it, too. */
+/* Tracks the recent moves of homes, to detect contention and to decide how long a home stays. */
 #include "node/core/home/home.h"
 
 #include "node/core/home/private.h"
@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* NULL: nothing is remembered of it. */
+/* Returns NULL if no move of the home is cached. */
 static const struct gs_home_moves *find_moves(const struct gs_core *core, uint64_t name) {
     const struct gs_home_moves *moves =
         core->homes->moves != NULL ? &core->homes->moves[name % GS_HOME_MOVES_KEPT] : NULL;
@@ -71,7 +71,7 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
         }
     }
     gs_home_changed(core, type, gs_cell_id(record), NULL);
-    /* What the aggregate shows has its home in it. Its view may be cached though its state has left. */
+    /* The aggregate's view names its home, and may be cached even if the state is evicted. */
     struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
     error = error == 0 && shown != NULL ? gs_follow_record_changed(core, shown) : error;
     if (error == 0 && shown != NULL && gs_home_type_find(core, type) != NULL) {

@@ -1,5 +1,5 @@
-/* Reads of the newest state: the home says how far it has written, and the read waits until that is here. Whoever is
- * asked and is not the home any more has given it away by then, and the read goes on to where it went. */
+/* Reads of the newest state. The home reports its last event, and the read waits until that event is applied here. If
+ * the queried region has transferred the home, the read continues with the new holder. */
 #include "node/base/assertion.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A peer's query that is answered when the home record has been loaded. */
+/* A peer's query that waits for the home record to load. */
 struct gs_home_deferred {
     gs_peer peer;
     uint64_t number;
@@ -24,13 +24,13 @@ struct gs_home_deferred {
     uint8_t names[2 * GS_ID_BYTES_MAX];
 };
 
-/* The home said so much: is it here? */
+/* True if the event that the queried region reported is applied here. */
 static bool has_arrived(const struct gs_core *core, const struct gs_command *command) {
     const struct gs_read_progress *newest = &command->progress.read;
     return newest->said.seq > 0 && gs_vector_seq(&core->origins.applied, &newest->said.origin) >= newest->said.seq;
 }
 
-/* Who decides about it, or would; NULL: that is not known here. */
+/* Returns the home's holder, or the origin that would create the home. Returns NULL if it is unknown. */
 static const struct gs_origin_state *find_home(struct gs_core *core, const struct gs_read_key *key) {
     const struct gs_origin_state *home = NULL;
     struct gs_keeper keeper = {0};
@@ -42,8 +42,9 @@ static const struct gs_origin_state *find_home(struct gs_core *core, const struc
     return home;
 }
 
-/* The home's own events are not all: it may have got the home back since its last one, with what others wrote. That is
- * here if we know it as the home, or have an event that it wrote after its answer. */
+/* The holder's own events are not enough: it may have regained the home since its last event, together with other
+ * regions' writes. This node has those writes if its log shows that origin as the holder, or has an event that the
+ * origin wrote after its response. */
 static bool is_newest(const struct gs_core *core, const struct gs_command *command,
                       const struct gs_origin_state *home) {
     const struct gs_head *said = &command->progress.read.said;
@@ -55,15 +56,15 @@ static bool is_newest(const struct gs_core *core, const struct gs_command *comma
            (is_known || gs_vector_seq(&core->origins.applied, &said->origin) > said->seq);
 }
 
-static int refuse(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
+static int reject(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
                   struct gs_update *update) {
     core->homes->refused++;
     command->error = GS_EHOME;
-    command->home = home != NULL ? gs_home_show_away(core, home) : (struct gs_home_shown){0};
+    command->home = home != NULL ? gs_home_show_unreachable(core, home) : (struct gs_home_shown){0};
     const char *why = "does not respond";
     if (home != NULL && (home == core->origins.self || !gs_registry_is_present(core, home))) {
         why = "is retired or has a new incarnation, and has not transferred ownership yet";
-    } else if (!gs_homes_have_room(core, command)) {
+    } else if (!gs_homes_may_wait(core, command)) {
         why = "was not contacted, because too many requests are already waiting for homes";
     }
     gs_problem_set(&command->problem, GS_EHOME, "newest",
@@ -72,12 +73,12 @@ static int refuse(struct gs_core *core, struct gs_command *command, const struct
     return gs_update_answer(update, command);
 }
 
-/* Always under one number: an answer counts however long its way was. */
+/* Retries use the same query number, so a delayed response still counts. */
 static int ask(struct gs_core *core, struct gs_command *command, const struct gs_peer_state *peer,
                struct gs_update *update) {
     struct gs_buffer message = {0};
     struct gs_read_progress *newest = &command->progress.read;
-    newest->ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+    newest->ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
     const struct gs_head_word word = {.asks = true,
                                       .number = newest->number,
                                       .type = command->request.read.keys[0].aggregate_type,
@@ -86,7 +87,7 @@ static int ask(struct gs_core *core, struct gs_command *command, const struct gs
     return gs_update_send(update, peer->id, &message);
 }
 
-/* True: the command is taken. */
+/* Returns true if it has taken the command. */
 bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
     struct gs_read_progress *newest = &command->progress.read;
@@ -97,7 +98,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     }
     const struct gs_origin_state *home = find_home(core, &command->request.read.keys[0]);
     if (is_newest(core, command, home)) {
-        newest->is_over = true; /* it may come by again, when its state has been loaded */
+        newest->is_over = true; /* the command may pass here again after its state is loaded */
         return false;
     }
     if (newest->number == 0) {
@@ -116,10 +117,10 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     uint64_t heard = able && peer->heard_mono_ms > newest->since_mono_ms ? peer->heard_mono_ms : newest->since_mono_ms;
     const struct gs_wait wait = {.command = command, .reads = true, .look_mono_ms = heard + GS_HOME_SILENCE_MS};
     bool gone =
-        home != NULL && home != core->origins.self && !gs_detector_hears(core, peer) && gs_home_is_gone(core, home);
+        home != NULL && home != core->origins.self && !gs_detector_hears(core, peer) && gs_home_is_down(core, home);
     if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= wait.look_mono_ms ||
-        !gs_homes_have_room(core, command)) {
-        *ret_error = refuse(core, command, home, update);
+        !gs_homes_may_wait(core, command)) {
+        *ret_error = reject(core, command, home, update);
         return true;
     }
     if (able && core->mono_ms >= newest->ask_mono_ms) {
@@ -129,7 +130,7 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
     return true;
 }
 
-/* What is in no batch yet included: one of these events may have made the home. */
+/* Includes the events that are not sealed yet, because one of them may have created the home. */
 static uint64_t last_written(const struct gs_core *core) {
     return core->log.writer.first_seq + core->log.writer.count - 1;
 }
@@ -150,8 +151,8 @@ static void defer(struct gs_homes *homes, const struct gs_peer_state *peer, cons
     memcpy(deferred->names + question->type.length, question->id.bytes, question->id.length);
 }
 
-static int answer(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *question,
-                  struct gs_update *update) {
+static int respond(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *question,
+                   struct gs_update *update) {
     struct gs_buffer message = {0};
     int error = gs_home_load(core, question->type, question->id);
     if (error == GS_EBUSY) {
@@ -172,8 +173,8 @@ static int answer(struct gs_core *core, const struct gs_peer_state *peer, const 
 int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update) {
     if (word->asks) {
-        bool answers = gs_homes_may_decide(core) && last_written(core) > 0;
-        return answers ? answer(core, peer, word, update) : 0;
+        bool responds = gs_homes_may_decide(core) && last_written(core) > 0;
+        return responds ? respond(core, peer, word, update) : 0;
     }
     for (uint32_t i = 0; i < gs_waits_count(core); i++) {
         struct gs_command *command = gs_waits_at(core, i)->command;

@@ -7,19 +7,22 @@
 
 /* The state of the module home.h. */
 struct gs_homes {
-    struct gs_table types; /* those with homes, or that had them */
-    bool look;             /* somebody has taken a step, or a schema is another one */
+    struct gs_table types; /* the types that have or once had homes */
+    bool look;             /* a member has declared a step, or a schema has changed */
     uint64_t look_mono_ms;
     struct gs_homes_asked asked;
-    struct gs_home_moves *moves; /* owned; GS_HOME_MOVES_KEPT, or NULL */
-    struct gs_home_ended *ended; /* owned; a ring of GS_HOME_ENDED_MAX, or NULL: what does not fit keeps its home */
+    struct gs_home_moves *moves; /* an owned array of GS_HOME_MOVES_KEPT entries, or NULL */
+    /* An owned ring of GS_HOME_ENDED_MAX entries, or NULL. An aggregate that does not fit retains its home. */
+    struct gs_home_ended *ended;
     uint32_t ended_head, ended_count;
-    struct gs_home_deferred *deferred; /* owned; newest.c */
+    struct gs_home_deferred *deferred; /* owned; peers' queries that wait for a home record (newest.c) */
     uint32_t deferred_count, deferred_capacity;
-    uint64_t gift_group; /* the last commit that gives a home away: who wants it back asks again once that is stored */
-    uint64_t questions;  /* of the newest state, ever */
-    uint64_t latest_since_ms; /* of all who have asked: clients that come here now stand behind them */
-    uint64_t came, went, inherited, refused, waits, waited_ms; /* since the start */
+    /* The last commit group that transfers a home away. A write that needs the home back repeats its request once that
+     * group is stored. */
+    uint64_t gift_group;
+    uint64_t questions;       /* the total number of queries for the newest state */
+    uint64_t latest_since_ms; /* the latest arrival time in any peer's request; new local writes queue behind it */
+    uint64_t came, went, inherited, refused, waits, waited_ms; /* statistics since the node started */
 };
 
 /* The state of the module follow.h. */
@@ -28,8 +31,8 @@ struct gs_follow {
     uint32_t spender_count, spender_capacity;
     struct gs_cell **queue; /* owned array of borrowed cells; each aggregate is in it at most once */
     uint32_t count, capacity;
-    uint32_t postponed;     /* the first so many wait … */
-    uint64_t retry_mono_ms; /* … until then */
+    uint32_t postponed;     /* the number of entries at the front of the queue that are postponed */
+    uint64_t retry_mono_ms; /* when the postponed entries are retried */
 };
 
 #endif

@@ -56,11 +56,11 @@ uint64_t gs_home_name(struct gs_slice type, struct gs_slice id) {
 struct holding {
     const struct gs_core *core;
     const struct gs_origin_state *holder;
-    bool held; /* by somebody, known here or not */
+    bool held; /* some origin holds the home, even if it is unknown here */
 };
 
-/* There is one right, and so one holder. Of two that regions made who were run apart, and joined later, the first in
- * the order of origins counts, everywhere. */
+/* There is normally one right, and so one holder. If regions that ran separately each created one, every node chooses
+ * the first in origin order. */
 static int find_holder(void *context, const struct gs_rights *rights) {
     struct holding *holding = context;
     for (uint32_t i = 0; i < rights->count && !holding->held; i++) {

@@ -23,15 +23,15 @@ static struct gs_slice id_of(const struct gs_home_wanted *wanted) {
     return gs_slice_make(wanted->key + wanted->type_length + 1, wanted->entry.key.length - wanted->type_length - 1);
 }
 
-/* A home that went to a region which is away would be away with it. */
+/* A home is not transferred to an unreachable region, where it would be unavailable. */
 static bool is_open(const struct gs_core *core, const struct gs_home_ask *ask) {
     const struct gs_origin_state *asker = gs_registry_find(core, &ask->asker);
     return core->mono_ms < ask->until_mono_ms && asker != NULL && gs_members_link(core, &asker->key) != NULL &&
            gs_drain_of_region(core, asker->region) == NULL;
 }
 
-/* Drops the questions that are over, and that of who has it, which came after its answer. Of the others the one whose
- * client came first; or NULL. */
+/* Drops the expired requests, and any late request from the current holder. Returns the oldest remaining one, or
+ * NULL. */
 static const struct gs_home_ask *find_first(const struct gs_core *core, struct gs_home_wanted *wanted,
                                             const struct gs_origin_state *holder) {
     const struct gs_home_ask *first = NULL;
@@ -50,12 +50,13 @@ static const struct gs_home_ask *find_first(const struct gs_core *core, struct g
     return first;
 }
 
-static void look_again(struct gs_homes_asked *asked, struct gs_home_wanted *wanted, uint64_t mono_ms) {
+static void schedule_retry(struct gs_homes_asked *asked, struct gs_home_wanted *wanted, uint64_t mono_ms) {
     wanted->look_mono_ms = mono_ms;
     asked->look_mono_ms = mono_ms < asked->look_mono_ms ? mono_ms : asked->look_mono_ms;
 }
 
-/* Who holds it, which is us if it was ours to make. 0, GS_EBUSY or GS_EINVAL: later, or a failure of the core. */
+/* Finds the holder, and creates an unheld home if this node is its designated owner. Returns 0, GS_EBUSY or GS_EINVAL
+ * (retry later), or a failure of the core. */
 static int find_holder(struct gs_core *core, const struct gs_home_wanted *wanted,
                        const struct gs_origin_state **ret_holder) {
     int error = gs_home_load(core, type_of(wanted), id_of(wanted));
@@ -67,24 +68,25 @@ static int find_holder(struct gs_core *core, const struct gs_home_wanted *wanted
     return error;
 }
 
-static bool is_kept(const struct gs_core *core, const struct gs_home_wanted *wanted, const struct gs_home_ask *from) {
+static bool is_reserved(const struct gs_core *core, const struct gs_home_wanted *wanted,
+                        const struct gs_home_ask *from) {
     return gs_homes_comes_first(core, wanted->name, &from->asker, from->since_ms);
 }
 
-/* Somebody still asks for it. Errors as above. */
+/* Transfers a home that has an open request, if possible. Returns the same errors as find_holder. */
 static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
     const struct gs_origin_state *holder = NULL;
     int error = find_holder(core, wanted, &holder);
     const struct gs_home_ask *first = error == 0 ? find_first(core, wanted, holder) : NULL;
-    if (first == NULL || holder != core->origins.self) { /* it may come here next */
+    if (first == NULL || holder != core->origins.self) { /* the requests stay, because the home may come here next */
         return error;
     }
     uint64_t free_mono_ms = gs_home_stays_until(core, wanted->name);
     if (free_mono_ms > core->mono_ms) {
-        look_again(&core->homes->asked, wanted, free_mono_ms);
+        schedule_retry(&core->homes->asked, wanted, free_mono_ms);
         return 0;
     }
-    if (is_kept(core, wanted, first)) {
+    if (is_reserved(core, wanted, first)) {
         wanted->kept_from = first;
         return 0;
     }
@@ -95,17 +97,17 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted) {
     return error;
 }
 
-/* Those whose time has come, and those that no client here stands before any more. */
+/* Queues the homes whose retry time has come, and those that no local write blocks any more. */
 static void find_due(struct gs_core *core) {
     struct gs_homes_asked *asked = &core->homes->asked;
     asked->look_mono_ms = UINT64_MAX;
     for (uint32_t i = 0; i < asked->count; i++) {
         struct gs_home_wanted *wanted = asked->all[i];
         if (wanted->look_mono_ms <= core->mono_ms ||
-            (asked->line_moved && wanted->kept_from != NULL && !is_kept(core, wanted, wanted->kept_from))) {
+            (asked->line_moved && wanted->kept_from != NULL && !is_reserved(core, wanted, wanted->kept_from))) {
             gs_home_make_due(asked, wanted);
         } else {
-            look_again(asked, wanted, wanted->look_mono_ms);
+            schedule_retry(asked, wanted, wanted->look_mono_ms);
         }
     }
     asked->line_moved = false;
@@ -128,10 +130,10 @@ int gs_homes_serve(struct gs_core *core) {
             gs_home_drop_wanted(asked, wanted);
             continue;
         }
-        look_again(asked, wanted, ((core->mono_ms + GS_HOME_ASK_MS) / SWEEP_MS + 1) * SWEEP_MS);
+        schedule_retry(asked, wanted, ((core->mono_ms + GS_HOME_ASK_MS) / SWEEP_MS + 1) * SWEEP_MS);
         int error = serve(core, wanted);
         if (error != 0) {
-            look_again(asked, wanted, core->mono_ms + BUSY_MS + asked->count / TRIES_A_MS);
+            schedule_retry(asked, wanted, core->mono_ms + BUSY_MS + asked->count / TRIES_A_MS);
         }
         if (error != 0 && error != GS_EBUSY && error != GS_EINVAL) {
             return error;

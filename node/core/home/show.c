@@ -1,4 +1,4 @@
-/* What people are told of homes. */
+/* Reports homes in API responses. */
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Who decides about it; or would, if somebody wrote to it now. */
+/* Reports the aggregate's home, or the region that a write would make its home. */
 static void find_home(struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_report *report,
                       struct gs_home_result *result) {
     const struct gs_cell *record = gs_home_record(core, type, id);
@@ -32,8 +32,8 @@ static void find_home(struct gs_core *core, struct gs_slice type, struct gs_slic
     result->since = record != NULL ? record->updated : 0;
 }
 
-/* A home that is given to a region that is away stays there until that comes back, or is retired. This is asked
- * before the home is fetched, so that a refusal moves nothing. 0, GS_EHOME or GS_EINVAL. */
+/* A home that is transferred to an unreachable region stays there until that region returns or is retired. This check
+ * runs before the home is acquired, so a rejection moves nothing. Returns 0, GS_EHOME or GS_EINVAL. */
 static int admit_move(const struct gs_core *core, struct gs_command *command) {
     const char *missing = core->origins.self != NULL ? core->origins.self->region : "";
     if (gs_home_step_of(core, command->request.home.type) != GS_HOME_OWNED) {
@@ -47,7 +47,7 @@ static int admit_move(const struct gs_core *core, struct gs_command *command) {
         if (to != core->origins.self && gs_slice_is(command->request.home.move_to, to->region) &&
             gs_registry_is_present(core, to) && !gs_closing_is_retired(core, &to->key) &&
             !gs_detector_hears(core, gs_members_link(core, &to->key))) {
-            command->home = gs_home_show_away(core, to);
+            command->home = gs_home_show_unreachable(core, to);
             return gs_problem_set(&command->problem, GS_EHOME, "/region",
                                   "the home was not moved: %s is unreachable from this region", to->region);
         }

@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-enum { LOOK_MS = 500 /* trust and membership may have changed */ };
+enum { CHECK_MS = 500 /* the interval of checks for changes in trust and membership */ };
 
 static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_step_taken taken) {
     static const char event_type[] = "gs.homes.step";
@@ -51,8 +51,8 @@ static bool has_all_events(const struct gs_core *core) {
     return true;
 }
 
-/* A peer announces a round before it reports its events (told.c). If no member has an event of that round, the events
- * were lost or discarded, and the announcement must not block writes any longer. */
+/* A peer announces a round before it reports its events (announce.c). If no member has an event of that round, the
+ * events were lost or discarded, and the announcement must not block writes any longer. */
 static void drop_lost_round(struct gs_core *core, struct gs_home_type *home) {
     if (home->told_round > home->greatest.round && has_all_events(core)) {
         home->told_round = 0;
@@ -114,20 +114,20 @@ int gs_homes_tick(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     homes->look = false;
-    homes->look_mono_ms = core->mono_ms + LOOK_MS;
+    homes->look_mono_ms = core->mono_ms + CHECK_MS;
     for (struct gs_table_entry *it = gs_table_next(&homes->types, NULL); it != NULL && error == 0;
          it = gs_table_next(&homes->types, it)) {
         drop_lost_round(core, (struct gs_home_type *)it);
         error = take_step(core, (struct gs_home_type *)it);
     }
-    error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
+    error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
     return error != 0 ? error : end_some(core);
 }
 
 uint64_t gs_homes_deadline(const struct gs_core *core) {
     const struct gs_homes *homes = core->homes;
     if ((homes->types.count == 0 && homes->asked.count == 0) || core->mode.store_away || !gs_homes_may_decide(core)) {
-        return UINT64_MAX; /* what is due stays so, and is no reason to be called */
+        return UINT64_MAX; /* due work cannot run now, so it must not cause a tick */
     }
     uint64_t look = homes->types.count == 0 ? UINT64_MAX : homes->look ? core->mono_ms : homes->look_mono_ms;
     uint64_t serve = homes->asked.count == 0 ? UINT64_MAX : homes->asked.look_mono_ms;

@@ -36,7 +36,7 @@ static const struct gs_op create = {
     .kind = GS_OP_CREATE, .path = {.depth = 1, .names = &field}, .type = GS_TYPE_BOUNDED_COUNTER, .initial = 1};
 
 static struct gs_op make_transfer(const gs_origin *to) {
-    static const uint8_t one = 1; /* canonical */
+    static const uint8_t one = 1; /* the canonical encoding of 1 */
     return (struct gs_op){.kind = GS_OP_TRANSFER,
                           .path = {.depth = 1, .names = &field},
                           .value = {&one, 1},

@@ -20,11 +20,12 @@ static uint64_t incarnation_ms(const gs_incarnation *incarnation) {
 int gs_core_reincarnate(struct gs_core *core) {
     if (core->origins.self != NULL &&
         (core->log.writer.count > 0 || core->log.flight.own_count > 0 || core->log.open.own_count > 0)) {
-        core->mode.must_reload = true; /* events numbered by the old life are on their way: start over without them */
+        core->mode.must_reload = true; /* the old incarnation has unstored events, so reload without them */
         return 0;
     }
     uint64_t ms = gs_clocks_now(core);
-    for (uint32_t i = 0; i < core->origins.count; i++) { /* later than all of ours, under this key or those before it */
+    /* The new incarnation must be later than all others of this key and its predecessors. */
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
         bool ours = memcmp(&other->key, &core->config.keys.public_key, sizeof other->key) == 0 ||
                     gs_trust_follows(core->config.trust, &core->config.keys.public_key, &other->key);
@@ -49,7 +50,7 @@ int gs_core_reincarnate(struct gs_core *core) {
     }
     gs_registry_begin_incarnation(core, self);
     core->incarnation->must_note = true;
-    gs_lag_begin_incarnation(core); /* what is remembered has the old life's numbers */
+    gs_lag_begin_incarnation(core); /* the entries have the old incarnation's sequence numbers */
     gs_clocks_settle(core);
     core->stats.incarnations++;
     gs_group_begin_incarnation(core);

@@ -1,4 +1,4 @@
-/* Two runs of one key: they notice each other, and the one that began later stops. */
+/* Detects two processes (*rivals*) that run with the same key. The one that started later stops. */
 #ifndef GS_NODE_CORE_IDENTITY_INSTANCES_H
 #define GS_NODE_CORE_IDENTITY_INSTANCES_H
 
@@ -11,19 +11,19 @@ struct gs_peer_state;
 #define GS_NOTE_RIVAL "rival"
 
 enum {
-    INSTANCES_MAX = 3 * GS_CORE_PEERS_MAX /* runs of peers that are remembered; the oldest news goes first */
+    INSTANCES_MAX = 3 * GS_CORE_PEERS_MAX /* the limit of tracked processes; the least recently updated is dropped */
 };
 
-/* What is known of a run of somebody's process. */
+/* The record of one run of a peer's process. */
 struct gs_instance_seen {
-    struct gs_statement statement; /* the newest, with a rival if one was ever named */
-    gs_peer link;                  /* 0: none */
-    uint64_t replaced_mono_ms;     /* when another link of its key took its link's place; 0: never, or it ended */
+    struct gs_statement statement; /* its newest statement, with the rival if any statement named one */
+    gs_peer link;                  /* the link to that process; 0: none */
+    uint64_t replaced_mono_ms;     /* when another link with the same key replaced its link; 0: never, or it ended */
     uint64_t news_mono_ms;
 };
 
 void gs_instances_open(struct gs_core *core);
-/* Tells a peer who we are, which asks it what it holds of us. */
+/* Sends this process's statement to a peer, which responds with the events that it has from this key. */
 int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
                            struct gs_update *update);

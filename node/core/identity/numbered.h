@@ -1,9 +1,9 @@
-/* What this node has numbered last: what a start may go on from without asking anybody.
+/* The record of this node's latest sequence numbers, which lets a restart continue without asking the peers.
  *
- * Whoever runs the core writes this down, in memory that outlives the process and not the machine: before a commit is
- * handed to the store, and once it is stored before anything of it is sent. So a log that ends where one of the two
- * says has all that anybody else may hold of this node; and a log that ends elsewhere, or a machine without such a note
- * (a backup that was put back, a copied disk, a reboot), does not pass for it. */
+ * The runtime writes the record to memory that survives the process but not a reboot. It does so before it passes a
+ * commit to the store, and again after the commit is stored but before any of it is sent. A log that ends at either
+ * recorded batch therefore has every event of this node that a peer may have. A log that ends elsewhere does not count
+ * as complete, nor does one without the record (after a restore, a disk copy or a reboot). */
 #ifndef GS_NODE_CORE_NUMBERED_H
 #define GS_NODE_CORE_NUMBERED_H
 
@@ -16,16 +16,16 @@ struct gs_core;
 
 struct gs_numbered {
     gs_incarnation incarnation;
-    int64_t
-        right_step_ms; /* the wall clock less the monotonic one, when others last agreed with it; 0: they have not */
+    int64_t right_step_ms; /* wall clock minus monotonic clock when peers last agreed on the time; 0: never */
     struct {
-        uint64_t seq; /* 0: nothing yet */
+        uint64_t seq; /* the batch's last sequence number; 0: no batch yet */
         gs_hash hash;
-    } stored, sealed; /* the last batch that is stored; that a commit on its way has, or the same */
+    } stored, sealed; /* the last stored batch, and the last batch in flight (the same if none is in flight) */
 };
 
-/* False until a start has decided whose life it goes on with, and while that life has written nothing: what was noted
- * before holds on then. (A disk that was put back would pass for the newest if its node died while it asks.) */
+/* Returns false until the start has chosen an incarnation and that incarnation has written an event. The previous
+ * record must stay in place until then. Otherwise a restored disk would appear current if the node crashed while it
+ * asked its peers. */
 bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_numbered);
 /* True if the recovered log ends where the note of an earlier run says. */
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered);

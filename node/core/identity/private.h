@@ -53,9 +53,9 @@ struct gs_own_incarnation {
 
 /* The state of the module instances.h. */
 struct gs_instances {
-    struct gs_statement statement; /* of this process */
+    struct gs_statement statement; /* the statement that identifies this process */
     uint64_t counter_mono_ms;      /* when this process last responded to a rival */
-    gs_instance rival;             /* the rival that is answered once commit `rival_commit` is stored */
+    gs_instance rival;             /* the rival that gets a response once commit `rival_commit` is stored */
     uint64_t rival_commit;         /* 0: no response is pending */
     struct gs_instance_seen seen[INSTANCES_MAX];
     uint32_t count;

@@ -1,4 +1,4 @@
-/* A start with an own log asks every other trusted key what it holds of us, before the first write. */
+/* A node that starts with a log asks every other trusted key which of its events they have, before its first write. */
 #ifndef GS_NODE_CORE_IDENTITY_START_H
 #define GS_NODE_CORE_IDENTITY_START_H
 
@@ -8,16 +8,16 @@ struct gs_core;
 struct gs_peer_state;
 struct gs_update;
 
-/* a start with an own log asks every other trusted key what it holds of us. */
+/* Begins the check against the peers. */
 void gs_start_begin(struct gs_core *core);
-/* A start that begins a new life anyway only asks what time it is. */
+/* Waits only for the peers' clocks. Used by a start that begins a new incarnation in any case. */
 void gs_start_ask_clocks(struct gs_core *core);
-/* The answer to a peer's question. */
+/* Tells a starting peer which of its events this node has. */
 int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
                     struct gs_update *update);
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update);
-/* A peer answered, or time passed: may the wait end? */
+/* Ends the wait if possible. Call when a peer has responded or time has passed. */
 int gs_start_consider(struct gs_core *core, struct gs_update *update);
 uint64_t gs_start_deadline(const struct gs_core *core);
 

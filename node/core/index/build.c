@@ -1,4 +1,4 @@
-/* Indexes are made, and made again when schemas ask for other ones. */
+/* Builds indexes, and rebuilds them when a schema changes the indexed fields. */
 #include "node/base/time_slice.h"
 #include "node/core/cold/cold.h"
 #include "node/core/index/private.h"
@@ -12,9 +12,9 @@
 #include <string.h>
 
 enum {
-    STEP_MS = 1,         /* between two parts, so that there is time for everything else */
-    LOADS_MS = 20,       /* … if states are awaited */
-    FREED_AT_ONCE = 1024 /* aggregates of a version that is no longer asked */
+    STEP_MS = 1,         /* the pause between build steps, which leaves time for other work */
+    LOADS_MS = 20,       /* the pause while states are being loaded */
+    FREED_AT_ONCE = 1024 /* the number of a retired version's aggregates freed in one step */
 };
 
 void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version) {
@@ -64,7 +64,7 @@ static int add_field(struct gs_index_version *version, const struct gs_schema_fi
     return error;
 }
 
-/* What the rules want; NULL: no memory. */
+/* Creates an empty index for the fields that the rules name. Returns NULL when out of memory. */
 static struct gs_index_version *make_version(const struct gs_rules *rules) {
     struct gs_index_version *version = calloc(1, sizeof *version);
     int error = version != NULL ? 0 : GS_ENOMEM;
@@ -137,7 +137,7 @@ static int settle(struct gs_core *core, struct gs_slice type, const struct gs_ru
     return all->next != NULL || is_as(all->ready, rules) ? 0 : GS_ENOMEM;
 }
 
-/* Types whose schema has gone, or asks for no index any more. */
+/* Drops the indexes of types whose schema was deleted or has no indexed field. */
 static void drop_unwanted(struct gs_core *core) {
     struct gs_table *types = &core->indexes->types;
     for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL;) {
@@ -160,7 +160,7 @@ static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_
     if (all->next->is_volatile) {
         return ((const struct gs_volatile_cell *)entry)->aggregate;
     }
-    if (cell->aggregate == NULL && !cell->unreadable) { /* where it is damaged, others go on without it, too */
+    if (cell->aggregate == NULL && !cell->unreadable) { /* a damaged state is skipped, as elsewhere */
         bool is_on_its_way = cell->asked;
         all->is_lacking = true;
         *ret_error = gs_cold_ask(core, cell);
@@ -173,7 +173,7 @@ static bool has_room_for_loads(const struct gs_core *core) {
     return gs_cold_pending_loads(core) < GS_INDEX_LOADS_MAX;
 }
 
-/* The next part of a type. `*ret_end`: all of it was looked at. */
+/* Indexes the next aggregates of a type. Sets `*ret_end` when the pass has visited all of them. */
 static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret_end) {
     const struct gs_order *listed = all->next->is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     struct gs_order_place place;
@@ -209,7 +209,7 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
     return error;
 }
 
-/* A pass that lacked nothing has found all: those that came meanwhile were told of. */
+/* A pass that skipped nothing completes the index, because concurrent changes were indexed as they happened. */
 static int build(struct gs_core *core) {
     for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
          it = gs_table_next(&core->indexes->types, it)) {
@@ -239,9 +239,9 @@ static size_t bytes_of(const struct gs_type_index *all) {
     return (all->ready != NULL ? all->ready->index.bytes : 0) + (all->next != NULL ? all->next->index.bytes : 0);
 }
 
-/* One that is being built is given up before those that answer, the largest first. It is tried again when schemas
- * change, and after a start. */
-static void stay_within_room(struct gs_core *core) {
+/* Enforces the memory limit. Unfinished indexes are abandoned before ready ones, the largest first. They are retried
+ * when schemas change, and after a start. */
+static void enforce_memory_limit(struct gs_core *core) {
     struct gs_type_index *most = NULL;
     if (core->config.index_bytes == 0 || gs_indexes_bytes(core) <= core->config.index_bytes) {
         return;
@@ -268,12 +268,12 @@ int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
     if (indexes->look) {
         indexes->look = false;
         indexes->touched = NULL;
-        indexes->next_mono_ms = 0; /* of few aggregates it is ready with this step */
+        indexes->next_mono_ms = 0; /* a small index is then ready within this step */
         drop_unwanted(core);
         error = gs_rules_visit(core, settle);
     }
-    stay_within_room(core);
-    error = error != 0 ? error : gs_searches_go_on(core, update);
+    enforce_memory_limit(core);
+    error = error != 0 ? error : gs_searches_resume(core, update);
     if (error != 0 || core->mono_ms < indexes->next_mono_ms) {
         return error;
     }
@@ -282,7 +282,7 @@ int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
     if (old != NULL && free_some(old, FREED_AT_ONCE)) {
         indexes->old = next;
     }
-    if (indexes->old != NULL) { /* what is built next may need its room */
+    if (indexes->old != NULL) { /* the next build may need this memory */
         indexes->next_mono_ms = core->mono_ms + STEP_MS;
         return 0;
     }

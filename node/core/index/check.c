@@ -12,7 +12,8 @@ static const struct gs_aggregate *state_in_memory(const struct gs_index_version 
                                 : ((const struct gs_cell *)entry)->aggregate;
 }
 
-/* Putting an aggregate again changes nothing. It is all that the index has, unless it is still being built. */
+/* Indexing an aggregate again must change nothing. Unless the index is still being built, it must have exactly these
+ * aggregates. */
 static bool is_current(struct gs_core *core, const struct gs_type_index *all, struct gs_index_version *version) {
     const struct gs_order *listed = version->is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     struct gs_slice type = all->entry.key;
@@ -42,7 +43,7 @@ static bool is_current(struct gs_core *core, const struct gs_type_index *all, st
 }
 
 bool gs_indexes_are_current(const struct gs_core *core) {
-    struct gs_core *ours = (struct gs_core *)(uintptr_t)core; /* only its room for values is used */
+    struct gs_core *ours = (struct gs_core *)(uintptr_t)core; /* only its scratch space is modified */
     for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
          it = gs_table_next(&core->indexes->types, it)) {
         const struct gs_type_index *all = (const struct gs_type_index *)it;

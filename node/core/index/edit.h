@@ -4,7 +4,7 @@
 
 #include "node/core/index/index.h"
 
-/* False if the aggregate is found under no element of the field. */
+/* False if the index has no element of this field for the aggregate. */
 bool gs_indexed_may_have_elements(const struct gs_indexed *indexed, uint32_t field);
 /* These set `*changed` if the index changes, and leave it otherwise. 0 or GS_ENOMEM. */
 int gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RESTARTS_MAX = 3 /* then the rest is found at once, however long it takes */ };
+enum { RESTARTS_MAX = 3 /* after this many restarts, the scan finishes in one step */ };
 
-/* Where an aggregate stands in the order that was asked for. */
+/* An aggregate's position in the requested order. */
 struct standing {
-    struct gs_slice value; /* empty in the order of ids */
+    struct gs_slice value; /* empty when sorting by id */
     struct gs_slice id;
 };
 
@@ -35,7 +35,8 @@ const struct gs_index_item *gs_indexed_item(const struct gs_indexed *indexed, ui
     return item != NULL && item->hash == place ? (const struct gs_index_item *)item : NULL;
 }
 
-/* The aggregate's item in the range, or NULL. Of elements there may be many: it is looked for in the list of all. */
+/* Returns the aggregate's item in the range, or NULL. An aggregate may have many elements, so an element is looked up
+ * in the field's sorted list. */
 static const struct gs_index_item *item_in(const struct gs_index *index, const struct gs_index_range *range,
                                            const struct gs_indexed *indexed) {
     uint8_t key[GS_INDEX_KEY_MAX];
@@ -56,93 +57,92 @@ static const struct gs_index_item *item_in(const struct gs_index *index, const s
     return fits ? (const struct gs_index_item *)entry : NULL;
 }
 
-static bool fits(const struct gs_finding *finding, const struct gs_indexed *indexed) {
-    const struct gs_index_question *question = &finding->question;
-    bool all = begins_with(indexed->entry.key, question->prefix);
-    for (uint32_t i = 0; all && i < question->range_count; i++) {
-        all = item_in(finding->index, &question->ranges[i], indexed) != NULL;
+static bool fits(const struct gs_index_scan *scan, const struct gs_indexed *indexed) {
+    const struct gs_index_query *query = &scan->query;
+    bool all = begins_with(indexed->entry.key, query->prefix);
+    for (uint32_t i = 0; all && i < query->range_count; i++) {
+        all = item_in(scan->index, &query->ranges[i], indexed) != NULL;
     }
     return all;
 }
 
-static struct standing stand(const struct gs_index_question *question, const struct gs_indexed *indexed) {
+static struct standing stand(const struct gs_index_query *query, const struct gs_indexed *indexed) {
     struct standing standing = {.id = indexed->entry.key};
-    if (question->by_field) {
-        standing.value = gs_index_item_value(gs_indexed_item(indexed, question->field));
+    if (query->by_field) {
+        standing.value = gs_index_item_value(gs_indexed_item(indexed, query->field));
     }
     return standing;
 }
 
-static int compare(const struct gs_index_question *question, const struct standing *a, const struct standing *b) {
+static int compare(const struct gs_index_query *query, const struct standing *a, const struct standing *b) {
     if (is_none(a->value) != is_none(b->value)) {
         return is_none(a->value) ? 1 : -1;
     }
     int values = gs_slice_compare(a->value, b->value);
     if (values != 0) {
-        return question->descending ? -values : values;
+        return query->descending ? -values : values;
     }
     return gs_slice_compare(a->id, b->id);
 }
 
-static bool is_behind_cursor(const struct gs_index_question *question, const struct standing *standing) {
-    const struct standing after = {question->after_value, question->after_id};
-    return !question->goes_on || compare(question, standing, &after) > 0;
+static bool is_behind_cursor(const struct gs_index_query *query, const struct standing *standing) {
+    const struct standing after = {query->after_value, query->after_id};
+    return !query->goes_on || compare(query, standing, &after) > 0;
 }
 
-/* Among those found, in their place; one that there is no room for is dropped. */
-static void put_in(struct gs_finding *finding, struct gs_indexed *indexed, const struct standing *standing) {
+/* Inserts a match in sorted order, and drops the one that exceeds the limit. */
+static void put_in(struct gs_index_scan *scan, struct gs_indexed *indexed, const struct standing *standing) {
     uint32_t low = 0;
-    uint32_t high = finding->found_count;
+    uint32_t high = scan->found_count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        const struct standing other = stand(&finding->question, finding->found[middle]);
-        if (compare(&finding->question, &other, standing) < 0) {
+        const struct standing other = stand(&scan->query, scan->found[middle]);
+        if (compare(&scan->query, &other, standing) < 0) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    if (finding->found_count > finding->question.limit) {
-        finding->has_dropped = true;
-        finding->found_count--;
+    if (scan->found_count > scan->query.limit) {
+        scan->has_dropped = true;
+        scan->found_count--;
     }
-    if (low <= finding->found_count) {
-        memmove(&finding->found[low + 1], &finding->found[low],
-                (finding->found_count - low) * sizeof finding->found[0]);
-        finding->found[low] = indexed;
-        finding->found_count++;
+    if (low <= scan->found_count) {
+        memmove(&scan->found[low + 1], &scan->found[low], (scan->found_count - low) * sizeof scan->found[0]);
+        scan->found[low] = indexed;
+        scan->found_count++;
     } else {
-        finding->found_count++; /* it would be behind the last one, which stays */
+        scan->found_count++; /* it would be behind the last one, which stays */
     }
 }
 
-static void remember(struct gs_finding *finding, struct gs_slice value, struct gs_slice id) {
+static void remember(struct gs_index_scan *scan, struct gs_slice value, struct gs_slice id) {
     if (value.length > 0) {
-        memcpy(finding->at, value.bytes, value.length);
+        memcpy(scan->at, value.bytes, value.length);
     }
-    memcpy(finding->at + value.length, id.bytes, id.length);
-    finding->at_value = value.length;
-    finding->at_length = value.length + id.length;
-    finding->has_begun = true;
+    memcpy(scan->at + value.length, id.bytes, id.length);
+    scan->at_value = value.length;
+    scan->at_length = value.length + id.length;
+    scan->has_begun = true;
 }
 
-/* --- the order is walked --- */
+/* --- Scanning in the requested order --- */
 
 struct walk {
     const struct gs_order *list;
     struct gs_order_place place;
-    struct gs_slice from, last; /* keys */
+    struct gs_slice from, last; /* the first and the last key of the scan */
 };
 
-static struct walk make_walk(const struct gs_finding *finding) {
-    const struct gs_index_question *question = &finding->question;
-    struct walk walk = {.list = &finding->index->ids, .from = question->prefix};
-    if (question->by_field) {
-        walk = (struct walk){.list = &finding->index->fields[question->field], .last = places_end};
+static struct walk make_walk(const struct gs_index_scan *scan) {
+    const struct gs_index_query *query = &scan->query;
+    struct walk walk = {.list = &scan->index->ids, .from = query->prefix};
+    if (query->by_field) {
+        walk = (struct walk){.list = &scan->index->fields[query->field], .last = places_end};
     }
-    for (uint32_t i = 0; question->by_field && i < question->range_count; i++) {
-        const struct gs_index_range *range = &question->ranges[i];
-        if (range->place == question->field) {
+    for (uint32_t i = 0; query->by_field && i < query->range_count; i++) {
+        const struct gs_index_range *range = &query->ranges[i];
+        if (range->place == query->field) {
             walk.from = gs_slice_compare(range->from, walk.from) > 0 ? range->from : walk.from;
             walk.last = gs_slice_compare(range->last, walk.last) < 0 ? range->last : walk.last;
         }
@@ -154,7 +154,7 @@ static struct gs_slice value_of(const struct gs_table_entry *entry) {
     return gs_index_item_value((const struct gs_index_item *)entry);
 }
 
-/* The first of those that have the greatest value up to `top`; then those that have none. */
+/* Returns the first item with the greatest value up to `top`. Items without a value follow all others. */
 static const struct gs_table_entry *begin_below(struct walk *walk, struct gs_slice top) {
     const struct gs_table_entry *greatest = gs_order_until(walk->list, top, &walk->place);
     if (greatest == NULL || gs_slice_compare(greatest->key, walk->from) < 0) {
@@ -164,25 +164,25 @@ static const struct gs_table_entry *begin_below(struct walk *walk, struct gs_sli
     return gs_order_from(walk->list, gs_slice_compare(value, walk->from) > 0 ? value : walk->from, &walk->place);
 }
 
-static const struct gs_table_entry *walk_on(const struct gs_finding *finding, struct walk *walk,
+static const struct gs_table_entry *walk_on(const struct gs_index_scan *scan, struct walk *walk,
                                             const struct gs_table_entry *entry) {
     const struct gs_table_entry *next = gs_order_next(walk->list, &walk->place);
-    if (!finding->question.by_field || !finding->question.descending || is_none(entry->key)) {
+    if (!scan->query.by_field || !scan->query.descending || is_none(entry->key)) {
         return next;
     }
     struct gs_slice value = value_of(entry);
     return next != NULL && gs_slice_compare(value_of(next), value) == 0 ? next : begin_below(walk, value);
 }
 
-static const struct gs_table_entry *walk_from(const struct gs_finding *finding, struct walk *walk) {
-    const struct gs_index_question *question = &finding->question;
-    struct gs_slice at = gs_slice_make(finding->at, finding->at_length);
-    struct gs_slice value = gs_slice_make(finding->at, finding->at_value);
-    bool down = question->by_field && question->descending;
-    if (!finding->has_begun && down) {
+static const struct gs_table_entry *walk_from(const struct gs_index_scan *scan, struct walk *walk) {
+    const struct gs_index_query *query = &scan->query;
+    struct gs_slice at = gs_slice_make(scan->at, scan->at_length);
+    struct gs_slice value = gs_slice_make(scan->at, scan->at_value);
+    bool down = query->by_field && query->descending;
+    if (!scan->has_begun && down) {
         return begin_below(walk, gs_slice_compare(walk->last, values_end) < 0 ? walk->last : values_end);
     }
-    if (!finding->has_begun || (!down && gs_slice_compare(at, walk->from) < 0)) {
+    if (!scan->has_begun || (!down && gs_slice_compare(at, walk->from) < 0)) {
         return gs_order_from(walk->list, walk->from, &walk->place);
     }
     const struct gs_table_entry *next = gs_order_after(walk->list, at, &walk->place);
@@ -190,129 +190,126 @@ static const struct gs_table_entry *walk_from(const struct gs_finding *finding, 
     return !down || same || is_none(value) ? next : begin_below(walk, value);
 }
 
-static bool is_end(const struct gs_finding *finding, const struct walk *walk, const struct gs_table_entry *entry) {
-    if (!finding->question.by_field) {
+static bool is_end(const struct gs_index_scan *scan, const struct walk *walk, const struct gs_table_entry *entry) {
+    if (!scan->query.by_field) {
         return !begins_with(entry->key, walk->from);
     }
-    return finding->question.descending ? gs_slice_compare(entry->key, places_end) > 0 ||
-                                              (is_none(entry->key) && gs_slice_compare(walk->last, none) < 0)
-                                        : gs_slice_compare(entry->key, walk->last) > 0;
+    return scan->query.descending ? gs_slice_compare(entry->key, places_end) > 0 ||
+                                        (is_none(entry->key) && gs_slice_compare(walk->last, none) < 0)
+                                  : gs_slice_compare(entry->key, walk->last) > 0;
 }
 
-static void walk(struct gs_finding *finding, uint32_t *steps) {
-    const bool by_field = finding->question.by_field;
-    struct walk walk = make_walk(finding);
+static void walk(struct gs_index_scan *scan, uint32_t *steps) {
+    const bool by_field = scan->query.by_field;
+    struct walk walk = make_walk(scan);
     const struct gs_table_entry *last = NULL;
-    const struct gs_table_entry *entry =
-        finding->found_count > finding->question.limit ? NULL : walk_from(finding, &walk);
-    for (; entry != NULL && !is_end(finding, &walk, entry); entry = walk_on(finding, &walk, entry)) {
+    const struct gs_table_entry *entry = scan->found_count > scan->query.limit ? NULL : walk_from(scan, &walk);
+    for (; entry != NULL && !is_end(scan, &walk, entry); entry = walk_on(scan, &walk, entry)) {
         struct gs_indexed *indexed = by_field ? ((const struct gs_index_item *)entry)->of : (struct gs_indexed *)entry;
-        if (finding->steps_left == 0) {
-            finding->phase = GS_FIND_PICKS;
-            finding->has_begun = false;
-            finding->found_count = 0;
+        if (scan->steps_left == 0) {
+            scan->phase = GS_FIND_PICKS;
+            scan->has_begun = false;
+            scan->found_count = 0;
             return;
         }
         if (*steps == 0) {
             if (last != NULL) {
-                remember(finding, by_field ? value_of(last) : (struct gs_slice){0},
+                remember(scan, by_field ? value_of(last) : (struct gs_slice){0},
                          by_field ? ((const struct gs_index_item *)last)->of->entry.key : last->key);
             }
             return;
         }
         --*steps;
-        finding->steps_left--;
+        scan->steps_left--;
         last = entry;
-        if (fits(finding, indexed)) {
-            finding->found[finding->found_count++] = indexed;
+        if (fits(scan, indexed)) {
+            scan->found[scan->found_count++] = indexed;
         }
-        if (finding->found_count > finding->question.limit) {
+        if (scan->found_count > scan->query.limit) {
             break;
         }
     }
-    finding->phase = GS_FIND_DONE;
+    scan->phase = GS_FIND_DONE;
 }
 
-/* --- everything in one range is looked at --- */
+/* --- Scanning one whole range --- */
 
-static const struct gs_order *source_list(const struct gs_finding *finding, struct gs_slice *ret_from) {
-    const struct gs_index_question *question = &finding->question;
-    if (finding->source == question->range_count) {
-        *ret_from = question->prefix;
-        return &finding->index->ids;
+static const struct gs_order *source_list(const struct gs_index_scan *scan, struct gs_slice *ret_from) {
+    const struct gs_index_query *query = &scan->query;
+    if (scan->source == query->range_count) {
+        *ret_from = query->prefix;
+        return &scan->index->ids;
     }
-    const struct gs_index_range *range = &question->ranges[finding->source];
+    const struct gs_index_range *range = &query->ranges[scan->source];
     *ret_from = range->from;
-    return &finding->index->fields[range->place & ~GS_INDEX_ELEMENTS];
+    return &scan->index->fields[range->place & ~GS_INDEX_ELEMENTS];
 }
 
-static bool is_in_source(const struct gs_finding *finding, struct gs_slice key) {
-    const struct gs_index_question *question = &finding->question;
-    return finding->source == question->range_count
-               ? begins_with(key, question->prefix)
-               : gs_slice_compare(key, question->ranges[finding->source].last) <= 0;
+static bool is_in_source(const struct gs_index_scan *scan, struct gs_slice key) {
+    const struct gs_index_query *query = &scan->query;
+    return scan->source == query->range_count ? begins_with(key, query->prefix)
+                                              : gs_slice_compare(key, query->ranges[scan->source].last) <= 0;
 }
 
-static void consider(struct gs_finding *finding, struct gs_indexed *indexed) {
-    if (!fits(finding, indexed)) {
+static void consider(struct gs_index_scan *scan, struct gs_indexed *indexed) {
+    if (!fits(scan, indexed)) {
         return;
     }
-    finding->count++;
-    if (!finding->question.counts) {
-        const struct standing standing = stand(&finding->question, indexed);
-        if (is_behind_cursor(&finding->question, &standing)) {
-            put_in(finding, indexed, &standing);
+    scan->count++;
+    if (!scan->query.counts) {
+        const struct standing standing = stand(&scan->query, indexed);
+        if (is_behind_cursor(&scan->query, &standing)) {
+            put_in(scan, indexed, &standing);
         }
     }
 }
 
-static void pick(struct gs_finding *finding, uint32_t *steps) {
-    const bool of_ids = finding->source == finding->question.range_count;
+static void pick(struct gs_index_scan *scan, uint32_t *steps) {
+    const bool of_ids = scan->source == scan->query.range_count;
     struct gs_order_place place;
     struct gs_slice from = {0};
-    const struct gs_order *list = source_list(finding, &from);
+    const struct gs_order *list = source_list(scan, &from);
     const struct gs_table_entry *last = NULL;
-    const struct gs_table_entry *entry =
-        finding->has_begun ? gs_order_after(list, gs_slice_make(finding->at, finding->at_length), &place)
-                           : gs_order_from(list, from, &place);
-    for (; entry != NULL && is_in_source(finding, entry->key); entry = gs_order_next(list, &place)) {
+    const struct gs_table_entry *entry = scan->has_begun
+                                             ? gs_order_after(list, gs_slice_make(scan->at, scan->at_length), &place)
+                                             : gs_order_from(list, from, &place);
+    for (; entry != NULL && is_in_source(scan, entry->key); entry = gs_order_next(list, &place)) {
         if (*steps == 0) {
             if (last != NULL) {
-                remember(finding, (struct gs_slice){0}, last->key);
+                remember(scan, (struct gs_slice){0}, last->key);
             }
             return;
         }
         --*steps;
         last = entry;
-        consider(finding, of_ids ? (struct gs_indexed *)entry : ((const struct gs_index_item *)entry)->of);
+        consider(scan, of_ids ? (struct gs_indexed *)entry : ((const struct gs_index_item *)entry)->of);
     }
-    finding->phase = GS_FIND_DONE;
+    scan->phase = GS_FIND_DONE;
 }
 
-/* --- the index changes meanwhile --- */
+/* --- Changes of the index during a scan --- */
 
-static bool was_looked_at(const struct gs_finding *finding, const struct gs_indexed *indexed) {
-    const struct gs_index_question *question = &finding->question;
-    struct gs_slice at = gs_slice_make(finding->at, finding->at_length);
-    if (!finding->has_begun) {
+static bool was_scanned(const struct gs_index_scan *scan, const struct gs_indexed *indexed) {
+    const struct gs_index_query *query = &scan->query;
+    struct gs_slice at = gs_slice_make(scan->at, scan->at_length);
+    if (!scan->has_begun) {
         return false;
     }
-    if (finding->phase == GS_FIND_WALKS) {
-        const struct standing passed = {
-            gs_slice_make(finding->at, finding->at_value),
-            gs_slice_make(finding->at + finding->at_value, finding->at_length - finding->at_value)};
-        const struct standing standing = stand(question, indexed);
-        return compare(question, &standing, &passed) <= 0 && is_behind_cursor(question, &standing);
+    if (scan->phase == GS_FIND_WALKS) {
+        const struct standing passed = {gs_slice_make(scan->at, scan->at_value),
+                                        gs_slice_make(scan->at + scan->at_value, scan->at_length - scan->at_value)};
+        const struct standing standing = stand(query, indexed);
+        return compare(query, &standing, &passed) <= 0 && is_behind_cursor(query, &standing);
     }
-    struct gs_slice key = finding->source == question->range_count
+    struct gs_slice key = scan->source == query->range_count
                               ? indexed->entry.key
-                              : item_in(finding->index, &question->ranges[finding->source], indexed)->entry.key;
+                              : item_in(scan->index, &query->ranges[scan->source], indexed)->entry.key;
     return gs_slice_compare(key, at) <= 0;
 }
 
-void gs_findings_forget(struct gs_index *index, const struct gs_indexed *indexed) {
-    for (struct gs_finding *it = index->findings; it != NULL; it = it->next) {
-        if (!fits(it, indexed) || !was_looked_at(it, indexed)) {
+void gs_index_scans_remove(struct gs_index *index, const struct gs_indexed *indexed) {
+    for (struct gs_index_scan *it = index->scans; it != NULL; it = it->next) {
+        if (!fits(it, indexed) || !was_scanned(it, indexed)) {
             continue;
         }
         it->count--;
@@ -324,33 +321,33 @@ void gs_findings_forget(struct gs_index *index, const struct gs_indexed *indexed
             it->found_count--;
             memmove(&it->found[i], &it->found[i + 1], (it->found_count - i) * sizeof it->found[0]);
         }
-        if (it->has_dropped && it->found_count <= it->question.limit) { /* one that was dropped is missing now */
+        if (it->has_dropped && it->found_count <= it->query.limit) { /* the page now needs a dropped match */
             it->has_dropped = it->has_begun = false;
             it->found_count = 0;
             it->count = 0;
             it->restarts++;
-            if (it->phase == GS_FIND_WALKS && it->question.goes_on) {
-                remember(it, it->question.after_value, it->question.after_id);
+            if (it->phase == GS_FIND_WALKS && it->query.goes_on) {
+                remember(it, it->query.after_value, it->query.after_id);
             }
         }
     }
 }
 
-void gs_findings_notice(struct gs_index *index, struct gs_indexed *indexed) {
-    for (struct gs_finding *it = index->findings; it != NULL; it = it->next) {
-        if (fits(it, indexed) && was_looked_at(it, indexed)) {
+void gs_index_scans_add(struct gs_index *index, struct gs_indexed *indexed) {
+    for (struct gs_index_scan *it = index->scans; it != NULL; it = it->next) {
+        if (fits(it, indexed) && was_scanned(it, indexed)) {
             consider(it, indexed);
         }
     }
 }
 
-/* --- its life --- */
+/* --- Opening, running and closing a scan --- */
 
 static size_t guess_range(const struct gs_index *index, const struct gs_index_range *range) {
     return gs_order_guess(&index->fields[range->place & ~GS_INDEX_ELEMENTS], range->from, range->last);
 }
 
-/* Ids that begin with `prefix`; no id has a byte of 255. */
+/* Counts the ids that begin with `prefix`. No id contains the byte 255. */
 static size_t count_prefix(const struct gs_index *index, struct gs_slice prefix) {
     uint8_t last[GS_INDEX_KEY_MAX] = {0xff};
     struct gs_order_place place;
@@ -363,72 +360,71 @@ static size_t count_prefix(const struct gs_index *index, struct gs_slice prefix)
     return gs_order_count(&index->ids, prefix, gs_slice_make(last, prefix.length + 1)) + (itself ? 1 : 0);
 }
 
-/* What holds the fewest, and how many. */
-static size_t choose_source(struct gs_finding *finding) {
-    const struct gs_index_question *question = &finding->question;
-    finding->source = question->range_count;
-    size_t fewest = count_prefix(finding->index, question->prefix);
-    for (uint32_t i = 0; i < question->range_count; i++) {
-        size_t guess = guess_range(finding->index, &question->ranges[i]);
+/* Chooses the most selective range, and returns its size. */
+static size_t choose_source(struct gs_index_scan *scan) {
+    const struct gs_index_query *query = &scan->query;
+    scan->source = query->range_count;
+    size_t fewest = count_prefix(scan->index, query->prefix);
+    for (uint32_t i = 0; i < query->range_count; i++) {
+        size_t guess = guess_range(scan->index, &query->ranges[i]);
         if (guess < fewest) {
             fewest = guess;
-            finding->source = i;
+            scan->source = i;
         }
     }
     return fewest;
 }
 
-/* The number of what one list alone can tell. */
-static bool count_at_once(struct gs_finding *finding) {
-    const struct gs_index_question *question = &finding->question;
-    const struct gs_index_range *range = question->ranges;
-    if (!question->counts || question->range_count > 1 || (question->range_count == 1 && question->prefix.length > 0)) {
+/* Counts the matches without a scan, if a single list determines their number. */
+static bool count_at_once(struct gs_index_scan *scan) {
+    const struct gs_index_query *query = &scan->query;
+    const struct gs_index_range *range = query->ranges;
+    if (!query->counts || query->range_count > 1 || (query->range_count == 1 && query->prefix.length > 0)) {
         return false;
     }
-    finding->count =
-        question->range_count == 0
-            ? count_prefix(finding->index, question->prefix)
-            : gs_order_count(&finding->index->fields[range->place & ~GS_INDEX_ELEMENTS], range->from, range->last);
+    scan->count = query->range_count == 0 ? count_prefix(scan->index, query->prefix)
+                                          : gs_order_count(&scan->index->fields[range->place & ~GS_INDEX_ELEMENTS],
+                                                           range->from, range->last);
     return true;
 }
 
-int gs_finding_open(struct gs_finding *finding, struct gs_index *index, const struct gs_index_question *question) {
-    *finding = (struct gs_finding){.index = index, .question = *question};
-    finding->found = calloc(question->counts ? 1 : question->limit + 2, sizeof(struct gs_indexed *));
-    if (finding->found == NULL) {
+int gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const struct gs_index_query *query) {
+    *scan = (struct gs_index_scan){.index = index, .query = *query};
+    scan->found = calloc(query->counts ? 1 : query->limit + 2, sizeof(struct gs_indexed *));
+    if (scan->found == NULL) {
         return GS_ENOMEM;
     }
-    finding->next = index->findings;
-    index->findings = finding;
-    finding->steps_left = choose_source(finding);
-    finding->phase = count_at_once(finding) ? GS_FIND_DONE : question->counts ? GS_FIND_PICKS : GS_FIND_WALKS;
-    if (!question->counts && question->goes_on) {
-        remember(finding, question->after_value, question->after_id);
+    scan->next = index->scans;
+    index->scans = scan;
+    scan->steps_left = choose_source(scan);
+    scan->phase = count_at_once(scan) ? GS_FIND_DONE : query->counts ? GS_FIND_PICKS : GS_FIND_WALKS;
+    if (!query->counts && query->goes_on) {
+        remember(scan, query->after_value, query->after_id);
     }
     return 0;
 }
 
-bool gs_finding_run(struct gs_finding *finding, uint32_t steps) {
-    steps = finding->restarts < RESTARTS_MAX ? steps : UINT32_MAX;
-    while (finding->phase != GS_FIND_DONE && steps > 0) {
-        if (finding->phase == GS_FIND_WALKS) {
-            walk(finding, &steps);
+bool gs_index_scan_run(struct gs_index_scan *scan, uint32_t steps) {
+    steps = scan->restarts < RESTARTS_MAX ? steps : UINT32_MAX;
+    while (scan->phase != GS_FIND_DONE && steps > 0) {
+        if (scan->phase == GS_FIND_WALKS) {
+            walk(scan, &steps);
         } else {
-            pick(finding, &steps);
+            pick(scan, &steps);
         }
     }
-    return finding->phase == GS_FIND_DONE;
+    return scan->phase == GS_FIND_DONE;
 }
 
-void gs_finding_close(struct gs_finding *finding) {
-    if (finding->index == NULL) {
+void gs_index_scan_close(struct gs_index_scan *scan) {
+    if (scan->index == NULL) {
         return;
     }
-    struct gs_finding **at = &finding->index->findings;
-    while (*at != finding) {
+    struct gs_index_scan **at = &scan->index->scans;
+    while (*at != scan) {
         at = &(*at)->next;
     }
-    *at = finding->next;
-    free(finding->found);
-    *finding = (struct gs_finding){0};
+    *at = scan->next;
+    free(scan->found);
+    *scan = (struct gs_index_scan){0};
 }

@@ -1,65 +1,66 @@
-/* Questions to an index: which aggregates fit all of some ranges, in an order, from a place on; or how many.
+/* Index queries: count the aggregates that match all given ranges, or list them in order from a cursor.
  *
- * It costs what the most selective range holds, twice at most: the order is walked first, and after as many steps as
- * that range has items, the range itself is. Long answers are found in parts, between which the index may change: the
- * index tells a finding of each change, so that what it has at its end is what is there at its end. */
+ * A query costs at most twice the size of its most selective range. It first scans in the requested order, and switches
+ * to that range after as many steps as the range has items. A long scan runs in parts, between which the index may
+ * change. The index reports each change to its open scans, so a result reflects the index at the end of the scan. */
 #ifndef GS_NODE_CORE_INDEX_FIND_H
 #define GS_NODE_CORE_INDEX_FIND_H
 
 #include "node/core/index/index.h"
 
-enum { GS_INDEX_RANGES_MAX = 16, GS_INDEX_KEY_MAX = 1024 /* a value's key and an id */ };
+enum { GS_INDEX_RANGES_MAX = 16, GS_INDEX_KEY_MAX = 1024 /* the longest value key plus id, in bytes */ };
 
-/* Items of one place whose keys lie between these, both included. */
+/* The items with this `place` (index.h) whose keys lie between `from` and `last`, inclusive. */
 struct gs_index_range {
     uint64_t place;
     struct gs_slice from, last;
-    struct gs_slice value; /* of elements: the one that is meant */
+    struct gs_slice value; /* in a range of elements, the element to match */
 };
 
-/* All of it is borrowed until the finding is closed. */
-struct gs_index_question {
+/* A query. Everything that it points to is borrowed until the scan is closed. */
+struct gs_index_query {
     const struct gs_index_range *ranges;
     uint32_t range_count;
-    struct gs_slice prefix; /* of ids */
-    bool counts;            /* only how many there are: what follows is of no meaning */
-    bool by_field;          /* in the order of `field`, equal values by id; else by id alone */
-    bool descending;        /* … from the greatest value down. Who has none comes last either way */
+    struct gs_slice prefix; /* only ids with this prefix match */
+    bool counts;            /* only count the matches, and ignore the members below */
+    bool by_field;          /* sort by `field` and then by id, instead of by id alone */
+    bool descending;        /* the greatest value comes first; aggregates without a value always come last */
     uint32_t field;
-    bool goes_on; /* behind this place; `after_value` empty in the order of ids */
+    bool goes_on; /* resume after the cursor below; `after_value` is empty when sorting by id */
     struct gs_slice after_value, after_id;
     uint32_t limit;
 };
 
-struct gs_finding {
+struct gs_index_scan {
     struct gs_index *index;
-    struct gs_index_question question;
+    struct gs_index_query query;
     enum { GS_FIND_WALKS, GS_FIND_PICKS, GS_FIND_DONE } phase;
-    uint32_t source;           /* GS_FIND_PICKS: the range whose items are looked at; range_count: the prefix */
-    uint64_t steps_left;       /* GS_FIND_WALKS */
-    struct gs_indexed **found; /* owned: in the order that was asked for; one more than `limit` if there are more */
+    uint32_t source;           /* in GS_FIND_PICKS, the range being scanned; `range_count` means the id prefix */
+    uint64_t steps_left;       /* the steps until GS_FIND_WALKS switches to GS_FIND_PICKS */
+    struct gs_indexed **found; /* owned; the sorted matches, with one beyond `limit` if there are more */
     uint32_t found_count;
     uint64_t count;
-    bool has_dropped; /* some that fit are not among `found` */
+    bool has_dropped; /* some matches are not in `found` */
     uint32_t restarts;
     bool has_begun;
-    uint8_t at[GS_INDEX_KEY_MAX]; /* how far: the last one that was looked at */
-    size_t at_value, at_length;   /* length of its value, and with its id */
-    struct gs_finding *next;      /* in index->findings */
+    uint8_t at[GS_INDEX_KEY_MAX]; /* the key of the last item scanned */
+    size_t at_value, at_length;   /* the length of that key without and with the id */
+    struct gs_index_scan *next;   /* the next open scan of the same index */
 };
 
-/* 0 or GS_ENOMEM. */
-int gs_finding_open(struct gs_finding *finding, struct gs_index *index, const struct gs_index_question *question);
-/* Looks at about `steps` items; true: that is all. */
-bool gs_finding_run(struct gs_finding *finding, uint32_t steps);
-/* Must be called before the index goes. */
-void gs_finding_close(struct gs_finding *finding);
+/* Begins a scan. Returns 0 or GS_ENOMEM. */
+int gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const struct gs_index_query *query);
+/* Scans about `steps` items. Returns true when the scan is complete. */
+bool gs_index_scan_run(struct gs_index_scan *scan, uint32_t steps);
+/* Must be called before the index is freed. */
+void gs_index_scan_close(struct gs_index_scan *scan);
 
-/* The index is about to change an aggregate; it has changed one, or has a new one. */
-void gs_findings_forget(struct gs_index *index, const struct gs_indexed *indexed);
-void gs_findings_notice(struct gs_index *index, struct gs_indexed *indexed);
+/* The index calls the first function before it changes an aggregate, and the second after it has changed or added
+ * one. */
+void gs_index_scans_remove(struct gs_index *index, const struct gs_indexed *indexed);
+void gs_index_scans_add(struct gs_index *index, struct gs_indexed *indexed);
 
-/* The item at a field's own place: what an answer in its order is cut by. */
+/* Returns the aggregate's item for a field's own value, by which results are sorted and paginated. */
 const struct gs_index_item *gs_indexed_item(const struct gs_indexed *indexed, uint64_t place);
 
 #endif

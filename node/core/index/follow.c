@@ -1,4 +1,4 @@
-/* What aggregates are found under, and how the indexes keep up with them. */
+/* Extracts the indexed values of aggregates, and updates the indexes when they change. */
 #include "node/core/index/follow.h"
 
 #include "node/core/exchange/update.h"
@@ -24,7 +24,8 @@ static bool is_single(struct gs_slice value) {
     return value.length > 0 && kind != GS_KIND_ARRAY && kind != GS_KIND_MAP;
 }
 
-/* Its key is behind those before it in `keys`, and found there when all are written: the buffer may move. */
+/* Appends the value's key to `keys`. The pointer to it is set after all keys are written, because the buffer may
+ * move. */
 static int add_value(struct gs_indexes *indexes, uint64_t place, struct gs_slice value) {
     if (gs_array_reserve((void **)&indexes->values, &indexes->value_capacity, indexes->value_count,
                          sizeof *indexes->values) != 0) {
@@ -81,7 +82,7 @@ static void read_field(const struct gs_index_version *version, uint32_t field, c
     (void)gs_aggregate_field_recent(aggregate, &path, GS_INDEX_ELEMENTS_MAX, out);
 }
 
-/* What the document shows at each field: one value, or elements. */
+/* Collects the value or the elements that the document has in each indexed field. */
 static int collect(struct gs_indexes *indexes, const struct gs_index_version *version,
                    const struct gs_aggregate *aggregate) {
     int error = 0;
@@ -122,7 +123,7 @@ struct following {
     bool *changed;
 };
 
-enum { NEEDS_ALL = 1 }; /* a result beside 0 and errors: the whole aggregate must be put */
+enum { NEEDS_ALL = 1 }; /* a result besides 0 and errors: the whole aggregate must be reindexed */
 
 /* True if one of the paths begins with the other. */
 static bool overlap(const struct gs_path *a, const struct gs_path *b) {

@@ -1,4 +1,4 @@
-/* Following an aggregate at the cost of its change. */
+/* Updates indexes incrementally, in time proportional to the size of a change. */
 #ifndef GS_NODE_CORE_INDEX_FOLLOW_H
 #define GS_NODE_CORE_INDEX_FOLLOW_H
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OVERHEAD = 24 /* of an allocation, and of its place in a list */ };
+enum { OVERHEAD = 24 /* the bytes that an allocation and its list slot add */ };
 
 /* `entry.hash` of an aggregate has a bit for each field of which it may have elements, and this one while its items of
  * elements are in no order. Its other items are always sorted, and come first. */
@@ -66,7 +66,7 @@ static struct gs_indexed *add_aggregate(struct gs_index *index, struct gs_slice 
     return indexed;
 }
 
-/* Behind `before`. */
+/* Inserts an item after `before`. */
 static int add_item(struct gs_index *index, struct gs_indexed *indexed, struct gs_table_entry *before,
                     const struct gs_index_value *value) {
     struct gs_slice id = indexed->entry.key;
@@ -114,7 +114,7 @@ static bool has_exactly(const struct gs_indexed *indexed, const struct gs_index_
     return i == count && item == NULL;
 }
 
-/* Both are sorted: what is there and what is to be are walked side by side. */
+/* Merges the existing items with the new values. Both are sorted. */
 static int change(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *values,
                   uint32_t count) {
     struct gs_table_entry *at = &indexed->entry;
@@ -175,7 +175,7 @@ int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_ind
         return 0;
     }
     if (indexed != NULL) {
-        gs_findings_forget(index, indexed);
+        gs_index_scans_remove(index, indexed);
     } else {
         indexed = add_aggregate(index, id);
     }
@@ -185,7 +185,7 @@ int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_ind
         for (uint32_t i = 0; i < count; i++) {
             indexed->entry.hash |= element_bit(values[i].place);
         }
-        gs_findings_notice(index, indexed);
+        gs_index_scans_add(index, indexed);
     }
     return error;
 }
@@ -211,12 +211,12 @@ int gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const
         return 0;
     }
     *changed = true;
-    gs_findings_forget(index, indexed);
+    gs_index_scans_remove(index, indexed);
     int error = add_item(index, indexed, before, value);
     if (error == 0 && has_one) {
         drop_item(index, before->next);
     }
-    gs_findings_notice(index, indexed);
+    gs_index_scans_add(index, indexed);
     return error;
 }
 
@@ -234,14 +234,14 @@ int gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, con
     }
     int error = 0;
     *changed = true;
-    gs_findings_forget(index, indexed);
+    gs_index_scans_remove(index, indexed);
     if (was_member) {
         drop_item(index, entry_before((const struct gs_index_item *)entry));
     } else {
         error = add_item(index, indexed, find_before(indexed, GS_INDEX_ELEMENTS), element);
         indexed->entry.hash |= unsorted;
     }
-    gs_findings_notice(index, indexed);
+    gs_index_scans_add(index, indexed);
     return error;
 }
 
@@ -257,7 +257,7 @@ static void take_out(struct gs_index *index, struct gs_indexed *indexed) {
 bool gs_index_remove(struct gs_index *index, struct gs_slice id) {
     struct gs_indexed *indexed = gs_index_get(index, id);
     if (indexed != NULL) {
-        gs_findings_forget(index, indexed);
+        gs_index_scans_remove(index, indexed);
         take_out(index, indexed);
     }
     return indexed != NULL;

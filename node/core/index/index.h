@@ -1,11 +1,12 @@
-/* The index of one type: each aggregate under what its indexed fields hold.
+/* The index of one type, which maps the values of indexed fields to aggregates.
  *
- * A field has a sorted list of items, one for the value that an aggregate has there (or for having none), and one for
- * each element of a set, list or array. An item's key is the value's key (key.h) and the aggregate's id. So everything
- * that a filter finds stands in one run of a list, however many aggregates there are.
+ * Each field has a sorted list of items: one for each aggregate's value (or missing value), and one for each element of
+ * a set, list or array. An item's key is the value's key (key.h) followed by the aggregate's id, so the matches of a
+ * filter are contiguous.
  *
- * It knows ids and keys, not states: whoever owns it tells it of every change (gs_index_put, gs_index_remove).
- * Questions are find.h's. About 60 bytes an aggregate and 90 a value or element, beside their ids and texts. */
+ * The index holds ids and keys, but no states. Its owner must report every change (gs_index_put, gs_index_remove).
+ * find.h has the queries. The index takes about 60 bytes for each aggregate and 90 for each value or element, plus
+ * their ids and strings. */
 #ifndef GS_NODE_CORE_INDEX_INDEX_H
 #define GS_NODE_CORE_INDEX_INDEX_H
 
@@ -13,44 +14,46 @@
 
 enum { GS_INDEX_FIELDS_MAX = 16 };
 
-/* Elements stand behind all fields' own values: a place is a field's number, or that and this. */
+/* An item's *place* is its field's number, plus this flag if it is an element. Elements thus sort after all values. */
 #define GS_INDEX_ELEMENTS (UINT64_C(1) << 32)
 
-struct gs_finding;
+struct gs_index_scan;
 
-/* An aggregate. */
+/* An aggregate in an index. */
 struct gs_indexed {
-    struct gs_table_entry entry; /* key: its id; next: its first item, … */
+    struct gs_table_entry entry; /* `key` is the aggregate's id, and `next` is its first item */
     char id[];
 };
 
 struct gs_index_item {
-    struct gs_table_entry entry; /* … next: its next one; hash: the place; key: the value's key and the id */
+    /* `next` is the aggregate's next item, `hash` is the place, and `key` is the value's key followed by the id. */
+    struct gs_table_entry entry;
     struct gs_indexed *of;
     uint8_t bytes[];
 };
 
-/* What an aggregate is to be found under. */
+/* A value under which an aggregate is indexed. */
 struct gs_index_value {
     uint64_t place;
-    struct gs_slice key; /* of the value alone */
+    struct gs_slice key; /* the value's key, without the id */
 };
 
 struct gs_index {
     struct gs_order ids;
     struct gs_order fields[GS_INDEX_FIELDS_MAX];
-    size_t bytes;                /* that all of it takes */
-    struct gs_finding *findings; /* that are under way */
+    size_t bytes;                /* the memory that the whole index uses */
+    struct gs_index_scan *scans; /* the list of open scans */
 };
 
-/* The aggregate has these values from now on, sorted by place, then key; of equal ones the first counts. Each field has
- * one at its place. `ret_changed`: they are not those that it had. 0 or GS_ENOMEM (then it may be found under some). */
+/* Replaces the aggregate's values. They must be sorted by place and then by key, and include one for each field. Of
+ * duplicates, the first counts. Sets `*ret_changed` if they differ from the old values. Returns 0, or GS_ENOMEM, which
+ * may leave the aggregate partly indexed. */
 int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
                  bool *ret_changed);
-/* It is gone; true if it was there. */
+/* Removes the aggregate. Returns true if it was in the index. */
 bool gs_index_remove(struct gs_index *index, struct gs_slice id);
 struct gs_indexed *gs_index_get(const struct gs_index *index, struct gs_slice id);
-/* Frees some of it, from the end; true: there is more. Nothing may be asked or told any more. */
+/* Frees part of the index, from the end, and returns true if more remains. No query or update may follow. */
 bool gs_index_clear(struct gs_index *index, uint32_t aggregates);
 
 /* The item's value without the id. */

@@ -1,13 +1,13 @@
-/* The indexes of a core: which types have one, and that each says what the states say.
+/* Maintains the indexes of all types, and keeps them consistent with the states.
  *
- * A type has an index while its schema says `"index":true` of some field. It is made in the background, GS_INDEX_BUILD
- * aggregates at a time; states that are not in memory are loaded for it. Meanwhile an earlier one of the type answers
- * for the fields that it has. Every change of a state changes the index in the same step, so a question is answered at
- * the cut at which the core is, and the answer leaves when what it shows, and what it no longer shows, is stored.
+ * A type has an index while a field in its schema has `"index":true`. The index is built in the background,
+ * GS_INDEX_BUILD aggregates at a time, and evicted states are loaded for it. Meanwhile the type's previous index serves
+ * the fields that it covers. Each change of a state updates the index in the same step, so a query sees the applied
+ * state. Its response waits until the additions and removals that it reflects are stored.
  *
- * All of it is in memory, for aggregates that are not, too (index.h says how much it takes), and is made anew after a
- * start: the node answers meanwhile, questions to an index that is not ready get GS_EINDEXING. So do those to one that
- * was given up, as all together may take no more than `index_bytes` of the core's configuration. */
+ * Indexes are entirely in memory, even for evicted aggregates (index.h gives the cost), and are rebuilt after a start
+ * while the node serves requests. A query fails with GS_EINDEXING if its index is not ready, or was abandoned because
+ * all indexes together would exceed the configured `index_bytes`. */
 #ifndef GS_NODE_CORE_INDEX_INDEXES_H
 #define GS_NODE_CORE_INDEX_INDEXES_H
 
@@ -21,36 +21,37 @@ struct gs_core;
 struct gs_update;
 
 enum {
-    GS_INDEX_BUILD = 256,         /* aggregates that a step looks at */
-    GS_INDEX_LOADS_MAX = 1024,    /* states that are loaded for it at a time */
-    GS_INDEX_ELEMENTS_MAX = 10000 /* of one field of an aggregate; it is found by the first ones only */
+    GS_INDEX_BUILD = 256,         /* the number of aggregates that one step indexes */
+    GS_INDEX_LOADS_MAX = 1024,    /* the limit of concurrent loads for building an index */
+    GS_INDEX_ELEMENTS_MAX = 10000 /* only this many elements of an aggregate's field are indexed */
 };
 
 struct gs_index_version;
 struct gs_index_search;
 
-/* An aggregate has changed, is new, or (NULL) is gone. 0 or GS_ENOMEM. */
+/* Updates the indexes for a new or changed aggregate, or a deleted one if `aggregate` is NULL. Returns 0 or
+ * GS_ENOMEM. */
 int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                       const struct gs_aggregate *aggregate, bool is_volatile);
-/* … by an event of this group. */
+/* Records the commit group of the change that gs_indexes_follow has just indexed. */
 void gs_indexes_touch(struct gs_core *core, uint64_t group);
-/* Its state has come back into memory. 0 or GS_ENOMEM. */
+/* Indexes a cell whose state has been loaded back into memory. Returns 0 or GS_ENOMEM. */
 int gs_indexes_loaded(struct gs_core *core, const struct gs_cell *cell);
-/* … or was read for the index alone, and stays cold. 0, GS_ENOMEM, GS_ECORRUPT. */
+/* Indexes a state that was read only for the index. The cell stays cold. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
 int gs_indexes_pass(struct gs_core *core, const struct gs_cell *cell, struct gs_slice state);
-/* In each step: goes on with what takes long. 0 or GS_ENOMEM. */
+/* Continues the background work of the indexes in each step. Returns 0 or GS_ENOMEM. */
 int gs_indexes_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_indexes_deadline(const struct gs_core *core);
 
 /* GS_COMMAND_LIST with a filter or an order. */
 int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* GS_COMMAND_INDEXES: how far the type's index is. */
+/* Runs GS_COMMAND_INDEXES, which reports the build progress of a type's index. */
 int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
-/* Bytes that all of them take. */
+/* Returns the memory that all indexes use. */
 uint64_t gs_indexes_bytes(const struct gs_core *core);
-/* True if each says what the states in memory say: an invariant. */
+/* Checks the invariant that every index matches the states in memory. */
 bool gs_indexes_are_current(const struct gs_core *core);
 void gs_indexes_close(struct gs_core *core);
 

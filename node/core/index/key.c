@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* The sign's bit is turned, and of numbers below 0 all the others. */
+/* Flips the sign bit, and for negative numbers all other bits too. */
 static uint64_t sort_double(double value) {
     uint64_t bits = 0;
     memcpy(&bits, &value, sizeof bits);
@@ -21,7 +21,7 @@ static double unsort_double(uint64_t sorted) {
     return value;
 }
 
-/* The greatest double that is not above the integer, and what is left to it: less than 1024. */
+/* Splits the integer into the greatest double that does not exceed it, and a remainder below 1024. */
 static uint64_t sort_integer(int64_t integer, uint16_t *ret_rest) {
     const double limit = 9223372036854775808.0;
     double near = (double)integer;
@@ -42,7 +42,8 @@ static void write_number(struct gs_reader *reader, bool is_integer, struct gs_bu
     gs_buffer_append(out, bytes, sizeof bytes);
 }
 
-/* A zero within is followed by 255, the one at the end by an id, or by 254 and the hash of a long text. */
+/* A zero byte within the string is followed by 255. The terminating zero is followed by an id, or by 254 and the hash
+ * of a long string. */
 static void write_text(struct gs_slice text, struct gs_buffer *out) {
     size_t length = text.length < GS_INDEX_TEXT_MAX ? text.length : GS_INDEX_TEXT_MAX;
     for (size_t i = 0; i < length;) {

@@ -1,11 +1,11 @@
-/* Values as bytes that sort as the values do, so that an index is a sorted list of bytes.
+/* Encodes values as keys whose byte order is the order of the values.
  *
- * The order: null, false, true, numbers, texts, other values (objects and arrays), and last that there is no value.
- * Numbers are compared exactly: 1 and 1.0 are the same, and 9007199254740993 is more than 9007199254740992. Texts are
- * in the order of their Unicode code points; two that begin with the same GS_INDEX_TEXT_MAX bytes are told apart, and
- * stand next to each other in an order of their own.
+ * The order is null, false, true, numbers, strings, other values (objects and arrays), and finally a missing value.
+ * Numbers are compared exactly: 1 equals 1.0, and 9007199254740993 is greater than 9007199254740992. Strings sort by
+ * Unicode code point. Strings that share their first GS_INDEX_TEXT_MAX bytes have distinct, adjacent keys in an
+ * unspecified order.
  *
- * No key begins with another one, so what is appended to equal keys (the id of the aggregate) orders them. */
+ * No key is a prefix of another, so an appended aggregate id only breaks ties. */
 #ifndef GS_NODE_CORE_INDEX_KEY_H
 #define GS_NODE_CORE_INDEX_KEY_H
 
@@ -13,7 +13,7 @@
 
 enum { GS_INDEX_TEXT_MAX = 256 };
 
-/* What a key begins with. */
+/* The first byte of a key. */
 enum gs_index_kind {
     GS_INDEX_NULL = 0x10,
     GS_INDEX_BOOLEAN = 0x20,
@@ -21,10 +21,10 @@ enum gs_index_kind {
     GS_INDEX_TEXT = 0x40,
     GS_INDEX_OTHER = 0x50,
     GS_INDEX_NONE = 0x60,
-    GS_INDEX_ELEMENT = 0x80 /* added: not the value itself, but an element of it */
+    GS_INDEX_ELEMENT = 0x80 /* a flag that marks the key of a collection's element */
 };
 
-/* Appends the key of a canonical value; of the empty slice, that of no value. */
+/* Appends the key of a canonical value. An empty slice stands for a missing value. */
 void gs_index_key_write(struct gs_slice value, bool is_element, struct gs_buffer *out);
 
 #endif

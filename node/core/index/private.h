@@ -6,14 +6,14 @@
 
 /* The state of the module indexes.h. */
 struct gs_indexes {
-    struct gs_table types;          /* those that have one */
+    struct gs_table types;          /* the types that have an index */
     bool look;                      /* schemas have changed */
-    struct gs_type_index *touched;  /* by the change that is being applied */
-    struct gs_index_version *old;   /* owned: to be freed, some of it at a time */
-    struct gs_index_search *oldest; /* questions whose answer takes more than one step */
-    uint64_t search_mono_ms;        /* the next part of one of them not before */
-    uint64_t next_mono_ms;          /* … and of an index that is being built */
-    /* What an aggregate is to be found under, while that is being found out. */
+    struct gs_type_index *touched;  /* the index that the current change has modified */
+    struct gs_index_version *old;   /* owned; replaced indexes, which are freed incrementally */
+    struct gs_index_search *oldest; /* the queue of queries that take more than one step */
+    uint64_t search_mono_ms;        /* the earliest time at which a queued query continues */
+    uint64_t next_mono_ms;          /* the earliest time at which an index build continues */
+    /* Scratch space for collecting the indexed values of one aggregate. */
     struct gs_buffer value, keys;
     struct gs_index_value *values; /* owned */
     uint32_t value_count, value_capacity;

@@ -1,4 +1,4 @@
-/* Answers by the index. One that takes long is found in parts, between which everything else goes on. */
+/* Runs index queries. A long query runs in several steps, so that it does not block other work. */
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/index/private.h"
@@ -12,36 +12,36 @@
 #include <string.h>
 
 enum {
-    STEPS = 10000,     /* items that are looked at before others have their turn */
-    SEARCHES_MAX = 64, /* that take more than one part, at a time */
+    STEPS = 10000,     /* the number of items scanned before a query yields */
+    SEARCHES_MAX = 64, /* the limit of concurrent queries that take more than one step */
     SEARCH_MS = 1
 };
 
-/* In its command's arena. */
+/* A running query, allocated in its command's arena. */
 struct gs_index_search {
     struct gs_command *command;
-    struct gs_asked asked;
-    struct gs_index_question question;
-    struct gs_finding finding;      /* not open: the index that it asked is gone */
-    const struct gs_read_key *keys; /* of the page that was found */
+    struct gs_index_params params;
+    struct gs_index_query query;
+    struct gs_index_scan scan;      /* closed if its index has been replaced */
+    const struct gs_read_key *keys; /* the keys of the result page */
     uint32_t key_count;
     struct gs_index_search *newer;
 };
 
-static int refuse(struct gs_command *command, int error, struct gs_update *update) {
+static int respond_with(struct gs_command *command, int error, struct gs_update *update) {
     command->error = error;
     return gs_update_answer(update, command);
 }
 
-/* The ids that were found, and where the next page begins. 0 or GS_ENOMEM. */
+/* Copies the matching ids and the next page's cursor to the command's arena. Returns 0 or GS_ENOMEM. */
 static int take_found(struct gs_index_search *search, const char **ret_next) {
     struct gs_command *command = search->command;
-    const struct gs_finding *finding = &search->finding;
-    uint32_t limit = search->question.limit;
-    uint32_t count = finding->found_count < limit ? finding->found_count : limit;
+    const struct gs_index_scan *scan = &search->scan;
+    uint32_t limit = search->query.limit;
+    uint32_t count = scan->found_count < limit ? scan->found_count : limit;
     struct gs_read_key *keys = gs_arena_alloc(&command->arena, (count + 1) * sizeof *keys);
     for (uint32_t i = 0; keys != NULL && i < count; i++) {
-        struct gs_slice id = finding->found[i]->entry.key;
+        struct gs_slice id = scan->found[i]->entry.key;
         keys[i] = (struct gs_read_key){command->request.list.type,
                                        gs_slice_make(gs_arena_copy(&command->arena, id.bytes, id.length), id.length)};
         if (keys[i].aggregate_id.bytes == NULL) {
@@ -51,51 +51,51 @@ static int take_found(struct gs_index_search *search, const char **ret_next) {
     search->keys = keys;
     search->key_count = keys != NULL ? count : 0;
     *ret_next = NULL;
-    if (keys != NULL && finding->found_count > limit) {
-        *ret_next = gs_asked_cursor(&search->asked, &search->question, finding->found[limit - 1], &command->arena);
+    if (keys != NULL && scan->found_count > limit) {
+        *ret_next = gs_index_params_cursor(&search->params, &search->query, scan->found[limit - 1], &command->arena);
         return *ret_next != NULL ? 0 : GS_ENOMEM;
     }
     return keys != NULL ? 0 : GS_ENOMEM;
 }
 
-static int answer(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
+static int respond(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
     struct gs_command *command = search->command;
     const struct gs_type_index *all = gs_type_index_find(core, command->request.list.type);
     const char *next = NULL;
     int lost = 0;
-    command->result.list.count = search->finding.count;
+    command->result.list.count = search->scan.count;
     int error = command->request.list.count_only ? 0 : take_found(search, &next);
-    gs_finding_close(&search->finding);
+    gs_index_scan_close(&search->scan);
     if (error != 0) {
-        return refuse(command, error, update);
+        return respond_with(command, error, update);
     }
     if (command->request.list.count_only) {
         return gs_group_answer(core, command, all->group, update);
     }
     if (gs_cold_holds_keys(core, command, search->keys, search->key_count, update, &lost) || lost != 0) {
-        return lost; /* it is asked anew once they are there */
+        return lost; /* the query runs again once the states are loaded */
     }
     return gs_list_found(core, command, search->keys, search->key_count, next, all->group, update);
 }
 
-/* True: it is answered, or the core has failed. */
-static bool go_on(struct gs_core *core, struct gs_index_search *search, struct gs_update *update, int *ret_error) {
-    if (search->finding.index == NULL) {
+/* Runs one step of the query. Returns true if this search has ended, or the core has failed. */
+static bool resume(struct gs_core *core, struct gs_index_search *search, struct gs_update *update, int *ret_error) {
+    if (search->scan.index == NULL) {
         *ret_error = gs_index_command(core, search->command, update);
         return true;
     }
-    if (!gs_finding_run(&search->finding, STEPS)) {
+    if (!gs_index_scan_run(&search->scan, STEPS)) {
         return false;
     }
-    *ret_error = answer(core, search, update);
+    *ret_error = respond(core, search, update);
     return true;
 }
 
-static int read_question(struct gs_core *core, struct gs_command *command, struct gs_index_search *search,
-                         const struct gs_index_version *version) {
+static int read_query(struct gs_core *core, struct gs_command *command, struct gs_index_search *search,
+                      const struct gs_index_version *version) {
     const struct gs_rules *rules = gs_rules_find(core, command->request.list.type);
     search->command = command;
-    search->asked = (struct gs_asked){
+    search->params = (struct gs_index_params){
         .schema = rules != NULL ? &rules->schema : NULL,
         .fields = version != NULL ? &version->fields : NULL,
         .where = command->request.list.where,
@@ -104,9 +104,9 @@ static int read_question(struct gs_core *core, struct gs_command *command, struc
         .prefix = command->request.list.prefix,
         .cursor = command->request.list.after,
     };
-    int error = gs_asked_read(&search->asked, &command->arena, &search->question, &command->problem);
-    search->question.limit = gs_list_limit(command);
-    search->question.counts = command->request.list.count_only;
+    int error = gs_index_params_read(&search->params, &command->arena, &search->query, &command->problem);
+    search->query.limit = gs_list_limit(command);
+    search->query.counts = command->request.list.count_only;
     return error;
 }
 
@@ -116,20 +116,20 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
     struct gs_index_version *version = all != NULL ? all->ready : NULL;
     struct gs_index_search *search = gs_arena_alloc(&command->arena, sizeof *search);
     if (search == NULL) {
-        return refuse(command, GS_ENOMEM, update);
+        return respond_with(command, GS_ENOMEM, update);
     }
     *search = (struct gs_index_search){0};
-    int error = read_question(core, command, search, version);
+    int error = read_query(core, command, search, version);
     if (error == GS_EINDEXING && all != NULL && all->has_no_room) {
         char field[GS_PROBLEM_FIELD_MAX];
         memcpy(field, command->problem.field, sizeof field);
         (void)gs_problem_set(&command->problem, error, field, "\"%s\" has no index: %s", field, GS_INDEX_NO_ROOM);
     }
-    error = error != 0 ? error : gs_finding_open(&search->finding, &version->index, &search->question);
+    error = error != 0 ? error : gs_index_scan_open(&search->scan, &version->index, &search->query);
     if (error != 0) {
-        return refuse(command, error, update);
+        return respond_with(command, error, update);
     }
-    if (go_on(core, search, update, &error)) {
+    if (resume(core, search, update, &error)) {
         return error;
     }
     uint32_t waiting = 0;
@@ -138,16 +138,16 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
         waiting++;
     }
     if (waiting >= SEARCHES_MAX) {
-        gs_finding_close(&search->finding);
-        return refuse(command, GS_EOVERLOADED, update);
+        gs_index_scan_close(&search->scan);
+        return respond_with(command, GS_EOVERLOADED, update);
     }
     *last = search;
     core->indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
     return 0;
 }
 
-/* One part of the oldest; then it is the turn of the next one. */
-int gs_searches_go_on(struct gs_core *core, struct gs_update *update) {
+/* Runs one step of the oldest query, and moves it to the end of the queue. */
+int gs_searches_resume(struct gs_core *core, struct gs_update *update) {
     struct gs_indexes *indexes = core->indexes;
     struct gs_index_search *search = indexes->oldest;
     int error = 0;
@@ -157,7 +157,7 @@ int gs_searches_go_on(struct gs_core *core, struct gs_update *update) {
     indexes->oldest = search->newer;
     search->newer = NULL;
     indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
-    if (!go_on(core, search, update, &error)) {
+    if (!resume(core, search, update, &error)) {
         struct gs_index_search **last = &indexes->oldest;
         while (*last != NULL) {
             last = &(*last)->newer;
@@ -169,8 +169,8 @@ int gs_searches_go_on(struct gs_core *core, struct gs_update *update) {
 
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index) {
     for (struct gs_index_search *it = core->indexes->oldest; it != NULL; it = it->newer) {
-        if (it->finding.index == index) {
-            gs_finding_close(&it->finding);
+        if (it->scan.index == index) {
+            gs_index_scan_close(&it->scan);
         }
     }
 }
@@ -179,12 +179,12 @@ void gs_indexes_fail_all(struct gs_core *core, int error, struct gs_update *upda
     while (core->indexes->oldest != NULL) {
         struct gs_index_search *search = core->indexes->oldest;
         core->indexes->oldest = search->newer;
-        gs_finding_close(&search->finding);
-        (void)refuse(search->command, error, update);
+        gs_index_scan_close(&search->scan);
+        (void)respond_with(search->command, error, update);
     }
 }
 
-/* As the schema names it. */
+/* Returns the field's path as the schema declares it. */
 static struct gs_slice report_name(struct gs_report *report, const struct gs_schema_field *field) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     struct gs_buffer text = {0};
@@ -237,5 +237,5 @@ int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct 
             result->items[result->count++] = report_progress(&report, all, field, count);
         }
     }
-    return refuse(command, error != 0 ? error : report.error, update);
+    return respond_with(command, error != 0 ? error : report.error, update);
 }

@@ -1,4 +1,4 @@
-/* What the files of this room share: the index of a type, and the one that is to take its place. */
+/* The current index of a type and the one being built to replace it. Private to this folder. */
 #ifndef GS_NODE_CORE_INDEX_VERSION_H
 #define GS_NODE_CORE_INDEX_VERSION_H
 
@@ -6,37 +6,37 @@
 
 #define GS_INDEX_NO_ROOM "the index does not fit in GS_INDEX_BYTES together with the other indexes"
 
-/* By certain fields; other fields make another version. */
+/* An index over a fixed set of fields. A change of the fields needs a new version. */
 struct gs_index_version {
-    struct gs_arena arena; /* of the paths */
+    struct gs_arena arena; /* holds the paths */
     struct gs_index_fields fields;
     struct gs_path paths[GS_SCHEMA_INDEXES_MAX];
-    struct gs_rename renames[GS_SCHEMA_INDEXES_MAX]; /* of the paths' first names; count 0: there is none */
-    bool is_volatile;                                /* of what lives in memory alone */
+    struct gs_rename renames[GS_SCHEMA_INDEXES_MAX]; /* the aliases of each path's first name; count 0: none */
+    bool is_volatile;                                /* the indexed aggregates are volatile */
     struct gs_index index;
-    struct gs_index_version *next; /* in gs_indexes.old */
+    struct gs_index_version *next; /* the next entry in gs_indexes.old */
 };
 
 struct gs_type_index {
     struct gs_table_entry entry;    /* key: the type */
-    struct gs_index_version *ready; /* owned; NULL: there is none yet */
-    struct gs_index_version *next;  /* owned: being built; or NULL */
-    uint64_t group;                 /* of the newest change of what is found */
-    bool is_lacking;                /* this time some aggregates were passed over: they are being loaded */
-    bool has_no_room;               /* it was given up: there is none for it */
+    struct gs_index_version *ready; /* owned; the version that serves queries, or NULL */
+    struct gs_index_version *next;  /* owned; the version being built, or NULL */
+    uint64_t group;   /* The commit group that last changed this index. A query responds after that group is stored. */
+    bool is_lacking;  /* this pass has skipped aggregates that are still being loaded */
+    bool has_no_room; /* the index was abandoned because it exceeds the memory limit */
     size_t at_length;
-    uint8_t at[2 * 128 + 1]; /* "type/id" of the last one that was looked at */
+    uint8_t at[2 * 128 + 1]; /* "type/id" of the last aggregate that the build visited */
     char name[];
 };
 
 struct gs_type_index *gs_type_index_find(const struct gs_core *core, struct gs_slice type);
-/* The aggregate is in this version from now on. 0 or GS_ENOMEM. */
+/* Adds the aggregate to this version, or updates it. Returns 0 or GS_ENOMEM. */
 int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
                          const struct gs_aggregate *aggregate, bool *ret_changed);
-/* It is asked no more: it is freed by and by, and who is asking it asks anew. NULL is allowed. */
+/* Takes the version out of use: its queries restart, and it is freed incrementally. NULL is allowed. */
 void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version);
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index);
-/* 0 or GS_ENOMEM. */
-int gs_searches_go_on(struct gs_core *core, struct gs_update *update);
+/* Continues the queued queries. Returns 0 or GS_ENOMEM. */
+int gs_searches_resume(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -17,7 +17,7 @@ enum how { EQ, LT, LTE, GT, GTE, HAS, OPERATORS };
 static const char *const operators[OPERATORS] = {":eq:", ":lt:", ":lte:", ":gt:", ":gte:", ":has:"};
 
 struct reading {
-    const struct gs_asked *asked;
+    const struct gs_index_params *params;
     struct gs_arena *arena;
     struct gs_problem *problem;
 };
@@ -26,7 +26,7 @@ static int shown_length(struct gs_slice text) {
     return (int)(text.length < TEXT_SHOWN_MAX ? text.length : TEXT_SHOWN_MAX);
 }
 
-static int refuse_name(const struct reading *reading, int code, struct gs_slice pointer, const char *text) {
+static int reject_name(const struct reading *reading, int code, struct gs_slice pointer, const char *text) {
     char field[GS_PROBLEM_FIELD_MAX];
     size_t length = pointer.length < sizeof field - 1 ? pointer.length : sizeof field - 1;
     memcpy(field, pointer.bytes != NULL ? pointer.bytes : (const uint8_t *)"", length);
@@ -55,7 +55,7 @@ bool gs_index_is_field(const struct gs_index_fields *fields, uint32_t number, co
 /* The number of the field that `pointer` names, and what the schema says of it. */
 static int find_field(const struct reading *reading, const char *parameter, struct gs_slice pointer,
                       const struct gs_schema_field **ret_field, uint32_t *ret_number) {
-    const struct gs_asked *asked = reading->asked;
+    const struct gs_index_params *params = reading->params;
     struct gs_path path = {0};
     int error = gs_path_parse(pointer, reading->arena, &path);
     if (error != 0 || path.depth == 0) {
@@ -63,19 +63,19 @@ static int find_field(const struct reading *reading, const char *parameter, stru
                                   : gs_problem_set(reading->problem, GS_EINVAL, parameter,
                                                    "must name a field with a JSON Pointer, like /price");
     }
-    const struct gs_schema_field *field = gs_schema_find(asked->schema, &path);
+    const struct gs_schema_field *field = gs_schema_find(params->schema, &path);
     if (field == NULL || !field->index) {
-        return refuse_name(reading, GS_ENOTINDEXED, pointer,
+        return reject_name(reading, GS_ENOTINDEXED, pointer,
                            "has no index: set \"index\":true for this field in the type's schema");
     }
-    for (uint32_t i = 0; asked->fields != NULL && i < asked->fields->count; i++) {
-        if (gs_index_is_field(asked->fields, i, field)) {
+    for (uint32_t i = 0; params->fields != NULL && i < params->fields->count; i++) {
+        if (gs_index_is_field(params->fields, i, field)) {
             *ret_field = field;
             *ret_number = i;
             return 0;
         }
     }
-    return refuse_name(reading, GS_EINDEXING, pointer,
+    return reject_name(reading, GS_EINDEXING, pointer,
                        "is still being indexed: GET /schema/{type} reports the progress");
 }
 
@@ -92,7 +92,7 @@ static bool holds_switches(const struct gs_schema_field *field) {
     return gs_type_has((int)field->type, GS_TRAIT_BOOLEAN) || field->value == GS_SCHEMA_BOOLEAN;
 }
 
-/* The canonical value that a client means. */
+/* Parses a filter's operand into a canonical value. */
 static int read_operand(const struct reading *reading, const struct gs_schema_field *field, struct gs_slice text,
                         struct gs_buffer *out) {
     struct gs_problem ignored;
@@ -121,7 +121,8 @@ static int read_operand(const struct reading *reading, const struct gs_schema_fi
     return out->failed == 0 ? 0 : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
 }
 
-/* A key and what follows, in the arena; `end`: and every id behind it, but no longer text that begins so (key.h). */
+/* Concatenates `key` and `more` in the arena. With `end`, the bound covers every id after the key, but no longer string
+ * with that prefix (key.h). */
 static struct gs_slice make_bound(const struct reading *reading, struct gs_slice key, struct gs_slice more, bool end) {
     uint8_t *bytes = gs_arena_alloc(reading->arena, key.length + more.length + 1);
     if (bytes == NULL) {
@@ -140,11 +141,11 @@ static int make_range(const struct reading *reading, enum how how, struct gs_sli
     const uint8_t next_kind = (uint8_t)(key.bytes[0] + 1);
     bool exact = how == EQ || how == HAS;
     range->value = make_bound(reading, key, nothing, false);
-    range->from = exact        ? make_bound(reading, key, reading->asked->prefix, false)
+    range->from = exact        ? make_bound(reading, key, reading->params->prefix, false)
                   : how == GT  ? make_bound(reading, key, nothing, true)
                   : how == GTE ? range->value
                                : make_bound(reading, gs_slice_make(key.bytes, 1), nothing, false);
-    range->last = exact        ? make_bound(reading, key, reading->asked->prefix, true)
+    range->last = exact        ? make_bound(reading, key, reading->params->prefix, true)
                   : how == LT  ? range->value
                   : how == LTE ? make_bound(reading, key, nothing, true)
                                : make_bound(reading, gs_slice_make(&next_kind, 1), nothing, false);
@@ -201,24 +202,24 @@ static int read_filter(const struct reading *reading, struct gs_slice text, stru
     return error;
 }
 
-/* A cursor in the order of a field: a check that it belongs to it, the length of the value, value and id. */
+/* A cursor for a field's order consists of a checksum of that order, the value's length, the value and the id. */
 static void make_check(struct gs_slice order, uint8_t ret_check[CHECK_SIZE]) {
     uint8_t hash[16];
     gs_hash16("gs-index-page-v1", order.bytes, order.length, "", 0, hash);
     memcpy(ret_check, hash, CHECK_SIZE);
 }
 
-static int read_cursor(const struct reading *reading, struct gs_index_question *question) {
+static int read_cursor(const struct reading *reading, struct gs_index_query *query) {
     enum { HEAD = CHECK_SIZE + 2 };
-    struct gs_slice cursor = reading->asked->cursor;
+    struct gs_slice cursor = reading->params->cursor;
     uint8_t check[CHECK_SIZE];
     size_t length = 0;
-    question->goes_on = cursor.length > 0;
-    question->after_id = cursor;
-    if (!question->goes_on || (!question->by_field && gs_id_valid(cursor))) {
+    query->goes_on = cursor.length > 0;
+    query->after_id = cursor;
+    if (!query->goes_on || (!query->by_field && gs_id_valid(cursor))) {
         return 0;
     }
-    if (!question->by_field) {
+    if (!query->by_field) {
         return gs_problem_set(reading->problem, GS_EINVAL, "cursor",
                               "is not the \"next\" value of a page sorted by id");
     }
@@ -226,7 +227,7 @@ static int read_cursor(const struct reading *reading, struct gs_index_question *
     if (bytes == NULL) {
         return gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
-    make_check(reading->asked->order, check);
+    make_check(reading->params->order, check);
     int malformed =
         sodium_base642bin(bytes, cursor.length, (const char *)cursor.bytes, cursor.length, NULL, &length, NULL, BASE64);
     size_t value = malformed == 0 && length > HEAD ? (size_t)gs_get_be(bytes + CHECK_SIZE, 2) : 0;
@@ -237,15 +238,15 @@ static int read_cursor(const struct reading *reading, struct gs_index_question *
             reading->problem, GS_EINVAL, "cursor",
             "is not the \"next\" value of a page with this sort order: omit it to start from the first page");
     }
-    question->after_value = gs_slice_make(bytes + HEAD, value);
-    question->after_id = gs_slice_make(bytes + HEAD + value, length - HEAD - value);
+    query->after_value = gs_slice_make(bytes + HEAD, value);
+    query->after_id = gs_slice_make(bytes + HEAD + value, length - HEAD - value);
     return 0;
 }
 
-const char *gs_asked_cursor(const struct gs_asked *asked, const struct gs_index_question *question,
-                            const struct gs_indexed *last, struct gs_arena *arena) {
+const char *gs_index_params_cursor(const struct gs_index_params *params, const struct gs_index_query *query,
+                                   const struct gs_indexed *last, struct gs_arena *arena) {
     struct gs_slice id = last->entry.key;
-    if (!question->by_field) {
+    if (!query->by_field) {
         char *copy = gs_arena_alloc(arena, id.length + 1);
         if (copy != NULL) {
             memcpy(copy, id.bytes, id.length);
@@ -253,7 +254,7 @@ const char *gs_asked_cursor(const struct gs_asked *asked, const struct gs_index_
         }
         return copy;
     }
-    const struct gs_index_item *item = gs_indexed_item(last, question->field);
+    const struct gs_index_item *item = gs_indexed_item(last, query->field);
     size_t length = CHECK_SIZE + 2 + item->entry.key.length;
     size_t size = sodium_base64_encoded_len(length, BASE64);
     uint8_t *bytes = gs_arena_alloc(arena, length);
@@ -261,36 +262,36 @@ const char *gs_asked_cursor(const struct gs_asked *asked, const struct gs_index_
     if (bytes == NULL || text == NULL) {
         return NULL;
     }
-    make_check(asked->order, bytes);
+    make_check(params->order, bytes);
     gs_put_be(bytes + CHECK_SIZE, gs_index_item_value(item).length, 2);
     memcpy(bytes + CHECK_SIZE + 2, item->entry.key.bytes, item->entry.key.length);
     return sodium_bin2base64(text, size, bytes, length, BASE64);
 }
 
-int gs_asked_read(const struct gs_asked *asked, struct gs_arena *arena, struct gs_index_question *ret_question,
-                  struct gs_problem *problem) {
-    const struct reading reading = {asked, arena, problem};
-    struct gs_index_question question = {.prefix = asked->prefix, .range_count = asked->where_count};
-    struct gs_slice order = asked->order;
+int gs_index_params_read(const struct gs_index_params *params, struct gs_arena *arena, struct gs_index_query *ret_query,
+                         struct gs_problem *problem) {
+    const struct reading reading = {params, arena, problem};
+    struct gs_index_query query = {.prefix = params->prefix, .range_count = params->where_count};
+    struct gs_slice order = params->order;
     const struct gs_schema_field *field = NULL;
-    struct gs_index_range *ranges = gs_arena_alloc(arena, (asked->where_count + 1) * sizeof *ranges);
+    struct gs_index_range *ranges = gs_arena_alloc(arena, (params->where_count + 1) * sizeof *ranges);
     if (ranges == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
-    question.ranges = ranges;
+    query.ranges = ranges;
     int error = 0;
-    for (uint32_t i = 0; i < asked->where_count && error == 0; i++) {
-        error = read_filter(&reading, asked->where[i], &ranges[i]);
+    for (uint32_t i = 0; i < params->where_count && error == 0; i++) {
+        error = read_filter(&reading, params->where[i], &ranges[i]);
     }
     if (error == 0 && order.length > 0) {
-        question.by_field = true;
-        question.descending = order.bytes[0] == '-';
-        order = question.descending ? gs_slice_make(order.bytes + 1, order.length - 1) : order;
-        error = find_field(&reading, "order", order, &field, &question.field);
+        query.by_field = true;
+        query.descending = order.bytes[0] == '-';
+        order = query.descending ? gs_slice_make(order.bytes + 1, order.length - 1) : order;
+        error = find_field(&reading, "order", order, &field, &query.field);
     }
-    error = error != 0 ? error : read_cursor(&reading, &question);
+    error = error != 0 ? error : read_cursor(&reading, &query);
     if (error == 0) {
-        *ret_question = question;
+        *ret_query = query;
     }
     return error;
 }

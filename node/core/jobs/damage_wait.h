@@ -1,4 +1,4 @@
-/* Rebuilds that wait until a damaged log is healed. */
+/* Delays rebuilds until a damaged log is repaired. */
 #ifndef GS_NODE_CORE_JOBS_DAMAGE_WAIT_H
 #define GS_NODE_CORE_JOBS_DAMAGE_WAIT_H
 

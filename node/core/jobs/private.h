@@ -9,11 +9,11 @@
 struct gs_jobs {
     struct gs_job *jobs[GS_JOBS_KEPT]; /* owned, oldest first */
     uint32_t count;
-    uint32_t active; /* queued or running */
+    uint32_t active; /* the number of jobs that are queued or running */
     uint64_t next_verify_mono_ms;
     struct gs_divergence divergence;
-    uint64_t rate;                           /* the least of those that run; 0: none has one */
-    char history_of[GS_REGION_NAME_MAX + 1]; /* a bootstrap from there is over: what was before comes next; "" */
+    uint64_t rate;                           /* the lowest rate limit of the running jobs, or 0 */
+    char history_of[GS_REGION_NAME_MAX + 1]; /* the region whose history is fetched next, after its snapshot; or "" */
 };
 
 /* The state of the module damage_wait.h. */

@@ -16,7 +16,7 @@ static int add_command(struct gs_group *group, struct gs_command *command) {
 
 int gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update) {
     if (group <= core->log.stored_group) {
-        return gs_elsewhere_answer(core, command, update);
+        return gs_elsewhere_respond(core, command, update);
     }
     if (core->mode.store_away) {
         return gs_away_answer(command, update);

@@ -1,4 +1,4 @@
-/* The store is away for a while. */
+/* Handles periods in which the store is unavailable. */
 #ifndef GS_NODE_CORE_LOG_AWAY_H
 #define GS_NODE_CORE_LOG_AWAY_H
 
@@ -8,7 +8,7 @@ struct gs_update;
 
 void gs_away_begin(struct gs_core *core, struct gs_update *update);
 void gs_away_end(struct gs_core *core);
-/* Answers a command that what is stored does not answer. */
+/* Fails a command that needs the store with GS_ESTORE, or with GS_EUNCERTAIN if some of its writes were executed. */
 int gs_away_answer(struct gs_command *command, struct gs_update *update);
 
 #endif

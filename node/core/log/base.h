@@ -1,5 +1,5 @@
-/* A log whose first records are gone: what a start finds beside it, and how that is believed. See
- * node/store/log/base.h. */
+/* Restores and verifies the state of a truncated log at a start. The log's *base* is the point up to which its records
+ * are purged; see node/store/log/base.h. */
 #ifndef GS_NODE_CORE_LOG_BASE_H
 #define GS_NODE_CORE_LOG_BASE_H
 
@@ -11,17 +11,19 @@ struct gs_core;
 struct gs_digest_tree;
 struct gs_reader;
 
-/* a log that begins at a base; see node/store/log/base.h */
+/* Sets the base of a truncated log during recovery. */
 int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position);
-/* Are kept states the only copy of anything, now or soon? Then checkpoints are attested. */
+/* True if checkpoints are, or will soon be, the only copy of some data. They must then be attested. */
 bool gs_base_matters(const struct gs_core *core);
-/* The attestation of a checkpoint: by this region, of the states at core->origins.applied, which make `tree`; nil
- * without one. Reading: GS_ECORRUPT, GS_EUNTRUSTED, GS_ENOMEM. */
+/* These write and read a checkpoint's attestation: this region's signed root of `tree`, the digest tree at
+ * core->origins.applied. Without a tree, nil is written. Reading can fail with GS_ECORRUPT, GS_EUNTRUSTED or
+ * GS_ENOMEM. */
 int gs_base_write_attestation(const struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out);
 int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader);
-/* Memory is as it was at the checkpoint: does it make the root that was attested? GS_ECORRUPT, GS_ENOMEM. */
+/* Verifies the state, which must be that of the checkpoint, against the attested root. Returns 0, GS_ECORRUPT or
+ * GS_ENOMEM. */
 int gs_base_check_root(struct gs_core *core);
-/* At START: does what was recovered go on from the base? GS_ECORRUPT. */
+/* Verifies at GS_CORE_START that the recovered log continues from the base. Returns 0 or GS_ECORRUPT. */
 int gs_base_check_heads(const struct gs_core *core);
 void gs_base_state_close(struct gs_core *core);
 

@@ -1,4 +1,4 @@
-/* What a start needs besides states, into a keep and back. */
+/* Encodes and decodes the data that a checkpoint holds besides the aggregates' states. */
 #ifndef GS_NODE_CORE_LOG_CHECKPOINT_H
 #define GS_NODE_CORE_LOG_CHECKPOINT_H
 
@@ -7,8 +7,8 @@
 struct gs_core;
 struct gs_digest_tree;
 
-/* Into a keep, with the root of `attested` if that is not NULL, and back. Reading: GS_ECORRUPT, GS_EUNTRUSTED,
- * GS_EVERSION, GS_ENOMEM. */
+/* These write and read a checkpoint. It includes the root of `attested` unless that is NULL. Reading can fail with
+ * GS_ECORRUPT, GS_EUNTRUSTED, GS_EVERSION or GS_ENOMEM. */
 int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep);
 int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, struct gs_slice bytes);
 int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
@@ -27,8 +27,8 @@ bool gs_checkpoint_lacks_keys(const struct gs_core *core);
 bool gs_checkpoint_is_verifiable(const struct gs_core *core);
 /* The sum of gs_census_term over all aggregates. */
 uint64_t gs_checkpoint_census(const struct gs_core *core);
-/* Before each replayed record and after the last: checks the manifest, and the attested root if the replay is at the
- * checkpoint's position. GS_ECORRUPT, GS_ENOMEM. */
+/* Checks the manifest, and the attested root if the replay is at the checkpoint's position. Call before each replayed
+ * record and after the last. Returns 0, GS_ECORRUPT or GS_ENOMEM. */
 int gs_checkpoint_verify(struct gs_core *core);
 
 /* As gs_checkpoint_write, for a peer: it includes the whole conflict ledger and the newest `keys_max` idempotency keys,

@@ -55,8 +55,7 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     return commit->records.failed;
 }
 
-/* What the commit changed is shown from now on: request threads forget their old views, and ask for new ones when they
- * need them. */
+/* Makes the commit's changes visible. Request threads drop their old views, and request new ones on demand. */
 static int publish(const struct gs_group *group, struct gs_update *update) {
     for (uint32_t i = 0; i < group->touched_count; i++) {
         struct gs_cell *cell = group->touched[i];
@@ -129,16 +128,16 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
     }
     for (uint32_t i = 0; i < group.command_count; i++) {
         if (failed != 0) {
-            group.commands[i]->error = failed; /* it is stored, but the core is going to be made anew */
+            group.commands[i]->error = failed; /* the write is stored, but the core is about to reload */
         }
-        int lost = gs_elsewhere_answer(core, group.commands[i], update);
+        int lost = gs_elsewhere_respond(core, group.commands[i], update);
         failed = failed != 0 ? failed : lost;
     }
     if (failed == 0 && group.own_count > 0) {
         failed = gs_sync_push(core, &group, update);
     }
     if (failed == 0) {
-        failed = gs_elsewhere_tell(core, update);
+        failed = gs_elsewhere_confirm(core, update);
     }
     gs_group_close(&group);
     if (failed == 0) {

@@ -1,4 +1,4 @@
-/* Group commit: what was applied goes to the store as one commit after the other. */
+/* Group commit: collects applied records and passes them to the store, one commit at a time. */
 #ifndef GS_NODE_CORE_LOG_GROUP_H
 #define GS_NODE_CORE_LOG_GROUP_H
 
@@ -11,22 +11,22 @@ struct gs_core;
 struct gs_update;
 
 enum {
-    OPEN_BYTES_MAX = 64 * 1024 * 1024, /* peers' records that wait for a slow disk; more are pulled again later */
-    GROUP_DETACHED_MAX = GS_RECORD_BYTES_MAX - GS_BATCH_BYTES_MAX /* a group's data beside its events */
+    OPEN_BYTES_MAX = 64 * 1024 * 1024, /* limits peers' records that wait for the disk; the rest is pulled later */
+    GROUP_DETACHED_MAX = GS_RECORD_BYTES_MAX - GS_BATCH_BYTES_MAX /* the limit of a group's detached data */
 };
 
 struct gs_group {
     uint64_t number;
-    struct gs_buffer records; /* in the order of application */
+    struct gs_buffer records; /* the records in the order in which they were applied */
     uint32_t record_count;
-    struct gs_command **commands; /* to answer once stored; owned array */
+    struct gs_command **commands; /* owned array; these get their responses once the group is stored */
     uint32_t command_count, command_capacity;
     struct gs_cell **touched; /* owned array; may name a cell twice */
     uint32_t touched_count, touched_capacity;
-    struct gs_buffer priors; /* priors.h; `failed` is set if they are incomplete */
-    /* set when sealed */
-    struct gs_vector heads;       /* applied, at the seal */
-    struct gs_buffer own_records; /* our own batches, as they are in `records`; nearly always one */
+    struct gs_buffer priors; /* see priors.h; `failed` is set if the priors are incomplete */
+    /* The members below are set when the group is sealed. */
+    struct gs_vector heads;       /* the applied version vector at the time of sealing */
+    struct gs_buffer own_records; /* a copy of this node's batches in `records`; nearly always one */
     uint32_t own_count;
     uint64_t own_first_seq, own_last_seq;
 };
@@ -43,15 +43,15 @@ struct gs_groups {
     uint64_t position;       /* the log position of the last sealed or recovered record */
 };
 
-/* Answers the command once everything up to `group` is stored: at once if it is. Out of memory, it is answered so. */
+/* Responds to the command as soon as all groups up to `group` are stored. Responds with an error when out of memory. */
 int gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update);
 int gs_group_touch(struct gs_core *core, struct gs_cell *cell);
 int gs_group_add_remote(struct gs_core *core, struct gs_slice record);
 /* Signs this node's open events as the next batch of its origin, and adds the batch to `group`. */
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group);
-/* Seals our open events now if one of them is on an aggregate that `events` are going to change: the log then has both
- * in the order in which they were applied, so that versions mean the same in memory, in history and after a restart.
- * Also seals them if one of them closes an origin. */
+/* Seals this node's open events if one of them closes an origin, or changes an aggregate that `events` will change. The
+ * log then has the events in the order of application, so versions are the same in memory, in history and after a
+ * restart. */
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count);
 bool gs_group_is_empty(const struct gs_core *core);
 /* Seals the open group into a commit if none is in flight and there is something to store. */

@@ -1,4 +1,4 @@
-/* Which states are kept beside the log (node/model/keep.h), and when. */
+/* Decides when to write a checkpoint (node/model/keep.h), and which states it includes. */
 #ifndef GS_NODE_CORE_LOG_KEEPING_H
 #define GS_NODE_CORE_LOG_KEEPING_H
 
@@ -14,7 +14,7 @@ struct gs_update;
 struct gs_keep_undo {
     struct gs_cell *cells[GS_KEEP_STATES_MAX];
     uint32_t count;
-    uint64_t position; /* before the first event that is then in no checkpoint */
+    uint64_t position; /* the log position before the first event that no checkpoint would then include */
     uint64_t idempotency, ledger;
 };
 
@@ -25,17 +25,18 @@ void gs_keep_policy_fill(struct gs_keep_policy *policy);
  * aggregates would pay that for almost every write. The lag therefore grows to GS_KEEP_BUSY_SECONDS of the current
  * traffic, up to the policy's `busy_events`. A start after a crash under such traffic replays correspondingly more. */
 uint64_t gs_keep_slack(const struct gs_core *core);
-/* An event was applied to the cell. */
+/* Queues the cell for a checkpoint after an event was applied to it. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
 /* Makes checkpoints due until they include all changes so far. A repair needs this, because no replay repeats it. */
 void gs_keep_flush(struct gs_core *core);
-/* The cell is as the group that was just sealed leaves it: should it be kept for those who look back? */
+/* Queues the cell for an early checkpoint if it has many events since its last one, which speeds up history reads. Call
+ * directly after its group is sealed. */
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell);
-/* Adds a keep to the update if one is due and nothing is open. */
+/* Adds a checkpoint to the update if one is due and the open group is empty. */
 int gs_keep_consider(struct gs_core *core, struct gs_update *update);
-/* The store has finished the keep, with this result. 0 or GS_ENOMEM. */
+/* Handles the store's result for the checkpoint. Returns 0 or GS_ENOMEM. */
 int gs_keep_done(struct gs_core *core, int error);
-/* When gs_keep_consider wants to be called next, by the monotonic clock. */
+/* Returns the monotonic time at which gs_keep_consider must be called next. */
 uint64_t gs_keep_deadline(const struct gs_core *core);
 
 /* Sets the statistics of checkpoints. */

@@ -27,7 +27,7 @@ struct gs_keeping {
     uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
     uint64_t next_large_mono_ms; /* the same for a checkpoint with a large aggregate */
 
-    struct gs_manifest_check restored; /* of the rows that the start loaded */
+    struct gs_manifest_check restored; /* the manifest check of the rows that the start loaded */
     uint64_t sum_change;               /* what the states stored since then add to `restored.found_sum` */
 };
 

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-/* deps: the heads of other origins that moved since our last batch. */
+/* Collects the batch's dependencies: the heads of other origins that have advanced since this node's last batch. */
 static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, uint32_t *ret_count) {
     struct gs_head *deps = calloc(core->origins.applied.count + 1, sizeof *deps);
     if (deps == NULL) {
@@ -31,7 +31,7 @@ static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, u
     return 0;
 }
 
-/* Adds our batch, just signed, to its group. */
+/* Adds this node's newly signed batch to its group. */
 static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slice bytes) {
     struct gs_record record;
     struct gs_batch_head head;

@@ -1,4 +1,4 @@
-/* When records may go (node/model/truncation.h). */
+/* Decides when old records may be removed from the log (node/model/truncation.h). */
 #ifndef GS_NODE_CORE_LOG_TRUNCATE_H
 #define GS_NODE_CORE_LOG_TRUNCATE_H
 

@@ -1,5 +1,5 @@
-/* What is known of each origin: its key and name, its newest batches, what it had applied of others. The applied head
- * is in core->origins.applied. */
+/* The registry of origins: each one's key, name, newest batches and dependencies. The applied heads are in
+ * core->origins.applied. */
 #ifndef GS_NODE_CORE_ORIGINS_REGISTRY_H
 #define GS_NODE_CORE_ORIGINS_REGISTRY_H
 
@@ -13,47 +13,49 @@ struct gs_core;
 struct gs_waiting;
 
 enum {
-    ENDS_KEPT = 64 /* batches an origin whose hashes are remembered, to notice another history */
+    ENDS_KEPT = 64 /* the number of batch hashes retained for each origin, to detect forks */
 };
 
-/* Where a batch ends. */
+/* The last sequence number and the hash of a batch. */
 struct gs_end {
     uint64_t seq;
     gs_hash hash;
 };
 
-/* What is known of one origin. The applied head is in core->origins.applied. */
+/* The registry's entry for one origin. Its applied head is in core->origins.applied. */
 struct gs_origin_state {
     gs_origin origin;
     gs_incarnation incarnation;
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
     bool is_latest;    /* the newest incarnation of its key: shown under the plain region name */
-    gs_hlc clock_last; /* of its newest applied batch: the next one's clocks are greater */
-    uint64_t ahead_ms; /* how far ahead of its time a batch of it was that was applied all the same */
+    gs_hlc clock_last; /* the last clock of its newest applied batch; the next batch's clocks must be greater */
+    uint64_t ahead_ms; /* how far in the future a batch of this origin was that was applied nevertheless */
     struct gs_witness witness;
-    uint32_t number;            /* in a checkpoint (gs_witness_number) */
-    struct gs_vector witnessed; /* what the origin had applied of others, by its last batch */
-    struct gs_waiting *waiting; /* owned */
+    uint32_t number;            /* the origin's index in a checkpoint (gs_witness_number) */
+    struct gs_vector witnessed; /* the other origins' events that it had applied, as of its last batch */
+    struct gs_waiting *waiting; /* owned; the queue of its batches that wait for dependencies */
     struct gs_waiting *waiting_last;
     size_t waiting_bytes;
-    bool closing;           /* somebody has proposed to close it */
+    bool closing;           /* a member has proposed to close this origin */
     uint32_t closed;        /* its place among core->closings->closed, from 1 on; 0: none */
-    bool folded;            /* closed, and every live member knows: not shown in vectors */
+    bool folded;            /* every live member has applied its closing, so displayed vectors omit it */
     uint64_t moved_mono_ms; /* when a batch of it was applied last */
-    uint64_t stuck_seq;     /* the first that waits, when stuck queues were last looked for; 0: none */
-    bool forked;            /* nothing of it is taken any more */
-    bool located;           /* the proof is of the two batches after the point */
-    bool has_here;          /* `here` is the batch that we have applied where the proof has two */
+    uint64_t stuck_seq;     /* its first waiting event at the last search for stuck queues; 0: none */
+    bool forked;            /* the origin has forked, so no more of its batches are accepted */
+    bool located;           /* the proof consists of the two batches directly after the fork point */
+    bool has_here;          /* `here` is the hash of the batch that this node applied where the proof has two */
     gs_hash here;
-    char other_holder[GS_REGION_NAME_MAX + 1]; /* who has the branch that we have not; "": nobody has said so */
-    struct gs_buffer evidence;                 /* a record that contradicts ours, until ours is read from the log */
-    struct gs_buffer proof;                    /* both, as a message */
-    struct gs_end ends[ENDS_KEPT];             /* of its newest applied batches, a ring */
-    uint64_t end_count;                        /* that were ever put there */
-    uint8_t tail_signature[GS_SIGNATURE_SIZE]; /* of the newest recovered batch, checked at START */
-    /* vouch.c: of the newest applied batch, the own signature was not checked yet; it is bad (a relay's work: the chain
-     * was vouched for). Of the newest recovered one that has to be good at START then: */
+    char other_holder[GS_REGION_NAME_MAX + 1]; /* a region that has the other branch; "": none is known */
+    struct gs_buffer evidence;                 /* a conflicting record, held until the local one is read from the log */
+    struct gs_buffer proof;                    /* the two conflicting records, encoded as a message */
+    struct gs_end ends[ENDS_KEPT];             /* a ring with the ends of its newest applied batches */
+    uint64_t end_count;                        /* the total number of entries ever added to `ends` */
+    /* The signature of the newest recovered batch, which GS_CORE_START verifies. */
+    uint8_t tail_signature[GS_SIGNATURE_SIZE];
+    /* For vouch.c. `tail_unchecked`: the newest applied batch's own signature is not verified yet. `tail_spoilt`: a
+     * relay has corrupted that signature, although the hash chain is authentic. In that case, GS_CORE_START verifies
+     * the newest recovered anchor batch instead. */
     bool tail_unchecked, tail_spoilt;
     gs_hash anchor_hash;
     uint8_t anchor_signature[GS_SIGNATURE_SIZE];
@@ -68,19 +70,19 @@ struct gs_registry {
 };
 
 struct gs_origin_state *gs_registry_find(const struct gs_core *core, const gs_origin *origin);
-/* True for the latest of a region's lives of which something is applied. A later one that has only been heard of may
- * never come to more: its first batch is held, or waits, and its disk is lost. */
+/* True for the region's latest incarnation that has an applied event. A later one may never get that far, if its first
+ * batch is quarantined or waiting and its disk is lost. */
 bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_state *state);
 /* Adds an origin. NULL when out of memory or past GS_VECTOR_MAX. */
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted);
-/* The origin of a batch, added if its key is trusted and has signed the batch. GS_EUNTRUSTED (also revoked keys),
- * GS_ESIGNATURE (only of origins not known yet), GS_ENOMEM. */
+/* Finds the origin of a batch, or adds it if a trusted key has signed the batch. Returns 0, GS_EUNTRUSTED (also for
+ * revoked keys), GS_ESIGNATURE (only for new origins) or GS_ENOMEM. */
 int gs_registry_resolve(struct gs_core *core, const struct gs_batch_head *head, struct gs_origin_state **ret_state);
-/* Moves an origin's head and what it has witnessed past an applied batch. */
+/* Updates the origin's head and dependencies after a batch was applied. */
 int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, const struct gs_batch_head *head);
-/* What is known about a batch of the origin that ends at `seq`: 0 it is applied with this hash, or too old to say;
- * GS_EFORK: another one is applied. */
+/* Compares a batch that ends at `seq` with the applied history. Returns GS_EFORK if a different batch is applied, and 0
+ * if the hash matches or the batch is too old to compare. */
 int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, const gs_hash *hash);
 /* The last seq of `of` that the origin of a batch had applied when it sealed the batch. */
 uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct gs_batch_head *head,

@@ -1,4 +1,4 @@
-/* What others have applied, as a function of the applied log. */
+/* Derives from the applied log which events the other regions have applied. */
 #ifndef GS_NODE_CORE_ORIGINS_STABLE_H
 #define GS_NODE_CORE_ORIGINS_STABLE_H
 
@@ -8,22 +8,24 @@
 struct gs_core;
 struct gs_origin_state;
 
-/* What the owner of a key has applied at least, by its own log: a lower bound that outlives its link. */
+/* Computes a lower bound of what the key's region has applied. It comes from that region's batches, so it needs no
+ * link. */
 int gs_stable_known(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector);
-/* Whether the owner of a key, other than us, is one of those whose applied log counts, once it has written. */
+/* True if the key belongs to another region that counts for stability once it has written an event. */
 bool gs_stable_counts(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* What every member has applied. */
+/* Computes the version vector of the events that every member has applied. */
 int gs_stable_vector(const struct gs_core *core, struct gs_vector *ret_vector);
-/* Whether the owner of a trusted key has written something that is here. */
+/* True if this node has an event that was written with the trusted key. */
 bool gs_stable_is_heard(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* Whether an origin may still write something that is not here: not our own, not one that is closed and whole. */
+/* True if more events of the origin may arrive. False for this node's origin, and for a closed one whose events are all
+ * here. */
 bool gs_stable_may_write(const struct gs_core *core, const struct gs_origin_state *origin);
-/* What an origin has shown to have applied: its own events that are stored, and what its last batch names. The caller
- * closes `ret_vector`. 0 or GS_ENOMEM. */
+/* Computes the events that an origin has provably applied: its own stored events, and the dependencies of its last
+ * batch. The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
 int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_vector *ret_vector);
-/* What every origin that may still write has applied; a later life of its key does not speak for it. `*ret_known` is
- * false while a trusted key was never heard of: it may be writing all the while. The caller closes `ret_vector`. 0 or
- * GS_ENOMEM. */
+/* Computes the events applied by every origin that may still write. A later incarnation does not count for an earlier
+ * one. `*ret_known` is false while nothing has arrived from some trusted key, whose region may nevertheless be writing.
+ * The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
 int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vector, bool *ret_known);
 
 #endif

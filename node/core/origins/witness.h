@@ -1,4 +1,5 @@
-/* What an origin had applied of others when it wrote each of its events: as many steps as are remembered. */
+/* The bounded dependency history of an origin: which events of other origins it had applied when it wrote each of its
+ * own. */
 #ifndef GS_NODE_CORE_ORIGINS_WITNESS_H
 #define GS_NODE_CORE_ORIGINS_WITNESS_H
 
@@ -9,24 +10,25 @@ struct gs_origin_state;
 struct gs_reader;
 
 enum {
-    WITNESS_MAX = 8192 /* steps remembered of one origin */
+    WITNESS_MAX = 8192 /* the limit of steps retained for one origin */
 };
 
 struct gs_witness {
     struct gs_witness_step *steps; /* owned; in the order of batches */
     uint32_t count, capacity;
-    uint64_t known_from; /* a seq; what was before is forgotten. 0: nothing is */
+    uint64_t known_from; /* the history before this sequence number was discarded; 0: it is complete */
 };
 
-/* A batch of the origin was applied, or is ours. 0 or GS_ENOMEM. */
+/* Records the dependencies of an applied or locally written batch. Returns 0 or GS_ENOMEM. */
 int gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head);
-/* What `origin` had applied of `of` when it wrote its event `seq`; false: too long ago to be remembered. */
+/* Finds the last event of `of` that `origin` had applied when it wrote its event `seq`. Returns false if that part of
+ * the history was discarded. */
 bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq, const gs_origin *of,
                    uint64_t *ret_seq);
-/* Numbers the origins that have a batch as a checkpoint has them, from 0 on, and returns how many there are. */
+/* Numbers the origins that have a batch in checkpoint order, from 0, and returns their count. */
 uint32_t gs_witness_number(struct gs_core *core);
-/* known_from and the steps, as checkpoint.c has them; read back, steps hold numbers of origins (gs_witness_number)
- * until gs_witness_resolve. */
+/* These encode and decode the history for a checkpoint. Decoded steps refer to origins by number (gs_witness_number)
+ * until gs_witness_resolve runs. */
 void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out);
 int gs_witness_read(struct gs_reader *reader, struct gs_witness *witness);
 int gs_witness_resolve(struct gs_core *core);

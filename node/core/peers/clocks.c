@@ -15,10 +15,11 @@
 #include <string.h>
 
 enum {
-    AHEAD_JITTER_MS = 10000 /* an origin that was let pass this far ahead stays about as far ahead */
+    AHEAD_JITTER_MS = 10000 /* the tolerance for later batches of an origin that was accepted while ahead */
 };
 
-/* 2^62, then the wall clock in units of 64 ms, then 20 bits of monotonic milliseconds, for the round trip. */
+/* A ping's stamp has bit 62 set, followed by the wall clock in units of 64 ms, and 20 bits of monotonic milliseconds
+ * for the round trip. */
 #define STAMP_MARK (UINT64_C(1) << 62)
 enum { STAMP_MONO_BITS = 20, STAMP_WALL_UNIT_BITS = 6 };
 #define STAMP_MONO_MASK ((UINT64_C(1) << STAMP_MONO_BITS) - 1)
@@ -37,13 +38,13 @@ static int64_t step_of(const struct gs_core *core) {
 }
 
 void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t stamp) {
-    struct gs_clock_heard *heard = &peer->clock;
+    struct gs_clock_samples *heard = &peer->clock;
     heard->untold = (stamp & STAMP_MARK) == 0;
     if (heard->untold) {
         return;
     }
     uint64_t wall = (stamp & ~STAMP_MARK) >> STAMP_MONO_BITS << STAMP_WALL_UNIT_BITS;
-    /* A region has one vote, also while its last link is not known to be down yet. */
+    /* A region has only one vote, even while its previous link still appears to be up. */
     for (uint32_t i = 0; heard->count == 0 && i < core->peers.count; i++) {
         if (memcmp(&core->peers.list[i].key, &peer->key, sizeof peer->key) == 0) {
             core->peers.list[i].clock.count = 0;
@@ -54,9 +55,9 @@ void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t s
     gs_clocks_look(core);
 }
 
-/* How far the peer's clock is ahead of ours. A ping that was long on its way makes it seem behind, never ahead. */
+/* Computes how far the peer's clock is ahead of the local one. A delayed ping makes it appear behind, never ahead. */
 static bool find_offset(const struct gs_core *core, const struct gs_peer_state *peer, int64_t *ret_ms) {
-    const struct gs_clock_heard *heard = &peer->clock;
+    const struct gs_clock_samples *heard = &peer->clock;
     uint32_t kept = heard->count < GS_CLOCK_SAMPLES ? heard->count : GS_CLOCK_SAMPLES;
     int64_t greatest = INT64_MIN;
     for (uint32_t i = 0; i < kept; i++) {
@@ -72,7 +73,7 @@ static int compare_offsets(const void *a, const void *b) {
     return (left > right) - (left < right);
 }
 
-/* The median of all clocks, as seen from ours; of the two in the middle, or what lies between, the nearest to it. */
+/* Returns the median offset. For an even count, returns the value between the middle two that is nearest to 0. */
 static int64_t find_median(int64_t *offsets, uint32_t count) {
     qsort(offsets, count, sizeof *offsets, compare_offsets);
     int64_t low = offsets[(count - 1) / 2];
@@ -101,8 +102,8 @@ int64_t gs_clocks_ahead_ms(const struct gs_core *core) {
     return -clocks->earliest_ms > clocks->latest_ms ? -clocks->earliest_ms : -clocks->latest_ms;
 }
 
-/* Linked regions whose clocks are known, and those of them that agree with us. */
-static uint32_t count_heard(const struct gs_core *core, uint32_t *ret_near) {
+/* Counts the linked regions with clock samples. `*ret_near` counts those that agree with the local clock. */
+static uint32_t count_sampled(const struct gs_core *core, uint32_t *ret_near) {
     uint32_t heard = 0;
     *ret_near = 0;
     for (uint32_t i = 0; i < core->peers.count; i++) {
@@ -122,7 +123,7 @@ static void compare_clocks(struct gs_core *core) {
     if (!clocks->news && !was_set) {
         return;
     }
-    int64_t offsets[GS_CORE_PEERS_MAX + 1] = {0}; /* the first is ours */
+    int64_t offsets[GS_CORE_PEERS_MAX + 1] = {0}; /* the first offset is the local clock's */
     uint32_t count = 1;
     for (uint32_t i = 0; i < core->peers.count; i++) {
         count += find_offset(core, &core->peers.list[i], &offsets[count]) ? 1 : 0;
@@ -130,13 +131,13 @@ static void compare_clocks(struct gs_core *core) {
     clocks->news = false;
     uint32_t near = 0;
     int64_t median = find_median(offsets, count);
-    uint32_t heard = count_heard(core, &near);
+    uint32_t heard = count_sampled(core, &near);
     clocks->disagreeing = heard - near;
     clocks->agreeing = near;
-    clocks->earliest_ms = offsets[0]; /* they are sorted now */
+    clocks->earliest_ms = offsets[0]; /* find_median has sorted the offsets */
     clocks->latest_ms = offsets[count - 1];
     if (gs_clocks_are_off(core) && !was_set && near == 0 && !is_far(core, median)) {
-        return; /* too few are left to tell: a clock that was wrong is wrong until it is set, or somebody agrees */
+        return; /* too few peers remain, so the clock counts as wrong until it is set or a peer agrees */
     }
     clocks->error_ms = median;
     clocks->step_ms = step_of(core);
@@ -155,18 +156,18 @@ bool gs_clocks_are_steady(const struct gs_core *core) {
 
 bool gs_clocks_are_known(const struct gs_core *core) {
     uint32_t near = 0;
-    uint32_t heard = count_heard(core, &near);
+    uint32_t heard = count_sampled(core, &near);
     uint32_t others = 0;
-    uint32_t answered = 0; /* who vouches has told its clock before, unless it is of a version that does not */
+    uint32_t responded = 0; /* a peer that responded to the start has sent its clock, if its version does so */
     for (uint32_t i = 0; i < core->peers.count; i++) {
-        answered += core->peers.list[i].vouched || core->peers.list[i].clock.count > 0 ? 1 : 0;
+        responded += core->peers.list[i].vouched || core->peers.list[i].clock.count > 0 ? 1 : 0;
     }
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
         bool ours = memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) == 0;
         others += ours || entry->revoked || gs_closing_is_ended(core, &entry->key) ? 0 : 1;
     }
-    return near > 0 || heard >= 2 || gs_clocks_are_steady(core) || answered >= others ||
+    return near > 0 || heard >= 2 || gs_clocks_are_steady(core) || responded >= others ||
            core->mono_ms >= core->clocks->wait_until_mono_ms;
 }
 
@@ -174,19 +175,19 @@ static bool is_ahead(uint64_t now_ms, const struct gs_core *core, gs_hlc clock) 
     return gs_hlc_ms(clock) > now_ms + core->config.max_skew_ms;
 }
 
-/* What was applied of the origin was as far ahead when it came: its later batches are no surprise. */
-static bool was_let_pass(const struct gs_core *core, const struct gs_origin_state *origin, gs_hlc clock) {
+/* True if an applied batch of the origin was about as far in the future when it arrived. */
+static bool has_accepted_skew(const struct gs_core *core, const struct gs_origin_state *origin, gs_hlc clock) {
     return origin->ahead_ms > 0 && gs_hlc_ms(clock) <= gs_clocks_now(core) + origin->ahead_ms + AHEAD_JITTER_MS;
 }
 
 void gs_clocks_observe(struct gs_core *core, struct gs_origin_state *origin) {
     uint64_t now_ms = gs_clocks_now(core);
     if (core->mode.recovering) {
-        return; /* then it is settled */
+        return; /* gs_clocks_settle runs after the recovery */
     }
     if (!is_ahead(now_ms, core, origin->clock_last) || origin == core->origins.self) {
         core->clocks->hlc = gs_hlc_observe(core->clocks->hlc, origin->clock_last);
-    } else if (!was_let_pass(core, origin, origin->clock_last)) {
+    } else if (!has_accepted_skew(core, origin, origin->clock_last)) {
         origin->ahead_ms = gs_hlc_ms(origin->clock_last) - now_ms;
     }
 }
@@ -219,16 +220,16 @@ bool gs_clocks_have_passed(const struct gs_core *core, uint64_t ms) {
     if (ms >= gs_removal_time_ms(core)) {
         return false;
     }
-    (void)count_heard(core, &near);
+    (void)count_sampled(core, &near);
     return ms < (near > 0 || gs_clocks_are_off(core) ? gs_clocks_now(core) : gs_clocks_reached(core));
 }
 
 void gs_clocks_settle(struct gs_core *core) {
     uint32_t near = 0;
     uint64_t now_ms = gs_clocks_now(core);
-    uint64_t reached_ms = count_heard(core, &near) == 0 ? gs_clocks_reached(core) : 0;
+    uint64_t reached_ms = count_sampled(core, &near) == 0 ? gs_clocks_reached(core) : 0;
     core->clocks->hlc = core->origins.self != NULL ? core->origins.self->clock_last
-                                                   : 0; /* what we write next is later, whatever it is */
+                                                   : 0; /* the next local event must be later in any case */
     now_ms = reached_ms > now_ms ? reached_ms : now_ms;
     now_ms = gs_hlc_ms(core->clocks->hlc) > now_ms ? gs_hlc_ms(core->clocks->hlc) : now_ms;
     for (uint32_t i = 0; i < core->origins.count; i++) {
@@ -244,7 +245,7 @@ void gs_clocks_settle(struct gs_core *core) {
 bool gs_clocks_life_is_ahead(const struct gs_core *core) {
     uint32_t near = 0;
     return !gs_clocks_are_off(core) && is_ahead(core->now_ms, core, core->clocks->hlc) &&
-           count_heard(core, &near) > 0 && near > 0;
+           count_sampled(core, &near) > 0 && near > 0;
 }
 
 int gs_clocks_tick(struct gs_core *core, struct gs_update *update) {
@@ -256,13 +257,13 @@ int gs_clocks_tick(struct gs_core *core, struct gs_update *update) {
     }
     gs_clocks_settle(core);
     if (!gs_clocks_life_is_ahead(core)) {
-        return 0; /* nothing was signed with it */
+        return 0; /* no batch was signed with the future time */
     }
     gs_ack_schedule(core, 0); /* the peers wait for the first batch of the new incarnation */
     return gs_core_reincarnate(core);
 }
 
-bool gs_clocks_are_stood_by(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {
+bool gs_clocks_is_endorsed(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         struct gs_batch_head head;
         if (core->origins.list[i] == origin || !gs_causal_peek(core, core->origins.list[i], &head) ||
@@ -282,6 +283,7 @@ bool gs_clocks_are_stood_by(const struct gs_core *core, const struct gs_origin_s
 
 bool gs_clocks_take(const struct gs_core *core, const struct gs_origin_state *origin,
                     const struct gs_batch_head *head) {
-    return !is_ahead(gs_clocks_now(core), core, head->clock_last) || was_let_pass(core, origin, head->clock_last) ||
-           gs_held_is_released(core, &head->hash) || gs_clocks_are_stood_by(core, origin, gs_batch_last_seq(head));
+    return !is_ahead(gs_clocks_now(core), core, head->clock_last) ||
+           has_accepted_skew(core, origin, head->clock_last) || gs_held_is_released(core, &head->hash) ||
+           gs_clocks_is_endorsed(core, origin, gs_batch_last_seq(head));
 }

@@ -1,18 +1,19 @@
-/* What time it is: by our own wall clock, by those of other regions, and by the log.
+/* Determines the time from the local wall clock, the peers' clocks and the log.
  *
- * Every ping tells the sender's wall clock (gossip/FORMAT.md). The time that counts is the median of ours and those of
- * all linked regions; where two halves contradict each other, each keeps its own. From it follows
- * - whether our clock is wrong: further than max_skew from that time. Then this node signs nothing: writes are refused
- *   with GS_ECLOCK until the clock is right. A start waits for the clocks of others, GS_CLOCK_WAIT_MS at most;
- * - what is ahead of its time: a batch stamped more than max_skew later. It is held (held.c), and it never moves the
- *   hybrid clock, not even when it is applied after all: so nobody carries a wrong time on;
- * - whether our own life is ahead of its time: it wrote under a wrong clock that is right now. Its stamps could only go
- *   on from there, so a new life begins, whose first batch depends on all that the old one wrote. That batch is signed
- *   under a right clock, and so its region stands by what it wrote before: who holds the old life's batches takes them
- *   then, as they are. The same holds for whoever else has taken them and goes on under a right clock.
+ * Every ping carries the sender's wall clock (gossip/FORMAT.md). The *cluster time* is the median of the local clock
+ * and those of all linked regions. If two halves disagree, each uses its own time. The cluster time decides three
+ * things:
+ * - The local clock is wrong if it differs by more than max_skew. The node then signs nothing, and rejects writes with
+ *   GS_ECLOCK until the clock is right. A start waits up to GS_CLOCK_WAIT_MS for the peers' clocks.
+ * - A batch is in the future if its timestamp is more than max_skew later. It is quarantined (held.c). It never
+ *   advances the hybrid clock, even if it is applied later, so a wrong time does not spread.
+ * - This incarnation is in the future if it wrote under a wrong clock that has since been corrected. Its timestamps
+ *   cannot decrease, so a new incarnation begins, whose first batch depends on all events of the old one. That batch is
+ *   signed under a correct clock, and so *endorses* the old batches: regions that quarantined them now apply them
+ *   unchanged. Any other region that has applied them and then writes under a correct clock also endorses them.
  *
- * Idempotency keys are forgotten by the stamps of their events: of a region that wrote under a clock a day behind, and
- * could ask nobody, other regions may not know a request again. */
+ * Idempotency keys expire by the timestamps of their events. If an isolated region wrote under a clock that was a day
+ * behind, other regions may not recognize a retry of its requests. */
 #ifndef GS_NODE_CORE_CLOCKS_H
 #define GS_NODE_CORE_CLOCKS_H
 
@@ -25,15 +26,15 @@ struct gs_update;
 
 enum {
     GS_CLOCK_WAIT_MS = 1000,
-    GS_CLOCK_STEP_MS = 1000, /* our wall clock and the monotonic one part by more: it was set */
-    GS_CLOCK_SAMPLES = 4     /* the newest pings of a link: the one that was fastest counts */
+    GS_CLOCK_STEP_MS = 1000, /* a larger jump relative to the monotonic clock means that the wall clock was set */
+    GS_CLOCK_SAMPLES = 4     /* the number of recent pings sampled on each link; the fastest one counts */
 };
 
-/* Of one link. */
-struct gs_clock_heard {
-    int64_t ms[GS_CLOCK_SAMPLES]; /* the peer's wall clock less our monotonic one, when the ping came; a ring */
-    uint32_t count;               /* pings ever */
-    bool untold;                  /* the newest ping told no time: an older version runs there */
+/* The clock samples received on one link. */
+struct gs_clock_samples {
+    int64_t ms[GS_CLOCK_SAMPLES]; /* a ring of the peer's wall clock minus the local monotonic clock at each ping */
+    uint32_t count;               /* the total number of pings sampled */
+    bool untold;                  /* the last ping had no timestamp, because the peer runs an older version */
 };
 
 /* The state of removal_time.h. A step is the wall clock less the monotonic one. */
@@ -47,42 +48,46 @@ struct gs_removal_time {
     bool is_confirmed; /* another region, or an earlier run, has agreed with `accepted_step_ms` */
 };
 
-/* What a ping carries, and its way back: the round trip in ms, 0 if the echo is none of ours. */
+/* These return the timestamp for a ping, and the round trip in milliseconds for its echo (0 if this node did not send
+ * it). */
 uint64_t gs_clocks_stamp(const struct gs_core *core);
 uint64_t gs_clocks_round_trip(const struct gs_core *core, uint64_t echo);
-/* A peer's ping has come; one without a wall clock (of an older version) says nothing. */
+/* Samples the clock in a peer's ping. The ping of an older version has no wall clock, and gives no sample. */
 void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t stamp);
-/* At the beginning of each step. */
+/* Updates the cluster time at the beginning of each step. */
 void gs_clocks_look(struct gs_core *core);
 
-/* The time that counts, in milliseconds since 1970. */
+/* Returns the cluster time, in milliseconds since 1970. */
 uint64_t gs_clocks_now(const struct gs_core *core);
 bool gs_clocks_are_off(const struct gs_core *core);
-/* How far our clock is ahead of the time that counts; in a tie, of the clock that differs most from it. */
+/* Returns how far the local clock is ahead of the cluster time or, in a tie, of the clock that differs most from it. */
 int64_t gs_clocks_ahead_ms(const struct gs_core *core);
-/* A time that most regions have reached, by what they signed; 0 if most have signed nothing. */
+/* Returns the latest time that a majority of regions have reached in their signed batches, or 0 if no majority has
+ * signed any. */
 uint64_t gs_clocks_reached(const struct gs_core *core);
-/* True if a time is before the removal time (removal_time.h), and past for certain: somebody agrees with our clock, or
- * most regions have signed something later. */
+/* True if `ms` is before the removal time (removal_time.h) and has certainly passed: a peer agrees with the local
+ * clock, or most regions have signed a later batch. */
 bool gs_clocks_have_passed(const struct gs_core *core, uint64_t ms);
-/* True if others have agreed with our clock in this boot, and nobody has set it since. */
+/* True if peers have agreed with the local clock in this boot, and it has not been set since. */
 bool gs_clocks_are_steady(const struct gs_core *core);
 /* False while a start should wait for the clocks of others. */
 bool gs_clocks_are_known(const struct gs_core *core);
-/* A batch of the origin was applied: the hybrid clock moves on from its stamp, unless that is ahead of its time. */
+/* Advances the hybrid clock to the origin's newly applied batch, unless that batch's timestamp is in the future. */
 void gs_clocks_observe(struct gs_core *core, struct gs_origin_state *origin);
-/* The hybrid clock anew, from what is applied: at a start, and when a life begins. */
+/* Recomputes the hybrid clock from the applied events, at a start and when an incarnation begins. */
 void gs_clocks_settle(struct gs_core *core);
-/* True if others would hold what our present life writes next, and somebody agrees with us about the time. */
+/* True if peers would quarantine this incarnation's next batch for its timestamp, and a peer agrees with the local
+ * clock. */
 bool gs_clocks_life_is_ahead(const struct gs_core *core);
-/* Begins a new life if so, and nothing of ours is on its way to the store. 0, or a failure of the core. */
+/* Begins a new incarnation if the current one is in the future and all its events are stored. Returns 0 or a failure of
+ * the core. */
 int gs_clocks_tick(struct gs_core *core, struct gs_update *update);
 
-/* Is a batch not ahead of its time, or is it to be taken all the same: an operator has released it, its region stands
- * by it (see above), or what was taken of its origin before was as far ahead? */
+/* True if the batch's timestamp is acceptable. A future timestamp is acceptable if an operator has released the batch,
+ * if it is endorsed (see above), or if an applied batch of its origin was equally far ahead. */
 bool gs_clocks_take(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head);
-/* True if a batch that waits here depends on the origin's event `seq`, and was signed under a right clock. */
-bool gs_clocks_are_stood_by(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
+/* True if a waiting batch depends on the origin's event `seq`, and was signed under a correct clock. */
+bool gs_clocks_is_endorsed(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
 
 /* Sets the time until which a start waits for the peers' clocks. */
 void gs_clocks_wait_until(struct gs_core *core, uint64_t mono_ms);

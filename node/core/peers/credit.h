@@ -1,4 +1,4 @@
-/* How much of an answer may be on its way. */
+/* Credit-based flow control, which limits how many parts of a replication response are in flight. */
 #ifndef GS_NODE_CORE_PEERS_CREDIT_H
 #define GS_NODE_CORE_PEERS_CREDIT_H
 
@@ -7,12 +7,14 @@
 struct gs_core;
 struct gs_update;
 
-/* who answers: a vector that wants has come; a part was sent and there are more: true if the next one may be
- * sent, too; credit has come: true if a part waited for it. Who asked: grants what was stored meanwhile. */
+/* The sender calls gs_credit_begin when a peer requests batches. After each part but the last, it calls
+ * gs_credit_spend, which returns true if it may send the next one. When credit arrives, gs_credit_granted returns true
+ * if a part was waiting for it. The receiver calls gs_credit_pay to send credit for the parts that it has stored. */
 void gs_credit_begin(struct gs_peer_state *peer);
 bool gs_credit_spend(struct gs_peer_state *peer);
 bool gs_credit_granted(struct gs_peer_state *peer, uint32_t parts);
 int gs_credit_pay(struct gs_core *core, struct gs_update *update);
-int gs_credit_tick(struct gs_core *core, struct gs_update *update); /* what a rate cap had put off */
+/* Sends the credit that a rate limit has delayed. */
+int gs_credit_tick(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -76,15 +76,15 @@ static struct declared find_declared(const struct gs_core *core, const gs_public
     return declared;
 }
 
-/* It was declared by a newer version, and now an older one runs there. */
-static bool went_back(const struct gs_core *core, const gs_public_key *key) {
+/* True if the member was downgraded after it had declared its feature level. */
+static bool was_downgraded(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_peer_state *peer = gs_members_link(core, key);
     return peer != NULL && peer->clock.untold;
 }
 
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form) {
     struct declared declared = find_declared(core, to);
-    return form == GS_FORM_BASE || (declared.present && declared.reads >= form && !went_back(core, to));
+    return form == GS_FORM_BASE || (declared.present && declared.reads >= form && !was_downgraded(core, to));
 }
 
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form) {
@@ -146,7 +146,7 @@ enum gs_undeclared gs_forms_undeclared(const struct gs_core *core) {
         if (has_declared(core, &trusted->key) || !gs_stable_counts(core, trusted)) {
             continue;
         }
-        if (went_back(core, &trusted->key)) {
+        if (was_downgraded(core, &trusted->key)) {
             return GS_UNDECLARED_NONE;
         }
         bool is_self = memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) == 0;
@@ -179,7 +179,7 @@ const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_en
         return "the peer writes a format that this region's version cannot read: upgrade this region";
     }
     const struct gs_peer_state *peer = gs_members_link(core, &trusted->key);
-    /* A new region of a version like ours declares itself with its first event: by its pings it is known before. */
+    /* A new region declares its level with its first event. Before that, only its pings reveal an older version. */
     bool silent = peer == NULL || (!peer->clock.untold && !find_declared(core, &trusted->key).present);
     if (!gs_stable_counts(core, trusted) || silent || gs_forms_may_send(core, &trusted->key, core->config.reads)) {
         return NULL;
@@ -190,10 +190,11 @@ const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_en
 void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer) {
     const struct gs_core *core = report->core;
     struct declared declared = find_declared(core, &trusted->key);
-    bool known = declared.version[0] != '\0' && !went_back(core, &trusted->key);
+    bool known = declared.version[0] != '\0' && !was_downgraded(core, &trusted->key);
     peer->version = gs_report_text(report, known ? declared.version : NULL);
     peer->notice = gs_report_text(report, gs_forms_notice(core, trusted));
-    peer->ignores_schemas = gs_stable_counts(core, trusted) &&
-                            (went_back(core, &trusted->key) || (!declared.present && has_written(core, &trusted->key)));
+    peer->ignores_schemas =
+        gs_stable_counts(core, trusted) &&
+        (was_downgraded(core, &trusted->key) || (!declared.present && has_written(core, &trusted->key)));
     peer->location = gs_report_text(report, declared.location[0] != '\0' ? declared.location : NULL);
 }

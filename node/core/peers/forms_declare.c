@@ -14,7 +14,7 @@ static const char *own_location(const struct gs_core *core) {
     return core->config.location != NULL ? core->config.location : "";
 }
 
-/* An event of ours that sets the members; the last one only if `moved`. */
+/* Writes an event that sets the feature level and the version, and the location if `moved`. */
 static int declare(struct gs_core *core, bool moved) {
     static const char type[] = "gs.member.reads";
     struct gs_slice paths[3] = {gs_slice_make("reads", 5), gs_slice_make("version", 7), gs_slice_make("location", 8)};
@@ -46,7 +46,7 @@ static int declare(struct gs_core *core, bool moved) {
     gs_buffer_close(&values[0]);
     gs_buffer_close(&values[1]);
     gs_buffer_close(&values[2]);
-    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
+    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
 }
 
 static int declare_unless_current(struct gs_core *core) {

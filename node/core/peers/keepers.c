@@ -50,7 +50,7 @@ struct gs_keepers_declaration gs_keepers_find_declared(const struct gs_core *cor
     return declared;
 }
 
-/* The present origin of a key, of which something is applied here; NULL: none is. */
+/* Returns the key's latest origin that has an applied event, or NULL. */
 static const struct gs_origin_state *find_present(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_origin_state *present = NULL;
     for (uint32_t i = 0; i < core->origins.count; i++) {
@@ -266,7 +266,7 @@ void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_
 bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct gs_keeper keeper;
     if (gs_volatile_ttl_ms(core, type) > 0) {
-        return true; /* whoever writes has all that there is */
+        return true; /* the writer holds all rights */
     }
     if (core->origins.self == NULL || gs_closing_has_ended_self(core) || core->mode.retired) {
         return false;

@@ -60,10 +60,10 @@ enum { GS_KEEPERS_LOOK_MS = 500 };
 
 struct gs_keeper {
     const struct gs_origin_state *origin; /* NULL: a member is not known yet */
-    bool draws;                           /* as it is seen from here */
-    bool soon;                            /* it does, or whoever it waits for can be heard */
+    bool draws;                           /* that origin may draw grants now, according to this node's log */
+    bool soon;                            /* it may draw now, or the members that it waits for are reachable */
     bool follows;                         /* the following rule is in force, or about to be */
-    char why[160];                        /* if it does not: "region X …", for a person */
+    char why[160];                        /* if it may not draw, the reason for an error message: "region X …" */
 };
 
 /* The member that may draw the aggregate's grants. An evicted home record is read from the store, which blocks. */
@@ -82,9 +82,9 @@ bool gs_keepers_is_alone(const struct gs_core *core);
 void gs_keepers_want(struct gs_core *core);
 /* True if this node may draw from the aggregate's pools now. */
 bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* An aggregate has changed. */
+/* Schedules a check of the agreement if the applied delta has the first grant or changes a member's record. */
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta);
-/* Declares what we see, if it is another set. 0, or a failure of the core. */
+/* Declares this node's member set if it has changed. Returns 0 or a failure of the core. */
 int gs_keepers_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_keepers_deadline(const struct gs_core *core);
 

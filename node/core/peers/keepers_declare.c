@@ -33,11 +33,11 @@ static int declare(struct gs_core *core, const struct gs_keepers_view *view, uin
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
     gs_buffer_close(&value);
-    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
+    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
 }
 
-/* Declares the set that we see under the greatest number that somebody has given it; one that nobody has, or whose
- * numbers are not above ours, under a new one. */
+/* Declares this node's member set under the greatest number that any member has given it. Uses a new number if there is
+ * none above this node's last one. */
 static int declare_unless_current(struct gs_core *core, const struct gs_keepers_view *view) {
     struct gs_keepers_declaration ours = gs_keepers_find_declared(core, &core->config.keys.public_key);
     uint64_t greatest = ours.number;

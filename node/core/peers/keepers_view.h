@@ -16,10 +16,10 @@ struct gs_keepers_view {
     uint32_t count;
     const struct gs_origin_state *members[GS_MEMBERS_MAX];
     char set[GS_KEEPERS_SET_TEXT_SIZE]; /* a hash of their origins and of the rule */
-    bool follows;                       /* the rule is the following one */
+    bool follows; /* the holder of the home record draws grants (the *following* rule of keepers.h) */
 };
 
-/* [number, set]; number 0: nothing was declared. */
+/* A member's declaration, stored as [number, set]. The number 0 means that it has declared nothing. */
 struct gs_keepers_declaration {
     uint64_t number;
     char set[GS_KEEPERS_SET_TEXT_SIZE];

@@ -1,4 +1,4 @@
-/* What is known of a linked peer. */
+/* The state of each linked peer. */
 #ifndef GS_NODE_CORE_PEERS_PEER_H
 #define GS_NODE_CORE_PEERS_PEER_H
 
@@ -11,15 +11,15 @@
 struct gs_core;
 
 enum {
-    TELL_PEERS_MAX = 8,     /* with more peers than this, only the random exchange tells them what we have */
-    PEER_SILENCE_MS = 15000 /* a link on which nothing was heard for so long is dropped */
+    TELL_PEERS_MAX = 8,     /* with more peers than this, only the random exchange sends them this node's vector */
+    PEER_SILENCE_MS = 15000 /* a link that receives nothing for this long is dropped */
 };
 
 /* Events that a peer's batch waits for. */
 struct gs_late {
     gs_origin origin;
     uint64_t seq;
-    uint64_t due_mono_ms; /* when they are asked for; 0: not */
+    uint64_t due_mono_ms; /* when this node requests them; 0: no request is scheduled */
 };
 
 struct gs_peer_state {
@@ -27,59 +27,59 @@ struct gs_peer_state {
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
     char address[128];
-    bool heard;             /* its vector is known */
-    bool has_lost;          /* it has answered that its log no longer has what we lack */
-    bool vouched;           /* it has answered what it holds of our key */
+    bool heard;             /* the peer's version vector has arrived */
+    bool has_lost;          /* the peer has reported that it has purged events that this node lacks */
+    bool vouched;           /* the peer has reported which events of this node's key it has */
     bool reading;           /* a log read for it is under way */
     bool reading_urgent;    /* that read was for an urgent vector */
-    bool pulling;           /* we have asked and not been answered */
+    bool pulling;           /* a request for batches awaits the peer's response */
     uint64_t up_mono_ms;    /* when the link came up */
-    uint32_t owed;          /* parts of its answer that came and are not stored yet: each grants another one then */
-    uint32_t credit;        /* parts of our answer that it may still be sent */
-    bool out_of_credit;     /* there are more parts for it */
-    uint64_t pull_mono_ms;  /* when we asked */
-    uint64_t heard_mono_ms; /* when anything came last */
+    uint32_t owed;          /* received parts that are not stored yet; each earns the peer one credit once stored */
+    uint32_t credit;        /* the number of response parts that this node may still send to the peer */
+    bool out_of_credit;     /* more parts are waiting for the peer's credit */
+    uint64_t pull_mono_ms;  /* when this node last requested batches */
+    uint64_t heard_mono_ms; /* when the last message arrived */
     uint64_t ping_mono_ms;  /* when the last ping left */
-    bool doubted;           /* its member is not alive: what comes of it is news */
-    uint64_t acked_mono_ms; /* when the last answer to one came; at first, when the link came up */
-    uint64_t vector_group;  /* stored_group when we last told it our vector */
+    bool doubted;           /* the member is not considered alive, so any message from it triggers a new check */
+    uint64_t acked_mono_ms; /* when the last response to a ping arrived; initially, when the link came up */
+    uint64_t vector_group;  /* `stored_group` when this node last sent its vector to the peer */
     uint64_t round_trip_ms;
-    struct gs_clock_heard clock;
+    struct gs_clock_samples clock;
     struct gs_traffic traffic;
     struct gs_volatile_link volatiles;
     struct gs_late late;
-    uint64_t bulk_own_seq; /* our events up to here went to it in the bulk lane, and it has not said that it has them */
-    struct gs_vector known;   /* what it has, or is about to get */
-    struct gs_vector told;    /* what it said it has */
-    struct gs_spared *spared; /* origins of which it takes nothing for now; owned */
+    uint64_t bulk_own_seq;    /* local events up to this one were sent in the bulk lane, and are not acknowledged */
+    struct gs_vector known;   /* the events that the peer has or is about to receive */
+    struct gs_vector told;    /* the version vector that the peer has reported */
+    struct gs_spared *spared; /* owned; the origins whose batches the peer currently does not accept */
     uint32_t spared_count;
     struct {
         gs_origin origin;
         uint64_t seq;
-    } stored; /* it has said that it has these on disk */
+    } stored; /* the last event that the peer has confirmed as stored */
     struct {
         gs_origin origin;
-        uint64_t seq; /* 0: nothing, or all of it is told */
+        uint64_t seq; /* 0: no confirmation is outstanding */
         uint64_t told;
-    } wants;                    /* it wants to hear when we have these */
-    uint64_t asked_seq;         /* we have asked it about our events up to here */
-    uint64_t gifts_mono_ms;     /* since when … */
-    uint32_t gifts;             /* … so many transfers went to it */
-    uint64_t forks_mono_ms;     /* when we last sent it proofs of forks */
-    uint64_t decisions_mono_ms; /* … and decisions about them */
-    gs_origin compared;         /* a forked origin, of which it has what we have … */
-    uint64_t same_seq;          /* … up to here */
-    struct {                    /* ranges.c: its question about one origin */
+    } wants;                    /* the peer awaits confirmation that this node has stored these events */
+    uint64_t asked_seq;         /* the last local event for which this node has requested a storage confirmation */
+    uint64_t gifts_mono_ms;     /* the start of the rate limit's current interval */
+    uint32_t gifts;             /* the number of rights transfers to the peer in that interval */
+    uint64_t forks_mono_ms;     /* when this node last sent fork proofs to the peer */
+    uint64_t decisions_mono_ms; /* when this node last sent fork decisions to the peer */
+    gs_origin compared;         /* a forked origin whose history was compared with the peer's */
+    uint64_t same_seq;          /* both histories of `compared` are equal up to this event */
+    struct {                    /* the peer's request for a range of one origin's events (ranges.c) */
         bool reading;
         uint64_t session;
         gs_origin origin;
         uint64_t after, until;
     } range;
-    /* A picture taken at one of its vectors and kept for at least an interval: what it lacked then and lacks still was
-     * not merely on its way. */
+    /* A baseline, recorded when a vector arrives from the peer and retained for at least one interval. Events that the
+     * peer lacked then and still lacks were not merely in transit. */
     uint64_t base_mono_ms;
-    struct gs_vector base_told;   /* what it said then */
-    struct gs_vector base_stored; /* what we had then */
+    struct gs_vector base_told;   /* the peer's reported vector at the baseline */
+    struct gs_vector base_stored; /* this node's stored vector at the baseline */
 };
 
 /* The peers that have a link to this node. */

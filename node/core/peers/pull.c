@@ -13,8 +13,8 @@
 #include <stdlib.h>
 
 enum {
-    PULL_TIMEOUT_MS = 5000, /* an unanswered pull may be asked again after this … */
-    GONE_PAUSE_MS = 250     /* … and one of what the peer no longer has */
+    PULL_TIMEOUT_MS = 5000, /* a pull without a response may be repeated after this time */
+    PURGED_PAUSE_MS = 250   /* the pause before repeating a pull for events that the peer has purged */
 };
 
 bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin) {
@@ -22,7 +22,8 @@ bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state 
                               (gs_closing_has_proposals(core) && !gs_closing_wants(core, &origin->origin)));
 }
 
-/* Origins of which we take nothing for now. `ret_spared` is NULL if there are none, else the caller's to free. */
+/* Lists the origins whose batches this node currently does not accept. The caller frees `*ret_spared`, which is NULL if
+ * there are none. */
 static int list_spared(const struct gs_core *core, struct gs_spared **ret_spared, uint32_t *ret_count) {
     if (core->stats.held == 0 && core->stats.forks == 0 && !gs_closing_has_proposals(core)) {
         return 0;
@@ -71,7 +72,7 @@ int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, 
     if (gs_sync_is_paced(core)) {
         return 0; /* a sync job asks again */
     }
-    uint64_t pause = peer->pulling ? PULL_TIMEOUT_MS : peer->has_lost ? GONE_PAUSE_MS : 0;
+    uint64_t pause = peer->pulling ? PULL_TIMEOUT_MS : peer->has_lost ? PURGED_PAUSE_MS : 0;
     if (core->mono_ms - peer->pull_mono_ms < pause) {
         return 0;
     }

@@ -1,4 +1,4 @@
-/* Dissemination: vectors, pushes, pulls, pings. */
+/* Replication between peers: exchanges version vectors, pushes and pulls batches, and sends pings. */
 #ifndef GS_NODE_CORE_PEERS_SYNC_H
 #define GS_NODE_CORE_PEERS_SYNC_H
 
@@ -17,20 +17,20 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
 int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_sync_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_sync_deadline(const struct gs_core *core);
-/* Counts what a step sends, for the traffic of peers. */
+/* Adds the messages of a step to the peers' traffic statistics. */
 void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update);
-/* Pushes our own batch of a stored commit to every peer that has what comes before it. */
+/* Pushes this node's batch of a stored commit to every peer that has the preceding events. */
 int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update);
-/* A sync job's rate cap lets nothing be asked for yet. */
+/* True while the rate limit of a sync job forbids another pull. */
 bool gs_sync_is_paced(const struct gs_core *core);
-/* Asks a peer for what we lack, unless an answer is under way. */
+/* Requests the missing batches from a peer, unless a response is outstanding. */
 int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, struct gs_update *update);
 /* Sends the stored version vector to a peer; `want` says whether it requests the missing batches. */
 int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
                         struct gs_update *update);
 /* True if the origin is forked, quarantined or being closed, so that no batch of it is requested. NULL: false. */
 bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin);
-/* Takes every peer down first. */
+/* Removes all peers, and then frees the replication state. */
 void gs_sync_close(struct gs_core *core);
 
 #endif

@@ -1,4 +1,4 @@
-/* The events of a peer's batch: what they claim is checked, then they are applied. */
+/* Validates and applies the events of a peer's batch. */
 #ifndef GS_NODE_CORE_RECEIVE_APPLY_H
 #define GS_NODE_CORE_RECEIVE_APPLY_H
 
@@ -7,21 +7,21 @@
 struct gs_core;
 struct gs_origin_state;
 
-/* 0 if a batch's clocks go on from its origin's last (else GS_EFORMAT), and its events claim nothing beyond
- * what their origin had applied (else GS_EOVERCLAIM) … */
+/* Validates a batch. Returns GS_EFORMAT unless its clocks follow its origin's last clock, and GS_EOVERCLAIM if an event
+ * refers to events that its origin had not applied. */
 int gs_events_check(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                     const struct gs_event *events);
-/* The same, but for what an operator has released; see held.c. */
+/* Like gs_events_check, but makes an exception for batches that an operator has released; see held.c. */
 int gs_events_admit(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                     const struct gs_event *events);
-/* the last of these checks: no delta spends rights of a bounded counter that its origin does not hold (else
- * GS_EOVERSPENT). All cells are there. */
+/* The last step of validation. Returns GS_EOVERSPENT if a delta spends rights that its origin does not hold. The cells
+ * of all changes must exist. */
 int gs_rights_check(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
-/* True if the delta may give rights to an origin that did not know of it. */
+/* True if the delta contains a transfer or a grant, which may give rights to another origin. */
 bool gs_rights_move(const struct gs_delta *delta);
-/* True if it does nothing but transfer rights. */
+/* True if the delta only transfers rights. */
 bool gs_rights_only_move(const struct gs_delta *delta);
-/* … and applies them. */
+/* Applies the events of a validated batch. */
 int gs_events_apply(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
 
 #endif

@@ -12,7 +12,7 @@ struct gs_update;
 #define GS_QUARANTINE_TYPE "gs.quarantine"
 
 enum {
-    GS_HELD_ID_SIZE = 33 /* with NUL */
+    GS_HELD_ID_SIZE = 33 /* includes the terminating NUL */
 };
 
 /* A batch in quarantine. */
@@ -23,17 +23,17 @@ struct gs_held {
     uint64_t first_seq;
     uint64_t last_seq;
     gs_hlc clock_last;
-    int reason;            /* GS_E… */
-    uint64_t held_ms;      /* wall clock, when it was first met */
-    uint64_t rights_moves; /* of the core, when it was last tried */
+    int reason;            /* the error code for which the batch is quarantined */
+    uint64_t held_ms;      /* the wall clock when the batch was first quarantined */
+    uint64_t rights_moves; /* gs_quarantine.rights_moves at the last attempt to apply the batch */
     bool must_revalidate;  /* the states that it was validated against may have been repaired since */
     size_t length;
     uint8_t record[];
 };
 
-/* Keeps a verified batch whose turn has come, with the reason for which it was not applied. */
+/* Quarantines a verified batch that is next in order, with the reason why it was not applied. */
 int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason);
-/* The batch of an origin that is held, if it is the next one to apply; or NULL. */
+/* Returns the origin's quarantined batch if it is the next one to apply, and otherwise NULL. */
 const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *origin);
 /* True if the batch directly follows the applied head of its origin. A log that has lost its tail needs older batches
  * first. */
@@ -44,19 +44,20 @@ int gs_held_remove(struct gs_core *core, struct gs_held **link);
 int gs_held_strip(struct gs_core *core);
 /* Parses the batch head of an encoded record. False if the record is malformed. */
 bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
-/* Applies what is due or released, forgets what is there already. */
+/* Applies the batches that are due or released, and discards those that are already applied. */
 int gs_held_retry(struct gs_core *core);
 int gs_held_tick(struct gs_core *core, struct gs_update *update);
 /* States were repaired or rebuilt, so the next tick validates the batches again that were rejected because of a state.
  */
 void gs_held_revalidate(struct gs_core *core);
 bool gs_held_releasable(int reason);
-/* True if it may be that a newer version can read the batch. */
+/* True if the reason suggests that a newer version could read the batch. */
 bool gs_held_is_unreadable(int reason);
 /* True if the log has a stored release of the batch with this hash. */
 bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash);
 int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
-/* The log is recovered. What was held for a closing that a cut has taken out of it is held no more. 0 or GS_ENOMEM. */
+/* After recovery, ends the quarantine of batches that were blocked by a closing which a fork decision has removed from
+ * the log. Returns 0 or GS_ENOMEM. */
 int gs_held_start(struct gs_core *core);
 void gs_held_close(struct gs_core *core);
 int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);

@@ -10,7 +10,7 @@
 struct gs_validation {
     uint64_t round;           /* counts the calls of gs_events_check */
     uint32_t tails_unchecked; /* origins whose newest batch has an unverified signature (vouch.c) */
-    struct gs_head invalid;   /* gs_core_invalid_batch */
+    struct gs_head invalid;   /* the result of gs_core_invalid_batch */
 };
 
 /* The state of the module held.h. */

@@ -1,4 +1,4 @@
-/* A peer's batch on its way into memory. */
+/* Applies, queues or quarantines the batches received from peers. */
 #ifndef GS_NODE_CORE_RECEIVE_REMOTE_H
 #define GS_NODE_CORE_RECEIVE_REMOTE_H
 
@@ -12,10 +12,10 @@ struct gs_update;
 
 int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const struct gs_arrival *arrival,
                      struct gs_update *update);
-/* A batch from the causal queue, whose signature was verified before: 0 when it is applied, was already there, or is
- * held; GS_EGAP when it waits for states to be loaded; GS_ECHAIN when it can not be applied, GS_ENOMEM. */
+/* Applies a verified batch from the causal queue. Returns 0 if it was applied, is a duplicate or was quarantined;
+ * GS_EGAP if it waits for states to load; GS_ECHAIN if it cannot be applied; or GS_ENOMEM. */
 int gs_remote_apply_waiting(struct gs_core *core, struct gs_origin_state *origin, struct gs_slice bytes);
-/* A batch from the quarantine: 0 when it is applied, GS_ENOMEM, else why not. */
+/* Applies a quarantined batch. Returns 0, GS_ENOMEM, or the reason why it cannot be applied. */
 int gs_remote_apply_held(struct gs_core *core, struct gs_origin_state *origin, const struct gs_held *held);
 
 #endif

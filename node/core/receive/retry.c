@@ -11,8 +11,8 @@
 
 #include <string.h>
 
-/* True if the first waiting batch of an origin may be applied now. This is asked after every batch that is applied, and
- * to parse one is to hash it: so what was missing last time is looked at first. */
+/* True if the origin's first waiting batch can be applied now. This runs after every applied batch, and parsing a batch
+ * hashes it, so the dependency that was missing last time is checked first. */
 static bool is_ready(const struct gs_core *core, const struct gs_origin_state *origin) {
     struct gs_waiting *first = origin->waiting;
     uint64_t seq = gs_vector_seq(&core->origins.applied, &origin->origin);
@@ -67,16 +67,16 @@ int gs_causal_drain(struct gs_core *core) {
     return 0;
 }
 
-int gs_causal_look_again(struct gs_core *core) {
+int gs_causal_retry(struct gs_core *core) {
     gs_cold_note_batches_retried(core);
     return gs_causal_drain(core);
 }
 
-/* Its time has come, or its region stands by it. */
+/* True if the batch's timestamp is no longer in the future, or a later batch endorses it (peers/clocks.h). */
 static bool is_due(const struct gs_core *core, const struct gs_held *held) {
     const struct gs_origin_state *origin = held->reason == GS_ESKEW ? gs_registry_find(core, &held->origin) : NULL;
     return origin != NULL && (gs_hlc_ms(held->clock_last) <= gs_clocks_now(core) + core->config.max_skew_ms ||
-                              gs_clocks_are_stood_by(core, origin, held->last_seq));
+                              gs_clocks_is_endorsed(core, origin, held->last_seq));
 }
 
 /* True if another attempt may end otherwise than the last one. */
@@ -110,7 +110,7 @@ static bool is_withdrawn(const struct gs_core *core, const struct gs_origin_stat
 
 int gs_held_retry(struct gs_core *core) {
     bool moved = false;
-    bool waits = false; /* for a state that is on its way into memory */
+    bool waits = false; /* the batch waits for a state to load */
     struct gs_held **link = &core->quarantine->oldest;
     while (*link != NULL) {
         struct gs_held *held = *link;

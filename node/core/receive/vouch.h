@@ -1,4 +1,4 @@
-/* Which signatures vouch for the records that a peer has sent. */
+/* Authenticates received records, each by its own signature or by that of a later batch in its hash chain. */
 #ifndef GS_NODE_CORE_RECEIVE_VOUCH_H
 #define GS_NODE_CORE_RECEIVE_VOUCH_H
 
@@ -7,27 +7,29 @@
 struct gs_core;
 struct gs_origin_state;
 
-/* a record that came from a peer, parsed; slices borrow from the message. */
+/* A parsed record from a peer. Its slices borrow from the message. */
 struct gs_arrival {
     struct gs_slice bytes;
     struct gs_record record;
-    struct gs_batch_head head; /* unless GS_EFORMAT */
-    int error; /* 0: its origin's key vouches for it; GS_EBUSY: it is there already, and was not looked at; GS_EFORMAT,
-                  GS_ECLUSTER, GS_EUNTRUSTED, GS_ESIGNATURE */
-    bool checked; /* vouched for by its own signature, not only by a later one */
+    struct gs_batch_head head; /* valid unless `error` is GS_EFORMAT */
+    /* 0 if the record is authentic, or GS_EBUSY if it is a duplicate and was not verified. Otherwise GS_EFORMAT,
+     * GS_ECLUSTER, GS_EUNTRUSTED or GS_ESIGNATURE. */
+    int error;
+    bool checked; /* its own signature was verified, not only that of a later batch */
 };
 
-/* Parses the records of a message and finds out who vouches for them; the caller frees the array. 0 or GS_ENOMEM. */
+/* Parses and authenticates the records of a message. The caller frees the array. Returns 0 or GS_ENOMEM. */
 int gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_t count,
              struct gs_arrival **ret_arrivals);
-/* A batch of the origin was applied: was its own signature checked? */
+/* Records whether the signature of the origin's newly applied batch was verified. */
 void gs_vouch_applied(struct gs_core *core, struct gs_origin_state *origin, bool checked);
-/* Before a commit: checks the newest batches whose own signatures were not. */
+/* Before a commit, verifies the signature of each origin's newest batch if that is still outstanding. */
 void gs_vouch_seal(struct gs_core *core);
-/* True if the newest batch of every origin is well signed. */
+/* False if the newest batch of some origin was found to have an invalid signature. */
 bool gs_vouch_whole(const struct gs_core *core);
-/* Of records that were read for a peer, appends to `ret_records` those that may be sent: each origin's part ends where
- * the signature is good. They are parsed in `ret_arrivals`, the caller's to free. GS_ENOMEM, or what is wrong. */
+/* Appends to `ret_records` the records that may be sent to a peer: each origin's sequence must end with a valid
+ * signature. `ret_arrivals` has them parsed, and the caller frees it. Returns 0, GS_ENOMEM, or the error of an invalid
+ * record. */
 int gs_vouch_cut(const struct gs_core *core, struct gs_slice records, uint32_t count, struct gs_buffer *ret_records,
                  struct gs_arrival **ret_arrivals, uint32_t *ret_count);
 

@@ -14,17 +14,17 @@
 struct gs_command;
 struct gs_core;
 
-enum { GS_ACCESS_RULES_MAX = 16 /* in one list */, GS_ACCESS_PATHS_MAX = 64 /* in `write` */ };
+enum { GS_ACCESS_RULES_MAX = 16 /* rules in one list */, GS_ACCESS_PATHS_MAX = 64 /* paths in `write` */ };
 
 /* In a path of `write`: the player id, as a key of a map or as the member of a set or leaderboard. */
 #define GS_ACCESS_ME "{me}"
 
 /* A list of rules. It admits a player if one of them does. */
 struct gs_access_list {
-    bool anybody; /* "*" */
-    bool by_id;   /* "id" */
+    bool anybody; /* the list has the rule "*", which admits every player */
+    bool by_id;   /* the list has the rule "id", which admits the player that the aggregate's id names */
     uint32_t field_count;
-    const struct gs_path *fields; /* under the names that the document uses */
+    const struct gs_path *fields; /* the fields that list players, as the schema document names them */
 };
 
 struct gs_access_write {
@@ -40,7 +40,7 @@ struct gs_access {
     uint32_t write_count;
     const struct gs_access_write *writes;
     bool has_max_bytes;
-    uint32_t max_bytes; /* size_limit.h; 0: unlimited */
+    uint32_t max_bytes; /* the aggregate's size limit (size_limit.h); 0: unlimited */
 };
 
 /* Reads the member `access` of a schema whose fields are `schema`. Errors name the member: GS_EINVAL, GS_ETOOBIG,

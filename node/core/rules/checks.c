@@ -13,11 +13,11 @@
 
 #include <string.h>
 
-/* A state that a script looks into: the aggregate, or what the delta will make of it. */
+/* A state that a script reads: the aggregate before or after the delta. */
 struct looking {
     const struct gs_aggregate *aggregate;
     struct gs_preview *preview;     /* NULL: the aggregate as it is */
-    const struct gs_schema *schema; /* whose aliases lead to fields, too; may be NULL */
+    const struct gs_schema *schema; /* resolves the aliases of fields; may be NULL */
     struct gs_arena *arena;
 };
 
@@ -47,8 +47,8 @@ int gs_check_try(struct gs_core *core, struct gs_slice text, struct gs_problem *
     return error;
 }
 
-/* What was written to the buffer, as long as the arena lives; the buffer is closed. */
-static int keep(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
+/* Copies the buffer's contents to the arena, and closes the buffer. */
+static int move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
     const void *copy = value->failed != 0 ? NULL : gs_arena_copy(arena, value->bytes, value->length);
     *ret_value = gs_slice_make(copy, copy != NULL ? value->length : 0);
     gs_buffer_close(value);
@@ -74,7 +74,7 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
     int error = type < 0 ? type : 0;
     if (error == 0 && found.kind == GS_SCRIPT_VALUE) {
         type = field(looking, path, &value);
-        error = keep(&value, looking->arena, &found.value);
+        error = move_to_arena(&value, looking->arena, &found.value);
     }
     *ret_found = found;
     return type < 0 ? type : error;
@@ -116,7 +116,7 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     } else {
         gs_aggregate_names(looking->aggregate, &stored, &names);
     }
-    int kept = keep(&names, looking->arena, ret_names);
+    int kept = move_to_arena(&names, looking->arena, ret_names);
     return error != 0 ? error : kept;
 }
 
@@ -125,7 +125,7 @@ struct telling {
     struct gs_arena *arena;
 };
 
-/* As history shows them. */
+/* Lists the ops in the format of the history API. */
 static int list_ops(void *context, struct gs_slice *ret_ops) {
     const struct telling *telling = context;
     struct gs_buffer json = {0};
@@ -135,7 +135,7 @@ static int list_ops(void *context, struct gs_slice *ret_ops) {
                     ? json.failed
                     : gs_json_parse_rounded((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 4, &ops, NULL);
     gs_buffer_close(&json);
-    int kept = keep(&ops, telling->arena, ret_ops);
+    int kept = move_to_arena(&ops, telling->arena, ret_ops);
     return error != 0 ? error : kept;
 }
 
@@ -143,16 +143,16 @@ static struct gs_slice text_value(struct gs_slice text, struct gs_arena *arena) 
     struct gs_buffer value = {0};
     struct gs_slice kept = {0};
     gs_write_str(&value, text.bytes, text.length);
-    (void)keep(&value, arena, &kept);
+    (void)move_to_arena(&value, arena, &kept);
     return kept;
 }
 
-/* Nothing of the aggregate stays: it is deleted, or its last field goes with all others. */
-static int is_left(const struct gs_check_case *judged, struct looking *after, bool *ret_left) {
+/* Sets `*ret_left` to false if the change deletes the aggregate or removes all its fields. */
+static int is_left(const struct gs_check_case *check_case, struct looking *after, bool *ret_left) {
     bool takes_all = false;
-    *ret_left = !judged->deletes;
-    for (uint32_t i = 0; i < judged->delta->count && !judged->deletes; i++) {
-        const struct gs_change *change = &judged->delta->changes[i];
+    *ret_left = !check_case->deletes;
+    for (uint32_t i = 0; i < check_case->delta->count && !check_case->deletes; i++) {
+        const struct gs_change *change = &check_case->delta->changes[i];
         takes_all = takes_all || (change->kind == GS_OP_UNSET && change->path.depth == 0);
     }
     if (takes_all) {
@@ -177,29 +177,30 @@ static int add(struct gs_violations *violations, struct gs_slice text) {
     return 0;
 }
 
-static int run(const struct gs_script_calls *calls, const struct gs_script *script, const struct gs_check_case *judged,
-               struct gs_arena *arena, struct gs_violations *violations, struct gs_problem *problem) {
-    struct looking before = {.aggregate = judged->aggregate, .schema = judged->schema, .arena = arena};
-    struct looking after = {.aggregate = judged->aggregate,
-                            .preview = gs_preview_new(judged->aggregate, judged->delta),
-                            .schema = judged->schema,
+static int run(const struct gs_script_calls *calls, const struct gs_script *script,
+               const struct gs_check_case *check_case, struct gs_arena *arena, struct gs_violations *violations,
+               struct gs_problem *problem) {
+    struct looking before = {.aggregate = check_case->aggregate, .schema = check_case->schema, .arena = arena};
+    struct looking after = {.aggregate = check_case->aggregate,
+                            .preview = gs_preview_new(check_case->aggregate, check_case->delta),
+                            .schema = check_case->schema,
                             .arena = arena};
     struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries},
                                           {&after, find, list_names, peek, count_entries}};
-    struct telling telling = {.delta = judged->delta, .arena = arena};
+    struct telling telling = {.delta = check_case->delta, .arena = arena};
     struct gs_script_verdict verdict = {0};
     bool left = true;
-    const struct gs_script_event event = {.actor = text_value(judged->actor, arena),
-                                          .event_type = text_value(judged->event_type, arena),
-                                          .type = text_value(judged->type, arena),
-                                          .id = text_value(judged->id, arena),
-                                          .region = text_value(judged->region, arena),
-                                          .data = gs_map_get(judged->detached, "data"),
+    const struct gs_script_event event = {.actor = text_value(check_case->actor, arena),
+                                          .event_type = text_value(check_case->event_type, arena),
+                                          .type = text_value(check_case->type, arena),
+                                          .id = text_value(check_case->id, arena),
+                                          .region = text_value(check_case->region, arena),
+                                          .data = gs_map_get(check_case->detached, "data"),
                                           .context = &telling,
                                           .ops = list_ops};
-    int error = after.preview == NULL ? GS_ENOMEM : is_left(judged, &after, &left);
+    int error = after.preview == NULL ? GS_ENOMEM : is_left(check_case, &after, &left);
     if (error == 0) {
-        error = calls->run(script, gs_aggregate_exists(judged->aggregate) ? &sources[0] : NULL,
+        error = calls->run(script, gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,
                            left ? &sources[1] : NULL, &event, &verdict, problem);
     }
     for (uint32_t i = 0; i < verdict.count && error == 0; i++) {
@@ -210,9 +211,9 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
 }
 
 int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *script,
-                 const struct gs_check_case *judged, struct gs_violations *violations, struct gs_problem *problem) {
+                 const struct gs_check_case *check_case, struct gs_violations *violations, struct gs_problem *problem) {
     struct gs_arena arena = {0};
-    int error = run(calls, script, judged, &arena, violations, problem);
+    int error = run(calls, script, check_case, &arena, violations, problem);
     gs_arena_close(&arena);
     return error;
 }
@@ -226,18 +227,19 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     }
     const char *region = core->origins.self->region;
     struct gs_problem cause = {0};
-    const struct gs_check_case judged = {.aggregate = target->aggregate,
-                                         .schema = &rules->schema,
-                                         .delta = delta,
-                                         .deletes = change->kind == GS_WRITE_DELETE,
-                                         .type = change->aggregate_type,
-                                         .id = change->aggregate_id,
-                                         .actor = target->write->actor,
-                                         .event_type = target->write->event_type,
-                                         .region = gs_slice_make(region, strlen(region)),
-                                         .detached = target->write->detached};
-    int error = rules->script == NULL ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
-                                      : gs_check_run(core->config.scripts, rules->script, &judged, violations, &cause);
+    const struct gs_check_case check_case = {.aggregate = target->aggregate,
+                                             .schema = &rules->schema,
+                                             .delta = delta,
+                                             .deletes = change->kind == GS_WRITE_DELETE,
+                                             .type = change->aggregate_type,
+                                             .id = change->aggregate_id,
+                                             .actor = target->write->actor,
+                                             .event_type = target->write->event_type,
+                                             .region = gs_slice_make(region, strlen(region)),
+                                             .detached = target->write->detached};
+    int error = rules->script == NULL
+                    ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
+                    : gs_check_run(core->config.scripts, rules->script, &check_case, violations, &cause);
     if (error == GS_ECHECK) {
         core->stats.checks_failed++;
         gs_problem_set(problem, error, "", "the check of \"%.*s\" failed: %s", (int)change->aggregate_type.length,

@@ -1,6 +1,7 @@
-/* The `check` of a type, a studio's function in Lua: what it says of a write before that becomes an event.
+/* Runs a type's `check`, the Lua function that validates a write before it becomes an event.
  *
- * node/script compiles and runs it; the core knows that folder's header alone, and calls it through config.scripts. */
+ * node/script compiles and runs the function. The core uses only that folder's header, and calls it through
+ * config.scripts. */
 #ifndef GS_NODE_CORE_RULES_CHECKS_H
 #define GS_NODE_CORE_RULES_CHECKS_H
 
@@ -9,29 +10,30 @@
 struct gs_script_calls;
 struct gs_write_target;
 
-/* 0, GS_ENOMEM, or why the text is no check, with the problem at "/check". Leaves NULL where no scripts are run. */
+/* Compiles a check. Returns 0, GS_ENOMEM, or a compile error with the problem at "/check". The script is NULL if this
+ * core runs no scripts. */
 int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_script **ret_script,
                      struct gs_problem *problem);
 void gs_check_free(struct gs_core *core, struct gs_script *script); /* NULL is allowed */
-/* Compiles it and forgets it: a schema is looked at before it is written. */
+/* Compiles a check and discards the result, to validate a schema before it is written. */
 int gs_check_try(struct gs_core *core, struct gs_slice text, struct gs_problem *problem);
 
-/* One change that a check judges. */
+/* One change that a check validates. */
 struct gs_check_case {
-    const struct gs_aggregate *aggregate; /* before it; borrowed, as all here */
-    const struct gs_schema *schema;       /* the type's; NULL: its aliases are not known */
+    const struct gs_aggregate *aggregate; /* the state before the change; borrowed, like all members */
+    const struct gs_schema *schema;       /* the type's schema; NULL if its field aliases are unknown */
     const struct gs_delta *delta;
-    bool deletes; /* the whole aggregate goes; else it is looked at whether anything stays */
+    bool deletes; /* the change deletes the aggregate; if false, the resulting state decides that */
     struct gs_slice type, id, actor, event_type, region;
-    struct gs_slice detached; /* of the event: a canonical map, or empty */
+    struct gs_slice detached; /* the event's detached data: a canonical map, or empty */
 };
 
-/* Runs a compiled check; `violations` grows by what it says. 0, GS_ENOMEM, or GS_ECHECK with the script's problem. */
+/* Runs a compiled check, and appends to `violations`. Returns 0, GS_ENOMEM, or GS_ECHECK with the script's problem. */
 int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *script,
-                 const struct gs_check_case *judged, struct gs_violations *violations, struct gs_problem *problem);
+                 const struct gs_check_case *check_case, struct gs_violations *violations, struct gs_problem *problem);
 
-/* Adds what the check of the type, if it has one, says of the change that `delta` makes of its target. 0, GS_ENOMEM, or
- * GS_ECHECK with the problem when the check itself fails. */
+/* Runs the type's check, if any, on the change that `delta` makes to `target`, and appends to `violations`. Returns 0,
+ * GS_ENOMEM, or GS_ECHECK with a problem if the script itself fails. */
 int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, const struct gs_write_target *target,
                    const struct gs_delta *delta, struct gs_violations *violations, struct gs_problem *problem);
 

@@ -1,5 +1,5 @@
-/* What is there already and a schema would refuse: so that a designer hears of it before players do. A part of the type
- * at a time, between which writes go on. */
+/* Finds existing aggregates that violate a proposed schema, before the schema affects players. The scan runs one page
+ * at a time, and writes continue in between. */
 #include "node/base/assertion.h"
 #include "node/base/time_slice.h"
 #include "node/core/cold/cold.h"
@@ -30,8 +30,8 @@ static int add_item(struct gs_contradictions_result *result, struct gs_slice id,
     return 0;
 }
 
-static int judge(struct gs_command *command, const struct gs_schema *schema, struct gs_slice id,
-                 const struct gs_aggregate *aggregate) {
+static int validate(struct gs_command *command, const struct gs_schema *schema, struct gs_slice id,
+                    const struct gs_aggregate *aggregate) {
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
     int error = gs_schema_judge_state(schema, aggregate, &violations);
@@ -42,7 +42,7 @@ static int judge(struct gs_command *command, const struct gs_schema *schema, str
     return error;
 }
 
-/* "type/after", the place in the order of names where the walk goes on. */
+/* Returns "type/after", the key at which the scan resumes. */
 static struct gs_slice make_key(struct gs_command *command) {
     struct gs_slice type = command->request.contradictions.type;
     struct gs_slice after = command->request.contradictions.after;
@@ -109,7 +109,7 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
         const struct gs_aggregate *aggregate = is_volatile ? ((const struct gs_volatile_cell *)entry)->aggregate
                                                            : ((const struct gs_cell *)entry)->aggregate;
         error = check_renames(core, command, &rules.schema, id, aggregate);
-        error = error != 0 ? error : judge(command, &rules.schema, id, aggregate);
+        error = error != 0 ? error : validate(command, &rules.schema, id, aggregate);
         command->result.contradictions.scanned++;
         last = id;
         entry = gs_order_next(listed, &place);

@@ -8,7 +8,7 @@
 
 enum link { IN_POOL, OF_PLAYER, LINKS };
 
-/* Exists while it is charged for a counter. */
+/* A player's entry, which exists while the player is charged for a counter. */
 struct player {
     struct gs_table_entry entry; /* key: the actor */
     struct gs_gain_list gains;
@@ -19,8 +19,8 @@ struct gs_gain {
     struct gs_gain *older[LINKS], *newer[LINKS];
     struct player *player;       /* NULL in the servers' pool */
     uint64_t until_ms;           /* from then on, none of its gains counts */
-    uint64_t slot;               /* the newest */
-    int64_t sums[GS_GAIN_SLOTS]; /* of slot n at n modulo their number */
+    uint64_t slot;               /* the number of the newest slot */
+    int64_t sums[GS_GAIN_SLOTS]; /* a ring of the gains in each slot */
 };
 
 static uint64_t slot_ms(const struct gs_schema_field *rule) {
@@ -31,7 +31,7 @@ static uint64_t slot_of(const struct gs_schema_field *rule, uint64_t ms) {
     return ms / slot_ms(rule);
 }
 
-/* Text with the key in it; empty when out of memory. The caller closes it. */
+/* Returns the table key in a buffer that the caller closes. It is empty when out of memory. */
 static struct gs_buffer make_key(struct gs_slice aggregate, const struct gs_path *path) {
     struct gs_buffer key = {0};
     gs_buffer_append(&key, aggregate.bytes, aggregate.length);
@@ -104,7 +104,7 @@ static struct player *obtain_player(struct gs_gains *gains, struct gs_slice acto
     return player != NULL ? player : insert(&gains->players, sizeof *player, actor);
 }
 
-/* The counter's entry, as the one that gained last; NULL when out of memory. */
+/* Finds or adds the counter's entry, and marks it as the most recently increased. Returns NULL when out of memory. */
 static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struct gs_slice actor) {
     struct gs_gain *gain = (struct gs_gain *)gs_table_find(&gains->table, key);
     const bool is_charged = gs_actor_is_player(actor) && (gain == NULL || gain->player != NULL);

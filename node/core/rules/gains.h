@@ -1,8 +1,8 @@
-/* How much counters have gained lately, for rules that cap it.
+/* Tracks the recent increases (gains) of counters, for `maxGain` rules.
  *
- * Kept in memory, for all events that are applied here, whoever wrote them: by the time at which they were written, in
- * slots of a sixteenth of the rule's span. So a gain counts for its span and up to a sixteenth more. A start rebuilds
- * them from the log (gains_recall.h).
+ * The gains of all applied events, from any region, are held in memory. They are grouped by event time into slots of a
+ * sixteenth of the rule's span, so a gain counts for the span and up to a sixteenth more. A start rebuilds them from
+ * the log (gains_recall.h).
  *
  * Counters that a server has increased, and those that only players have, are in separate pools of GS_GAINS_MAX. A full
  * pool evicts the least recently increased counter. A counter in the players' pool is charged to the player who
@@ -30,14 +30,14 @@ struct gs_gain_source {
 };
 
 struct gs_gains {
-    struct gs_table table;   /* by aggregate and path */
-    struct gs_table players; /* by actor: those who are charged for a counter */
+    struct gs_table table;   /* the tracked counters, by aggregate and path */
+    struct gs_table players; /* the players who are charged for a counter, by actor */
     struct gs_gain_list of_servers, of_players;
     struct gs_claims claims;
 };
 
-/* A delta was applied to the aggregate, whose type has this schema. `aggregate`: whatever
- * name its caller knows it by. 0 or GS_ENOMEM. */
+/* Records the gains of an applied delta. `aggregate` is any name by which the caller identifies the aggregate. Returns
+ * 0 or GS_ENOMEM. */
 int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
                   struct gs_gain_source source, const struct gs_delta *delta);
 /* GS_ETOOBIG if the delta would charge a player for more than GS_PLAYER_GAINS_MAX counters whose gains still count.

@@ -1,6 +1,5 @@
-/* Rebuilds the gains (gains.h) that a start would otherwise forget: those of events that stored states include, and
- * that recovery therefore does not apply. The shell shows the core the recent records again, after the last RECOVER and
- * before START, in any order and each once. */
+/* Rebuilds the gains (gains.h) of events that recovery does not replay, because checkpoints include them. The runtime
+ * passes the recent records to the core after the last RECOVER and before START, once each and in any order. */
 #ifndef GS_NODE_CORE_RULES_GAINS_RECALL_H
 #define GS_NODE_CORE_RULES_GAINS_RECALL_H
 
@@ -12,7 +11,7 @@ struct gs_schema;
 /* The longest time for which a gain counts: the longest span of a rule, and one slot more. 0 without a `maxGain`. */
 uint64_t gs_gains_span_ms(const struct gs_schema *schema);
 
-/* Which records are wanted. */
+/* The range of log records that is needed to rebuild the gains. */
 struct gs_gains_recall {
     uint64_t last;     /* the last position that may hold such an event; 0: nothing is to be recalled */
     uint64_t since_ms; /* gains from before this time no longer count for any rule */

@@ -20,7 +20,7 @@ static bool same_key(const gs_public_key *a, const gs_public_key *b) {
     return memcmp(a, b, sizeof *a) == 0;
 }
 
-/* True if the linked peer has reported no event of our key that is missing here. */
+/* True if the linked peer has reported no event of this node's key that is missing here. */
 static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_state *peer) {
     for (uint32_t i = 0; i < peer->told.count; i++) {
         const struct gs_head *head = &peer->told.heads[i];
@@ -33,9 +33,9 @@ static bool has_all_of_ours(const struct gs_core *core, const struct gs_peer_sta
     return peer->heard;
 }
 
-/* True if no other region has applied an event of an earlier incarnation of ours that is missing here. A region shows
- * that by its vector, or by a batch that depends on this incarnation. This is evidence and no proof: the region may
- * apply more later, from its causal queue. */
+/* True if no other region has applied an event of this node's earlier incarnations that is missing here. A region shows
+ * that by its vector, or by a batch that depends on this incarnation. This is not a proof: the region may apply more
+ * later, from its causal queue. */
 static bool has_earlier_incarnations(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->peers.count; i++) {
         if (core->peers.list[i].heard && !has_all_of_ours(core, &core->peers.list[i])) {
@@ -72,8 +72,8 @@ static void limit_by(const struct gs_core *core, const struct gs_origin_state *w
 
 static void describe(const struct gs_core *core, const struct gs_command *command, struct gs_verdict_origin *origins) {
     bool known = gs_origins_are_known(core) && !core->mode.waiting_for_peers && !core->mode.catching_up;
-    /* An earlier incarnation may have written a verdict that has not arrived yet. Only its closing excludes that
-     * (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
+    /* An earlier incarnation may have written a violation record that has not arrived yet. Only its closing excludes
+     * that (gossip/CLOSING.md), and makes it inherited. The weaker evidence is used where closing is switched off. */
     bool caught_up = core->config.close_after_ms == 0 && has_earlier_incarnations(core);
     /* A compensation may need the rights of bounded counters that are being taken over. */
     bool may_write = known && !core->mode.retired && !gs_closing_is_scanning_rights(core) && !gs_drain_is_on(core);
@@ -97,8 +97,9 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
     }
 }
 
-/* Other regions wait for our acknowledgement before they judge. An idle cluster would never get it in two cases: a
- * restart has forgotten that one was due, or an earlier incarnation's last batch is itself an acknowledgement. */
+/* Other regions wait for this node's acknowledgment before they validate. An idle cluster would never get it in two
+ * cases: a restart has lost the pending acknowledgment, or an earlier incarnation's last batch is itself an
+ * acknowledgment. */
 static void acknowledge(struct gs_core *core) {
     struct gs_judging *judging = &core->rules->judging;
     for (uint32_t i = 0; i < core->origins.count && !gs_ack_is_scheduled(core); i++) {
@@ -163,7 +164,7 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
 }
 
 /* A truncation leaves a stored state in place of the events that it removes, and that state may include later events,
- * up to the position of its checkpoint. So a limit applies only when the judge has passed that position. */
+ * up to the position of its checkpoint. So a limit applies only when the validator has passed that position. */
 uint64_t gs_judging_truncation_limit(struct gs_core *core) {
     struct gs_judging *judging = &core->rules->judging;
     if (!core->config.judges || !judging->has_schemas) {

@@ -4,15 +4,15 @@
 
 #include "node/core/rules/rules.h"
 
-/* All that are in force; owned by the core. */
+/* The rules of all types. The core owns them. */
 struct gs_rulebook {
-    struct gs_table types;      /* by type */
-    struct gs_scripts *scripts; /* where checks run; NULL until there is one */
-    uint32_t personal_count;    /* of types that are personal */
+    struct gs_table types;      /* the rules, by type name */
+    struct gs_scripts *scripts; /* the Lua runtime for checks; NULL until a schema has a check */
+    uint32_t personal_count;    /* the number of personal types */
     struct gs_gains gains;
     struct gs_judging judging;
     struct gs_measured_size *sizes;  /* a cache for size_limit.h; owned, or NULL */
-    struct gs_buffer reader_changes; /* of this step, for gs_update (readers.h) */
+    struct gs_buffer reader_changes; /* this step's changes of read permissions, for gs_update (readers.h) */
 };
 
 #endif

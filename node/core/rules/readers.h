@@ -36,8 +36,8 @@ struct gs_readers_watch {
     const struct gs_delta *delta; /* only the players that it names are compared; NULL: all are */
     struct gs_readers *before;
     /* The caller sets these before the report. */
-    uint64_t version;                             /* of the aggregate before the change */
-    const struct gs_volatile_cell *volatile_cell; /* still unchanged; NULL if the aggregate is durable */
+    uint64_t version;                             /* the aggregate's version before the change */
+    const struct gs_volatile_cell *volatile_cell; /* the cell before the change; NULL if durable */
     /* Renders `volatile_cell`, which is necessary only if a player loses access. */
     struct gs_view *(*render)(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
                               struct gs_slice id);
@@ -49,8 +49,9 @@ struct gs_readers_watch {
 struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struct gs_rules *rules, struct gs_slice type,
                                          struct gs_slice id, const struct gs_aggregate *aggregate,
                                          const struct gs_delta *delta);
-/* Must follow. Reports each player who has gained or lost the permission. `aggregate` may be NULL. Among more
- * than GS_READERS_LISTED_MAX readers, adding or removing a player id is reported even if the `sub` stays listed. */
+/* Must follow each gs_readers_watch. Reports each player who has gained or lost the permission. `aggregate` may be
+ * NULL. Among more than GS_READERS_LISTED_MAX readers, adding or removing a player id is reported even if the `sub`
+ * stays listed. */
 void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, const struct gs_aggregate *aggregate);
 
 /* Call when the rules of a type are replaced; either may be NULL. If the readers can differ, this invalidates all views

@@ -1,11 +1,11 @@
-/* Admission of a schema that renames fields, or that follows one which did.
+/* Validates a schema that renames fields, or that follows one which did.
  *
  * The aggregate gs.schema/TYPE has the map "names" beside the document: for each name of a renamed field, the name
  * under which the field is stored (gs_schema_links). A schema inherits these names, so a second rename, or a schema
  * without `was`, reaches the same data. The map merges by name, so a concurrent schema that wins inherits them too.
- * Regions without GS_FORM_RENAMES ignore the map; a schema that depends on it is refused while there is such a region.
+ * Regions without GS_FORM_RENAMES ignore the map; a schema that depends on it is rejected while there is such a region.
  *
- * All pointers are borrowed. Functions return 0, GS_ENOMEM, or a refusal that `problem` describes. */
+ * All pointers are borrowed. Functions return 0, GS_ENOMEM, or a rejection that `problem` describes. */
 #ifndef GS_NODE_CORE_RULES_RENAMES_H
 #define GS_NODE_CORE_RULES_RENAMES_H
 

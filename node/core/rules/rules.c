@@ -5,9 +5,9 @@
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
-#include "node/core/rules/parted.h"
 #include "node/core/rules/private.h"
 #include "node/core/rules/readers.h"
+#include "node/core/rules/schema_split.h"
 #include "node/core/state/cells.h"
 #include "node/model/command.h"
 #include "node/script/script.h"
@@ -22,9 +22,9 @@
 
 struct page {
     struct gs_table_entry entry; /* key: the type */
-    uint64_t version;            /* of the aggregate that it was read from */
-    bool readable;               /* false: a later version wrote what this one does not know; no rule is in force */
-    struct gs_arena arena;       /* of the rules, and all that they borrow from */
+    uint64_t version;            /* the version of the schema's aggregate */
+    bool readable;               /* false if only a later version can read the schema; no rule is then in force */
+    struct gs_arena arena;       /* holds the rules and everything that they borrow */
     struct gs_rules rules;
 };
 
@@ -35,7 +35,7 @@ struct gs_slice gs_rules_entry(struct gs_slice document, const char *member) {
     return list.length > 0 && gs_read_array(&reader, 1) == 1 ? gs_read_value(&reader) : (struct gs_slice){0};
 }
 
-static int refuse_unknown(struct gs_slice name, struct gs_problem *problem) {
+static int reject_unknown(struct gs_slice name, struct gs_problem *problem) {
     char member[72];
     snprintf(member, sizeof member, "/%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_problem_set(problem, GS_EINVAL, member,
@@ -96,7 +96,7 @@ static int read_check(struct gs_slice value, struct gs_rules *rules, struct gs_p
                                    : gs_problem_set(problem, GS_EINVAL, "/check", "must not be empty: omit it instead");
 }
 
-static int read_breach(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
+static int read_violation_policy(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
     rules->compensates = is_text(value, "compensate");
     return rules->compensates || is_text(value, "flag")
                ? 0
@@ -132,7 +132,7 @@ static int read_personal(struct gs_slice value, struct gs_rules *rules, struct g
                : gs_problem_set(problem, GS_EINVAL, "/personal", "must be true or false");
 }
 
-/* What only events can have. */
+/* Rejects the settings of a volatile type that need events in the log. */
 static int check_volatile(const struct gs_rules *rules, struct gs_problem *problem) {
     if (rules->volatile_ttl_ms > 0 && rules->at_home) {
         return gs_problem_set(problem, GS_EINVAL, "/writes", "a volatile type cannot have homes");
@@ -171,7 +171,7 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         } else if (gs_slice_is(name, "check")) {
             error = read_check(value, &rules, problem);
         } else if (gs_slice_is(name, "onRemoteBreach")) {
-            error = read_breach(value, &rules, problem);
+            error = read_violation_policy(value, &rules, problem);
         } else if (gs_slice_is(name, "personal")) {
             error = read_personal(value, &rules, problem);
             require_level(&rules, GS_FORM_PERSONAL, "/personal");
@@ -182,7 +182,7 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         } else if (gs_slice_is(name, "public")) {
             error = read_public(value, &rules, problem);
         } else if (!gs_slice_is(name, "fields") && !gs_slice_is(name, "closed") && !gs_schema_adds(name)) {
-            error = refuse_unknown(name, problem);
+            error = reject_unknown(name, problem);
         }
     }
     for (uint32_t i = 0; i < rules.schema.count; i++) {
@@ -257,7 +257,7 @@ static int copy_document(const struct gs_aggregate *aggregate, struct gs_arena *
     (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &names[1]}, &index);
     gs_reader_init(&reader, value.bytes, value.length);
     if (value.length > 0 && gs_read_array(&reader, 1) == 1) {
-        gs_schema_unite(gs_read_value(&reader), gs_slice_make(index.bytes, index.length), &document);
+        gs_schema_join(gs_read_value(&reader), gs_slice_make(index.bytes, index.length), &document);
     }
     bool failed = value.failed != 0 || index.failed != 0 || document.failed != 0;
     const void *copy = failed ? NULL : gs_arena_copy(arena, document.bytes, document.length);
@@ -330,7 +330,7 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
         gs_cells_invalidate_views(core);
     }
     if (error == 0 && page->rules.check.length > 0) {
-        /* It compiled when it was written. Where it does not now, writes are refused: gs_check_judge. */
+        /* The check compiled when it was written. If it does not compile now, gs_check_judge rejects writes. */
         error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
     error = error != 0 ? error : gs_table_insert(&core->rules->types, &page->entry);
@@ -388,7 +388,7 @@ struct asker {
     const struct gs_gains *rehearsed;
 };
 
-static int64_t tell_gained(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
+static int64_t report_gained(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
     const struct asker *asker = context;
     uint64_t now_ms = asker->core->now_ms;
     int64_t sum = gs_gains_sum(&asker->core->rules->gains, asker->aggregate, path, rule, now_ms);
@@ -409,7 +409,7 @@ int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *cha
     gs_buffer_append(&name, change->aggregate_id.bytes, change->aggregate_id.length);
     struct asker asker = {.core = core, .aggregate = gs_slice_make(name.bytes, name.length), .rehearsed = rehearsed};
     int error = name.failed != 0 ? GS_ENOMEM
-                                 : gs_schema_judge(&rules->schema, aggregate, delta, tell_gained, &asker, violations);
+                                 : gs_schema_judge(&rules->schema, aggregate, delta, report_gained, &asker, violations);
     gs_buffer_close(&name);
     return error;
 }
@@ -418,7 +418,7 @@ int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_resu
     struct gs_buffer path = {0};
     gs_path_write(&violations->items[0].path, &path);
     gs_buffer_byte(&path, '\0');
-    bool of_all = violations->items[0].path.depth == 0; /* by a check */
+    bool of_all = violations->items[0].path.depth == 0; /* a check has rejected the whole aggregate */
     char more[32] = "";
     if (violations->count > 1) {
         snprintf(more, sizeof more, "; and %u more", (unsigned)violations->count - 1);

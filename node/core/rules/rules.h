@@ -1,7 +1,7 @@
-/* The game's own rules, as they are in force here: one set a type, from the replicated aggregate gs.schema/TYPE.
+/* The schema rules in force in this region. Each type's rules come from the replicated aggregate gs.schema/TYPE.
  *
- * Rules judge clients' writes, before they become events. An event that is in the log is applied whatever they say:
- * anything else would fork the state. */
+ * Rules validate clients' writes before they become events. An event in the log is applied regardless of the rules,
+ * because replicas would otherwise diverge. */
 #ifndef GS_NODE_CORE_RULES_H
 #define GS_NODE_CORE_RULES_H
 
@@ -21,31 +21,31 @@ struct gs_update;
 struct gs_write_change;
 struct gs_write_result;
 
-/* Its aggregates have one register, "schema": an array whose one element is the document. */
+/* The type that stores schemas. Its register "schema" holds an array whose only element is the document. */
 #define GS_SCHEMA_TYPE "gs.schema"
-/* They also have this map, if the schema renames fields: renames.h. */
+/* The map in which a schema's aggregate records renamed fields; see renames.h. */
 #define GS_SCHEMA_LINKS "names"
 enum { GS_PUBLIC_MAX_S = 86400 };
-/* Its aggregates are verdicts on events that broke rules once regions had merged (node/verdicts): one register,
- * "violation", an array whose one element is the verdict. */
+/* The type that records violations found after regions have merged their events (node/verdicts). Its register
+ * "violation" holds an array whose only element is the record. */
 #define GS_VIOLATION_TYPE "gs.violation"
 
-/* What such an aggregate has in its register `member`, of its `state` document; empty if there is none. */
+/* Returns the element in the register `member` of a schema's or violation's state document, or an empty slice. */
 struct gs_slice gs_rules_entry(struct gs_slice document, const char *member);
 
 struct gs_rules {
     struct gs_schema schema;
-    bool counts_gains;          /* some field has a greatest gain */
-    bool compensates;           /* an event that breaks them together with others is taken back: node/verdicts */
+    bool counts_gains;          /* some field has a `maxGain` rule */
+    bool compensates;           /* an event that violates the rules after a merge is undone (node/verdicts) */
     uint32_t volatile_ttl_ms;   /* 0: aggregates of the type are durable */
-    bool at_home;               /* each aggregate has one region that decides about it: node/core/home */
+    bool at_home;               /* each aggregate has one owner region (node/core/home) */
     bool personal;              /* its events are sealed, so that an erasure can remove them: write/personal.h */
-    uint32_t public_s;          /* anybody may read it, and keep the answer so many seconds; 0: only who has a token */
+    uint32_t public_s;          /* reads need no token, and may be cached for this many seconds; 0: not public */
     struct gs_access access;    /* what players may do */
-    uint32_t feature_level;     /* that a member needs to read the document (enum gs_form) */
+    uint32_t feature_level;     /* the level that a member needs to read the schema (enum gs_form) */
     const char *feature_member; /* the pointer of the member that needs this level; static storage, or NULL */
     struct gs_slice check;      /* the text of a function in Lua, or empty */
-    struct gs_script *script;   /* … compiled, once the rules are in force (checks.h) */
+    struct gs_script *script;   /* the compiled `check`, once the rules are in force (checks.h) */
 };
 
 /* Reads a document of `PUT /schema/{type}`: its fields (gs_schema_read) and what the node adds to them. Errors name the
@@ -72,24 +72,24 @@ void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visi
 /* Calls `visit` for each type that has rules, in no order; stops at the first non-zero result and returns it. */
 typedef int (*gs_rules_fn)(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules);
 int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);
-/* To be called after each change of a cell: follows those that are schemas. 0 or GS_ENOMEM. */
+/* Call after each change of a cell. Reloads the rules if the cell holds a schema. Returns 0 or GS_ENOMEM. */
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
 /* To be called for each delta that is applied: counts gains that rules cap. 0 or GS_ENOMEM. */
 int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
                    const struct gs_delta *delta);
-/* True if they are those of the aggregates: an invariant. */
+/* Checks the invariant that the rules in force match the schema aggregates. */
 bool gs_rules_are_current(const struct gs_core *core);
 void gs_rules_close(struct gs_core *core);
 
-/* What the delta of a client's change would break; `violations` grows. `rehearsed`: gains that are not applied yet and
- * count, too, or NULL. 0 or GS_ENOMEM. */
+/* Appends to `violations` the rules that a client's delta would break. `rehearsed` has additional gains that are not
+ * applied yet, or is NULL. Returns 0 or GS_ENOMEM. */
 int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
                    const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
                    struct gs_violations *violations);
-/* The refusal of a write that breaks rules: GS_ERULE, with all of them in the result. */
+/* Rejects a write with GS_ERULE, and puts all its violations in the result. */
 int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_result *result);
 
-/* GS_COMMAND_CONTRADICTIONS. */
+/* Runs GS_COMMAND_CONTRADICTIONS, which validates existing aggregates against a proposed schema. */
 int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* True if any schema declares its type as personal. */

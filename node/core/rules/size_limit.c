@@ -11,19 +11,19 @@
 
 enum {
     JSON_PER_BYTE = 6,         /* the most that a byte in memory can become: \u0001 */
-    MEMORY_FACTOR = 8,         /* times the limit, ... */
-    MEMORY_SLACK = 256 * 1024, /* ... plus this, is the limit in memory */
+    MEMORY_FACTOR = 8,         /* the memory limit is this multiple of the size limit, plus MEMORY_SLACK */
+    MEMORY_SLACK = 256 * 1024, /* in bytes */
     CACHED_MIN = 64 * 1024,    /* bytes in memory; a smaller state is measured whenever its size matters */
     VALUE_BYTES = 80,          /* in memory for each field or element, beside its name and value */
     SLOTS = 4096,
-    FRESH_MS = 1000 /* for which a measurement can reject writes, unless the state's memory shrinks */
+    FRESH_MS = 1000 /* how long a measurement can reject writes, unless the state's memory shrinks */
 };
 
 struct gs_measured_size {
-    uint64_t hash; /* of the aggregate's name */
+    uint64_t hash; /* the hash of the aggregate's name */
     uint64_t mono_ms;
     size_t bytes, memory; /* at that time; `bytes` is 0 if there is no measurement */
-    size_t added;         /* by players in this region since then, at most */
+    size_t added;         /* an upper bound of the bytes that players have added in this region since then */
 };
 
 struct sizing {

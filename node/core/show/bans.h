@@ -6,9 +6,9 @@
 
 struct gs_core;
 
-/* Visits what is decided and stored, in the order of ids: of all subjects, or with `id` of one. An aggregate that says
- * nothing of the kind counts as a lifting. What is on its way to the store is left out: it is published once it is
- * there. Stops at the first non-zero result and returns it; GS_ENOMEM. */
+/* Visits the stored ban decisions in id order, or only the one with `id`. An aggregate without a valid decision counts
+ * as a lifted ban. Decisions that are not stored yet are skipped, and are published once stored. Returns 0, GS_ENOMEM,
+ * or the first nonzero result of `visit`. */
 typedef int (*gs_ban_fn)(void *context, struct gs_slice id, const struct gs_ban *ban);
 int gs_core_visit_bans(const struct gs_core *core, struct gs_slice id, gs_ban_fn visit, void *context);
 

@@ -21,7 +21,7 @@ struct gs_slice gs_report_slice(struct gs_report *report, struct gs_slice bytes)
 /* Returns NULL for NULL. */
 const char *gs_report_text(struct gs_report *report, const char *text);
 struct gs_origin_label gs_report_origin(const struct gs_report *report, const gs_origin *origin);
-/* Omits the origins that are folded. */
+/* Copies a vector with its origins' names. Omits the origins whose closing every live member has applied. */
 struct gs_named_vector gs_report_vector(struct gs_report *report, const struct gs_vector *vector);
 /* The vector clock of an aggregate. */
 struct gs_named_vector gs_report_context(struct gs_report *report, const struct gs_context *context);

@@ -1,4 +1,4 @@
-/* Answers to those who ask what this region holds and knows. */
+/* The read-only commands, which report this region's data and status. */
 #ifndef GS_NODE_CORE_SHOW_SHOW_H
 #define GS_NODE_CORE_SHOW_SHOW_H
 
@@ -17,22 +17,22 @@ uint32_t gs_list_limit(const struct gs_command *command);
 /* Counts the aggregates that match the request's type, prefix and `after`. 0 or GS_ENOMEM. */
 int gs_list_count(const struct gs_core *core, const struct gs_list_request *request, struct gs_arena *arena,
                   uint64_t *ret_count);
-/* Answers with the page of `keys`, whose states are in memory, once `group` is stored; `next` is in the command's
- * arena, or NULL. */
+/* Responds with the page of `keys` once `group` is stored. Their states must be in memory. The cursor `next` is in the
+ * command's arena, or NULL. */
 int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
                   const char *next, uint64_t group, struct gs_update *update);
 int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* What is known of the region of a key, as GET /peers shows it. */
+/* Returns the status of the key's region, as GET /peers shows it. */
 struct gs_peer_report gs_status_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted);
 /* The names of all origins; `final_ms` is 0. */
 struct gs_origins_result gs_origins_report(struct gs_report *report);
 int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* True if every trusted key has an origin or is retired. A region never heard of may have events of any age. */
+/* True if every trusted key has an origin or is retired. A region without a known origin may have events of any age. */
 bool gs_origins_are_known(const struct gs_core *core);
 /* True if no more events of the origin are expected: it is closed or untrusted, or it is an earlier incarnation of
  * which every region has the same events. */
 bool gs_origins_is_complete(const struct gs_core *core, const struct gs_origin_state *origin);
-/* GS_COMMAND_STABILITY (stability.c): by name, who has not shown that it has applied all of one aggregate. */
+/* Runs GS_COMMAND_STABILITY, which lists the regions that have not acknowledged all events of one aggregate. */
 int gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 #endif

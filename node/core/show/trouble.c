@@ -34,7 +34,7 @@ struct list {
     uint32_t count, max;
 };
 
-/* The next one, with its code and region; NULL: there is no room, or it is listed already. */
+/* Adds a condition. Returns NULL if the list is full or already has it. */
 static struct gs_trouble *add(struct list *list, const char *code, const char *region) {
     for (uint32_t i = 0; i < list->count; i++) {
         if (strcmp(list->troubles[i].code, code) == 0 && strcmp(list->troubles[i].region, region) == 0) {
@@ -117,7 +117,8 @@ static void add_left_behind(struct list *list) {
 
 static void add_catching_up(struct list *list) {
     const struct gs_catch_up_stats *stats = &list->core->stats.catch_up;
-    bool applies = list->core->mode.catching_up && !gs_left_behind_is_stale(list->core); /* which says more */
+    /* staleness has its own condition */
+    bool applies = list->core->mode.catching_up && !gs_left_behind_is_stale(list->core);
     struct gs_trouble *trouble = applies ? add(list, "catching_up", "") : NULL;
     if (trouble != NULL) {
         trouble->unready = true;

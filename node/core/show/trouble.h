@@ -1,6 +1,5 @@
-/* What is wrong, for whoever is called at three in the morning: what it is, of which region, and the way out in words.
- * The core names what it knows (gs_core_troubles); the shell adds what it alone sees, remembers since when, and logs
- * each once when it comes and once when it is over (node/runtime/loop/troubles.h). */
+/* Health conditions. Each has a code, a region and a remedy. gs_core_troubles reports those of the core. The runtime
+ * adds its own, records when each began, and logs its beginning and end (node/runtime/loop/troubles.h). */
 #ifndef GS_NODE_CORE_SHOW_TROUBLE_H
 #define GS_NODE_CORE_SHOW_TROUBLE_H
 
@@ -15,22 +14,22 @@ struct gs_core;
 enum { GS_TROUBLES_MAX = 24, GS_TROUBLE_DETAIL_MAX = 240, GS_TROUBLE_REMEDY_MAX = 240 };
 
 struct gs_trouble {
-    char code[24];                       /* one word that stays the same: "held", "peer_dead" … */
-    char region[GS_REGION_NAME_MAX + 1]; /* that it is about; "" for this one */
-    uint32_t number;                     /* tells those of one code apart that are about no region */
+    char code[24];                       /* a stable identifier, such as "held" or "peer_dead" */
+    char region[GS_REGION_NAME_MAX + 1]; /* the affected region; "" for this one */
+    uint32_t number;                     /* distinguishes conditions that have the same code and no region */
     bool unready;                        /* the node should get no requests while it lasts */
-    bool harmless;                       /* it changes nobody's health; listed only if about another region */
-    uint64_t patience_ms; /* it is shown and logged only once it has lasted so long; not ready is not ready at once */
-    uint64_t since_ms;    /* wall clock; set by the shell */
+    bool harmless;        /* the condition does not affect health, and is listed only if it is about another region */
+    uint64_t patience_ms; /* the delay before the condition is shown and logged; `unready` applies at once */
+    uint64_t since_ms;    /* the wall clock when the condition began; set by the runtime */
     char detail[GS_TROUBLE_DETAIL_MAX];
     char remedy[GS_TROUBLE_REMEDY_MAX];
 };
 
-/* At most `max` of them; returns how many. */
+/* Reports up to `max` current health conditions, and returns their number. */
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max);
-/* A region that began empty joins the others: `aim`, empty at first, becomes what a linked region has. True once all
- * of it is stored here, or all who are linked have nothing either. When nobody linked has the aim any more, it becomes
- * what they do have. */
+/* True once a region that started empty has stored all events of `aim`, or if all linked regions are empty too. Pass an
+ * empty `aim` at first. The function sets it to a linked region's vector, and sets it again if no linked region has
+ * those events any more. */
 bool gs_core_has_joined(const struct gs_core *core, struct gs_vector *aim);
 
 #endif

@@ -21,7 +21,7 @@ struct gs_update;
 /* A core that starts with the note stays stale until it has caught up with a peer. */
 struct gs_rejoin {
     bool active;
-    uint64_t position;         /* of the log, when it last grew */
+    uint64_t position;         /* the log position when the log last grew */
     uint64_t progress_mono_ms; /* when that was; 0: not observed yet */
 };
 
@@ -29,7 +29,7 @@ struct gs_rejoin {
 int gs_left_behind_consider(struct gs_core *core, struct gs_update *update);
 /* A linked region that lacks some of this region's log, and so delays the snapshot; or NULL. Borrowed. */
 const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core);
-/* Gives a stale region's reason for refusing the command, and returns its code, GS_EBUSY. */
+/* Rejects the command because the region is stale. Sets its problem, and returns GS_EBUSY. */
 int gs_left_behind_refuse(struct gs_command *command);
 
 /* True if this region accepts no writes, because only a snapshot can bring it up to date. */

@@ -8,9 +8,9 @@
 /* The state of the module bootstrap.h. */
 struct gs_bootstrap {
     bool active;
-    bool over; /* decided: not in this life of the core any more */
+    bool over; /* this core will not start another snapshot transfer */
     enum gs_bootstrap_phase phase;
-    uint64_t link; /* 0: none, another is looked for */
+    uint64_t link; /* the link to the sender, or 0 while the node searches for one */
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
     uint64_t session;
@@ -20,33 +20,32 @@ struct gs_bootstrap {
     uint64_t staged_bytes;
     struct gs_bootstrap_node *nodes; /* a stack; owned */
     uint32_t node_count, node_capacity;
-    /* The question that is out. */
+    /* The request that awaits its response. */
     bool asked;
     enum gs_snapshot_op question;
     struct gs_bootstrap_node asked_nodes[GS_SNAPSHOT_OPEN_MAX];
     uint32_t asked_count;
     uint64_t asked_mono_ms, retry_mono_ms;
-    /* Chunks that are asked for while that question is out, the oldest first, so that neither side waits for the other:
-     * as many as the way there and back of a long link takes. */
+    /* The chunks that are requested behind that request, oldest first. They keep a link with high latency busy. */
     struct gs_bootstrap_node ahead[GS_SNAPSHOT_AHEAD];
     uint32_t ahead_count;
-    struct gs_buffer besides; /* parts so far; owned */
+    struct gs_buffer besides; /* owned: the parts of the checkpoint that have arrived */
     uint32_t parts;
     bool in_parts;         /* asked_nodes[0] is one leaf that comes in parts */
-    struct gs_buffer leaf; /* … so far; owned */
+    struct gs_buffer leaf; /* owned: the parts of that leaf that have arrived */
     uint32_t leaf_parts;
     gs_hash parts_hash;
-    /* The other member. */
+    /* The confirmation of the digest root by a second member. */
     bool confirmed;
-    bool second_asked; /* and has not answered: it may have to rebuild a lot; a new question would begin that anew */
+    bool second_asked; /* its response is pending; a repeated request would restart its rebuild */
     uint64_t second_link, second_session, second_mono_ms;
     uint32_t second_tries;
     char second_region[GS_REGION_NAME_MAX + 1];
-    gs_public_key avoided[GS_BOOTSTRAP_AVOIDED]; /* have been caught */
+    gs_public_key avoided[GS_BOOTSTRAP_AVOIDED]; /* the members that have sent wrong data */
     uint32_t avoided_count, failures;
-    uint64_t done_leaves, bytes, chunks; /* of this root; received; received */
-    uint64_t rate, began_mono_ms;        /* bytes a second; 0: no cap */
-    char trouble[160];                   /* what went wrong last */
+    uint64_t done_leaves, bytes, chunks; /* the finished leaves of this root, and all received bytes and chunks */
+    uint64_t rate, began_mono_ms;        /* `rate` is the limit in bytes per second, or 0 */
+    char trouble[160];                   /* the last error */
 };
 
 /* The state of the module left_behind.h. */

@@ -1,4 +1,4 @@
-/* Parts of the log that a peer asks for by number, and the way of all snapshot messages. */
+/* Serves the ranges of the log that peers request, and sends and dispatches all snapshot messages. */
 #ifndef GS_NODE_CORE_SNAPSHOT_RANGES_H
 #define GS_NODE_CORE_SNAPSHOT_RANGES_H
 

@@ -37,7 +37,7 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell) {
         gs_order_remove(&core->cells.listed, cell->entry.key);
     }
     gs_compact_forget(core, cell);
-    gs_expiry_forget(core, cell);
+    gs_expiry_unschedule(core, cell);
     gs_cold_forget(core, cell);
     core->stats.aggregates--;
     core->stats.aggregate_bytes -= cell->warm->counted_bytes;
@@ -133,6 +133,6 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
     if (gs_cell_changed(core, cell) != 0) {
         return GS_ENOMEM;
     }
-    gs_keep_touch(core, cell); /* what the store keeps of it may be where the damage came from */
+    gs_keep_touch(core, cell); /* its checkpoint may be the source of the damage */
     return gs_update_publish(update, NULL, cell->entry.key);
 }

@@ -18,11 +18,12 @@
 #include <string.h>
 
 enum {
-    VIEW_BYTES_MAX = 32 * 1024 * 1024 /* views kept here, the oldest go first; request threads have their own cache */
+    /* The size of the core's view cache, which evicts the oldest first. Request threads have their own cache. */
+    VIEW_BYTES_MAX = 32 * 1024 * 1024
 };
 
 /* Takes the view. */
-static void keep_view(struct gs_core *core, struct gs_cell *cell, struct gs_view *view) {
+static void cache_view(struct gs_core *core, struct gs_cell *cell, struct gs_view *view) {
     cell->warm->view = view;
     cell->warm->shown_older = core->cells.shown_newest;
     cell->warm->shown_newer = NULL;
@@ -112,12 +113,12 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
             view->is_part = true;
             return view;
         }
-        keep_view(core, cell, view);
+        cache_view(core, cell, view);
     }
     return gs_view_retain(cell->warm->view);
 }
 
-/* Clients may call a field by its other name, which may be another one's own. */
+/* Clients may use a field's alias, which may also be the stored name of another field. */
 static const struct gs_aggregate *pick(const struct gs_core *core, const struct gs_cell *cell,
                                        const struct gs_view_fields *fields, struct gs_arena *arena) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));

@@ -1,4 +1,4 @@
-/* Aggregates by name, and their views. */
+/* The table of aggregates. A *cell* holds one aggregate's state, its bookkeeping and its cached view. */
 #ifndef GS_NODE_CORE_STATE_CELLS_H
 #define GS_NODE_CORE_STATE_CELLS_H
 
@@ -18,76 +18,77 @@ struct gs_update;
 /* gs_warm.check_seq of an aggregate that is erased, or that the batch erases. */
 #define GS_CHECK_SEQ_ERASED UINT64_MAX
 
-/* What a cell has while its aggregate is in memory. */
+/* The part of a cell that exists only while its aggregate is in memory. */
 struct gs_warm {
-    struct gs_cell *cell;  /* whose it is */
-    uint64_t last_own_seq; /* our newest event on it: it is in the open batch if that begins no later */
-    struct gs_view *view;  /* a picture of the current version, or NULL; then the cell is in the list of shown cells */
+    struct gs_cell *cell;  /* the cell that owns this struct */
+    uint64_t last_own_seq; /* this node's newest event on the aggregate, which may still be in the open batch */
+    struct gs_view *view;  /* the cached view of the current version, or NULL; cells with one form the list below */
     struct gs_cell *shown_older, *shown_newer;
-    uint64_t changed; /* digest.c: number of its last change, 0: none yet; the list of cells by it */
+    uint64_t changed; /* digest.c: the number of its last change, which orders the list below; 0: none */
     struct gs_cell *changed_older, *changed_newer;
     struct gs_cell *dirty_older, *dirty_newer;     /* digest.c: a queue of cells whose leaves are out of date */
     size_t counted_bytes;                          /* its share of stats.aggregate_bytes */
-    struct gs_cell *unclean_older, *unclean_newer; /* compact.c: those that changed since, by their last change */
-    /* keep.c: the list of cells that are ahead of what is kept of them, by when they came to be. */
-    uint64_t behind_position; /* the first event that is not kept comes after it */
+    struct gs_cell *unclean_older, *unclean_newer; /* compact.c: the list of cells to compact, by last change */
+    /* keep.c: the queue of cells that have changed since their checkpoint, ordered by the first such change. */
+    uint64_t behind_position; /* the log position before its first event that is not checkpointed */
     uint64_t behind_changes;
     uint64_t behind_mono_ms;
     struct gs_cell *behind_older, *behind_newer;
-    uint64_t kept_version; /* what of it is kept */
-    uint64_t kept_in;      /* which keep of this core it was (cold.h); 0: an earlier core's */
-    uint64_t check_round;  /* of gs_events_check, which walks a batch without applying it: */
+    uint64_t kept_version; /* the version of its checkpointed state */
+    uint64_t kept_in;      /* the number of that checkpoint (cold.h); 0: an earlier core wrote it */
+    uint64_t check_round;  /* the call of gs_events_check for which `check_seq` is valid */
     uint64_t check_seq;    /* the seq that the batch's next event on this aggregate must name as previous */
-    /* cold.h: its place among those that may leave */
+    /* The cell's entry in the eviction queues (cold.h). */
     struct gs_evict_entry recent;
-    uint64_t loaded_mono_ms; /* 0: it was not, or has been used since */
-    uint32_t kept_bytes;     /* of its kept state */
+    uint64_t loaded_mono_ms; /* when the state was loaded; 0: it was not loaded, or has been used since */
+    uint32_t kept_bytes;     /* the size of its checkpointed state */
     uint16_t dirty_kib;      /* digest.c: its share of the backlog */
     bool is_deferred;        /* digest.c: which queue it is in */
-    uint8_t level;           /* where it came from */
+    uint8_t level;           /* the cache level from which the state was loaded */
 };
 
-/* One aggregate. There may be many more of them than there is memory for: what only matters while it is in memory
- * belongs into struct gs_warm. */
+/* One aggregate. Cells stay in memory when their states are evicted, so members that only a loaded state needs belong
+ * in struct gs_warm. */
 struct gs_cell {
     struct gs_table_entry entry;    /* key: "type/id" */
-    struct gs_aggregate *aggregate; /* owned, as is `warm`; both NULL: cold, see cold.h */
+    struct gs_aggregate *aggregate; /* owned, like `warm`; both are NULL while the state is evicted (cold.h) */
     struct gs_warm *warm;
-    uint64_t version;                     /* events applied */
-    gs_hlc updated;                       /* the greatest clock among them */
-    uint64_t last_group;                  /* group of the newest change; shown once that group is stored */
-    uint64_t kept_position;               /* of what of it is kept */
-    uint8_t kept_hash[GS_KEEP_HASH_SIZE]; /* gs_keep_state_hash; zeros: not known */
-    uint32_t expiry;                      /* expiry.c: its place among those that end, from 1 on; 0: none */
-    uint32_t moves;                       /* events, since this core began, that did nothing but transfer rights */
+    uint64_t version;       /* the number of events applied */
+    gs_hlc updated;         /* the greatest clock of the applied events */
+    uint64_t last_group;    /* the commit group of the newest change, which is visible once that group is stored */
+    uint64_t kept_position; /* the log position of its checkpointed state */
+    uint8_t kept_hash[GS_KEEP_HASH_SIZE]; /* gs_keep_state_hash of that state; zeros: unknown */
+    uint32_t expiry;                      /* its index in an expiry heap plus 1; 0: not scheduled */
+    uint32_t moves; /* the number of events since this core started that only transferred rights */
     uint8_t type_length;
     uint8_t spender;                         /* follow.h: the region that last created it or spent from it, or 0 */
-    bool listed : 1;                         /* in core->cells.listed */
-    bool behind : 1, dirty : 1, unclean : 1; /* it is in the list of that */
-    bool has_rights : 1, leaves_rights : 1;  /* gs_keep_marks, as of when it became cold; `leaves_rights` of a cell in
-                                                memory: it may be so */
-    bool is_passing : 1;                     /* it was loaded, and nobody has written to it since */
-    bool asked : 1;                          /* its state is to be loaded … */
-    bool asked_by_index : 1;                 /* … to be indexed, and for nobody else */
-    bool unreadable : 1;                     /* it is not there, or damaged: whoever can goes on without it */
-    bool is_restored : 1;                    /* allocated in core->cells.restored */
-    bool has_fingerprint : 1;                /* in digest.fingerprinted */
-    bool expired : 1;                        /* expiry.h: it is hidden from readers and writers */
-    bool expiry_came_late : 1;               /* its expiry time had passed when it arrived here */
-    bool has_unaware_write : 1;              /* a write whose region did not know that time has arrived after it */
-    bool has_tombstone : 1;                  /* expiry_races.h */
-    bool erased : 1;                         /* erasure.h; also set while the cell is cold */
-    bool may_have_grants : 1;                /* follow.h */
+    bool listed : 1;                         /* the cell is in core->cells.listed */
+    bool behind : 1, dirty : 1, unclean : 1; /* the cell is in the list of that name (struct gs_warm) */
+    /* The flags of gs_keep_marks at the time of eviction. For a cell in memory, `leaves_rights` may be a false
+     * positive. */
+    bool has_rights : 1, leaves_rights : 1;
+    bool is_passing : 1;        /* the state has not been written since it was loaded */
+    bool asked : 1;             /* a load of the state was requested */
+    bool asked_by_index : 1;    /* only an index build needs that load */
+    bool unreadable : 1;        /* the stored state is missing or damaged; work continues without it where possible */
+    bool is_restored : 1;       /* allocated in core->cells.restored */
+    bool has_fingerprint : 1;   /* the cell is in digest.fingerprinted */
+    bool expired : 1;           /* expiry.h: it is hidden from readers and writers */
+    bool expiry_came_late : 1;  /* its expiry time had passed when it arrived here */
+    bool has_unaware_write : 1; /* a write arrived after the expiry time, from a region that lacked that time */
+    bool has_tombstone : 1;     /* a tombstone records its deletion on expiry (expiry_races.h) */
+    bool erased : 1;            /* the aggregate is erased (erasure.h); also set while the cell is cold */
+    bool may_have_grants : 1;   /* its home record may have to follow the spender (follow.h) */
     bool follow_queued : 1;
     bool spender_holds : 1; /* the spender is known to hold the home record */
     char name[];
 };
 
-/* What looks at all of an aggregate behind the writes (its digest, its kept state, its cleaning) does so rarely if that
- * is large: at so many of its bytes in a millisecond, which takes about a hundredth of the time. */
+/* Background work on a whole aggregate (digest, checkpoint, compaction) is throttled for large aggregates, to this many
+ * bytes per millisecond. It then takes about 1% of the time. */
 enum { GS_LARGE_BYTES = 1024 * 1024, GS_LARGE_BYTES_A_MS = 500 };
 
-/* What works on its parts (globalstate/parts.h) does so in steps of a few milliseconds, and rests after each. */
+/* Background work on an aggregate's parts (globalstate/parts.h) runs in steps of a few milliseconds, with pauses. */
 enum { GS_PARTS_STEP_BYTES = 256 * 1024, GS_PARTS_BYTES_A_MS = 64 * 1024 };
 
 /* The memory of aggregates that one step of a background task processes, which takes a millisecond or two. A step ends
@@ -101,9 +102,10 @@ void gs_cell_account(struct gs_core *core, struct gs_cell *cell);
 /* gs_aggregate_refresh, with the memory accounted for. */
 int gs_cell_refresh(struct gs_core *core, struct gs_cell *cell, size_t most, size_t *spent);
 
-/* True if it is large, and is to wait until then. */
+/* True if the aggregate is large and `due_mono_ms` has not come, so that background work on it must wait. */
 bool gs_cell_waits(const struct gs_core *core, const struct gs_cell *cell, uint64_t due_mono_ms);
-/* All of it is looked at now: when the next large one may be. */
+/* Records that the whole aggregate is being processed. If it is large, sets the time at which the next large one may
+ * be. */
 void gs_cell_looked(const struct gs_core *core, const struct gs_cell *cell, uint64_t *due_mono_ms);
 
 static inline struct gs_slice gs_cell_type(const struct gs_cell *cell) {
@@ -126,56 +128,56 @@ struct gs_cells {
     struct gs_cell *shown_newest;
     size_t shown_bytes;
     struct gs_packer packer;
-    uint64_t packed_mono_ms;    /* when its queue was last empty */
+    uint64_t packed_mono_ms;    /* when the packer's queue was last empty */
     bool names_changed;         /* cached views contain outdated names of origins, fields or owner regions */
     struct gs_aggregate *empty; /* stands for any aggregate that was never written */
 };
 
-/* "type/id" of two valid names, which never hold a slash, in `ret_key`: it has room for that. */
+/* Writes "type/id" to `ret_key`, which must be large enough. Both names must be valid, and so contain no slash. */
 struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key);
 
-/* One that is in no core yet; takes the aggregate. NULL when out of memory, or without an aggregate. */
+/* Creates a cell that belongs to no core, and takes the aggregate. Returns NULL when out of memory or if `aggregate` is
+ * NULL. */
 struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_aggregate *aggregate);
-void gs_cell_free(struct gs_cell *cell); /* one that is in no table and no list */
+void gs_cell_free(struct gs_cell *cell); /* the cell must not be in any table or list */
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Finds or creates. NULL when out of memory, or for a name that is none. */
+/* Finds or creates a cell. Returns NULL when out of memory, or if a name is invalid. */
 struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Its aggregate (taken) is in memory from now on. 0 or GS_ENOMEM: then it is freed. */
+/* Gives a cold cell its state, and takes `aggregate`. Returns 0, or GS_ENOMEM after freeing the aggregate. */
 int gs_cell_warm_up(struct gs_cell *cell, struct gs_aggregate *aggregate);
-/* … and is not any more: frees it. */
+/* Frees the cell's state, which makes the cell cold. */
 void gs_cell_cool(struct gs_cell *cell);
-/* New ones without aggregates, cold from the beginning, for kept states with valid names. 0; GS_ENOMEM; GS_EINVAL: one
- * was there. */
+/* Creates cold cells for checkpointed states, whose names must be valid. Returns 0, GS_ENOMEM, or GS_EINVAL if a cell
+ * already exists. */
 int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, uint32_t count,
                       struct gs_cell **ret_cells);
 /* Joins a delta into a cell and counts the event; the cell is marked as touched by the open group. */
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta);
 void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell);
-/* A reference to a view of the aggregate as it is now; `cell` NULL: of one that was never written. NULL when out of
- * memory. */
+/* Returns a reference to a view of the current state, or NULL when out of memory. Pass a NULL `cell` for an aggregate
+ * that was never written. */
 struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id);
-/* The same for a reader who wants these fields. */
+/* Like gs_cell_view, but with only the selected fields. */
 struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
                              const struct gs_view_fields *fields);
-/* The same without its document, which may be large: nobody else gets it. */
+/* Like gs_cell_view, but the view omits the document, which may be large, and is not shared. */
 struct gs_view *gs_cell_tag(const struct gs_core *core, const struct gs_cell *cell);
-/* Puts `aggregate` (taken), made of `version` events, in the place of the cell's; nothing of the cell may be on its way
- * to the store. */
+/* Replaces the cell's state and version, and takes `aggregate`. All changes of the cell must already be stored. */
 int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *aggregate, uint64_t version,
                     struct gs_update *update);
-/* To be called after each change of a cell's aggregate: its digest, its bookkeeping and its place among the names that
- * lists show follow. 0 or GS_ENOMEM. */
+/* Updates the digest, the bookkeeping and the lists. Call after each change of a cell's aggregate. Returns 0 or
+ * GS_ENOMEM. */
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell);
-/* The part of that which follows whether clients see the aggregate: lists and indexes. The state of a cell that is
- * marked `expired` need not be in memory. 0 or GS_ENOMEM. */
+/* Updates only the lists and indexes, according to whether clients can see the aggregate. The state of a cell that is
+ * marked `expired` need not be in memory. Returns 0 or GS_ENOMEM. */
 int gs_cell_relist(struct gs_core *core, struct gs_cell *cell);
 /* The same if `delta` is the only change of the state; NULL: anything may have changed. */
 int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]);
-/* Forgets all views: the names of origins that they show have changed. */
+/* Drops all cached views, because the origin names in them have changed. */
 void gs_cells_forget_views(struct gs_core *core);
-/* Takes out a cell that a refused batch has left behind: one that no event was ever applied to. */
+/* Removes a cell that was created for a rejected batch, and to which no event was ever applied. */
 void gs_cell_discard(struct gs_core *core, struct gs_cell *cell);
 /* Frees a table with the cells in it. */
 void gs_cells_free(struct gs_table *cells);

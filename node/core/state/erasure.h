@@ -45,7 +45,7 @@ bool gs_erasures_are_recorded(struct gs_core *core);
 bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector);
 /* Returns GS_EERASED, with a problem that names the aggregate, if the write changes an erased aggregate. */
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem);
-/* The state of a cell in memory has changed, and is the erased one. */
+/* Call when the state of a cell in memory has changed to the erased state. */
 int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell);
 /* A start has found a cold cell whose aggregate does not exist. Its digest leaf tells whether it is erased. */
 int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);

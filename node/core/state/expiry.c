@@ -26,15 +26,15 @@
 #include <string.h>
 
 enum {
-    PER_TICK = 256,      /* deletions, so that a thousand at once hold nobody up */
-    RETRY_MS = 20,       /* there was no room in the open group */
-    LOADING_MS = 50,     /* for a state to come into memory */
-    BUSY_MS = 250,       /* this node takes no writes */
-    ELSEWHERE_MS = 1000, /* another region decides about it */
-    START_MS = 5000,     /* others may have moved the moment while this node was away: it hears of that first */
-    REFUSED_MS = 60000,  /* the state did not allow it: this should not be */
-    TURNS_MAX = 8,       /* regions that wait for one another */
-    TURNS_PER_SKEW = 16, /* so that the last of them is in time */
+    PER_TICK = 256,      /* the limit of deletions in one tick, so that a mass expiry does not block requests */
+    RETRY_MS = 20,       /* the retry delay if the open group is full */
+    LOADING_MS = 50,     /* the retry delay while a state is being loaded */
+    BUSY_MS = 250,       /* the retry delay while this node accepts no writes */
+    ELSEWHERE_MS = 1000, /* the retry delay if another region is the home */
+    START_MS = 5000,     /* the wait after a start for postponements that other regions wrote meanwhile */
+    REJECTED_MS = 60000, /* the retry delay if the state unexpectedly rejects the deletion */
+    SLOTS_MAX = 8,       /* the limit of staggered time slots in which regions attempt a deletion */
+    SLOTS_PER_SKEW = 16, /* slots per allowed clock skew, so that the last region is still in time */
 };
 
 void gs_expiry_start(struct gs_core *core) {
@@ -69,25 +69,26 @@ bool gs_expiry_may_delete(const struct gs_core *core) {
            !gs_drain_is_on(core);
 }
 
-/* How long we leave it to others: the region that set the moment does not wait, the rest take turns by their keys. */
+/* Returns how long this region leaves the deletion to others. The region that set the expiry time does not wait, and
+ * the others follow in the order of their keys. */
 static uint64_t patience(const struct gs_core *core, const gs_origin *by) {
     const struct gs_origin_state *setter = gs_registry_find(core, by);
     const gs_public_key *own = &core->config.keys.public_key;
     if (setter != NULL && memcmp(&setter->key, own, sizeof *own) == 0) {
         return 0;
     }
-    uint64_t turns = 1;
-    for (uint32_t i = 0; i < core->config.trust->count && turns < TURNS_MAX; i++) {
+    uint64_t slots = 1;
+    for (uint32_t i = 0; i < core->config.trust->count && slots < SLOTS_MAX; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
         bool waits = entry->revoked || (setter != NULL && memcmp(&setter->key, &entry->key, sizeof *own) == 0);
-        turns += !waits && memcmp(&entry->key, own, sizeof *own) < 0 ? 1 : 0;
+        slots += !waits && memcmp(&entry->key, own, sizeof *own) < 0 ? 1 : 0;
     }
-    uint64_t turn_ms = core->config.max_skew_ms / TURNS_PER_SKEW;
-    return turns * (turn_ms < GS_EXPIRY_TURN_MS ? turn_ms : GS_EXPIRY_TURN_MS);
+    uint64_t slot_ms = core->config.max_skew_ms / SLOTS_PER_SKEW;
+    return slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
 }
 
-/* What one event cannot take away goes in parts, the fields first: as long as something is left, so is the moment. 0 or
- * a failure of the core. */
+/* Deletes in parts an aggregate that is too large for one event. The fields go first, so the expiry time remains until
+ * the end. Returns 0 or a failure of the core. */
 static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const struct gs_write *whole) {
     struct gs_arena arena = {0};
     struct gs_buffer names = {0};
@@ -140,7 +141,7 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggre
     return error != 0 ? error : gs_expiry_hide_rights(core, cell);
 }
 
-/* Those at the top of the heap whose states are not in memory. */
+/* Requests the evicted states at the top of the heap. */
 static int ask_for_due(struct gs_core *core) {
     const struct gs_expiry_heap *overdue = &core->expiries->overdue;
     int error = 0;
@@ -152,33 +153,33 @@ static int ask_for_due(struct gs_core *core) {
 
 /* Deletes a hidden aggregate if it is this region's turn, or schedules it again. 0, GS_EBUSY, or a failure of the core.
  */
-static int take_turn(struct gs_core *core, struct gs_cell *cell) {
+static int delete_or_reschedule(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
     int home = gs_home_load(core, gs_cell_type(cell), gs_cell_id(cell));
     if (home == GS_ENOMEM) {
         return home;
     }
-    if (cell->aggregate == NULL || home != 0) { /* it is on its way; one that cannot be read holds nobody up */
+    if (cell->aggregate == NULL || home != 0) { /* it is being loaded; an unreadable one must not block others */
         bool unreadable =
             cell->unreadable || (home != 0 && gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell))->unreadable);
-        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + (unreadable ? REFUSED_MS : LOADING_MS));
+        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + (unreadable ? REJECTED_MS : LOADING_MS));
     }
     if (!gs_expiry_find(cell, &expiry) || !gs_expiry_has_passed(core, expiry.at_ms)) {
         return gs_expiry_review(core, cell);
     }
-    if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* its home does, wherever that goes */
+    if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* only the home deletes it */
         return gs_expiry_put(core, cell, gs_removal_time_ms(core) + ELSEWHERE_MS);
     }
-    bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* nobody else will */
-    uint64_t turn_ms = expiry.at_ms + (alone ? 0 : patience(core, &expiry.set.origin));
-    if (turn_ms > gs_removal_time_ms(core)) {
-        return gs_expiry_put(core, cell, turn_ms);
+    bool alone = gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED; /* no other region deletes it */
+    uint64_t slot_ms = expiry.at_ms + (alone ? 0 : patience(core, &expiry.set.origin));
+    if (slot_ms > gs_removal_time_ms(core)) {
+        return gs_expiry_put(core, cell, slot_ms);
     }
     int error = gs_expiry_delete(core, cell, NULL);
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
-    return cell->expiry != 0 ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REFUSED_MS) : 0;
+    return cell->expiry != 0 ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REJECTED_MS) : 0;
 }
 
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
@@ -199,7 +200,7 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
     for (int i = 0; error == 0 && i < PER_TICK && overdue->count > 0 &&
                     overdue->items[0].ms <= gs_removal_time_ms(core) && gs_time_slice_continues(&slice);
          i++) {
-        error = take_turn(core, overdue->items[0].cell);
+        error = delete_or_reschedule(core, overdue->items[0].cell);
     }
     if (error == GS_EBUSY) {
         expiries->not_before_mono_ms = core->mono_ms + RETRY_MS;

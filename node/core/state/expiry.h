@@ -31,12 +31,14 @@ struct gs_tombstone;
 struct gs_update;
 
 enum {
-    GS_EXPIRY_TURN_MS = 2000,      /* that the next region waits; less where clocks may differ by less than 32 s */
-    GS_EXPIRY_HIDE_PER_STEP = 1024 /* aggregates that a step hides unless it answers a list */
+    /* How much longer each successive region waits before it deletes. It is less if the allowed clock skew is below 32
+     * s. */
+    GS_EXPIRY_SLOT_MS = 2000,
+    GS_EXPIRY_HIDE_PER_STEP = 1024 /* the limit of aggregates hidden in one step, unless it serves a list */
 };
 
 struct gs_due {
-    uint64_t ms; /* since 1970 */
+    uint64_t ms; /* the due time, in milliseconds since 1970 */
     struct gs_cell *cell;
 };
 
@@ -49,7 +51,7 @@ struct gs_expiry_heap {
 struct gs_tombstones {
     struct gs_table table;
     struct gs_tombstone *oldest, *newest; /* owned */
-    struct gs_tombstone *queued;          /* those that have late writes to delete */
+    struct gs_tombstone *queued;          /* the tombstones that have late writes to delete */
     uint64_t prune_mono_ms;
 };
 
@@ -58,7 +60,7 @@ struct gs_tombstones {
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
 /* The expiry of a cell that is in memory; false if it has none. A time without an aggregate is due at once. */
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);
-/* The same as a time; 0: never. */
+/* Returns the expiry time of a cell in memory, or 0 if it never expires. */
 uint64_t gs_expiry_at(const struct gs_cell *cell);
 /* An aggregate has changed: it is scheduled again, and is no longer hidden unless it is still expired. The caller
  * updates lists and indexes. 0 or GS_ENOMEM, as all functions of this file that return an int. */
@@ -68,7 +70,7 @@ int gs_expiry_review(struct gs_core *core, struct gs_cell *cell);
 /* Schedules the cell: a visible one is hidden at `at_ms`, a hidden one is considered for deletion then. */
 int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
 /* Takes the cell out of the schedule. */
-void gs_expiry_forget(struct gs_core *core, struct gs_cell *cell);
+void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell);
 /* Hides up to `limit` aggregates whose time has passed, or shows them again if it has not after all. */
 int gs_expiry_advance(struct gs_core *core, uint32_t limit);
 /* Hides this aggregate if its time has passed. `cell` may be NULL, or not in memory. */
@@ -79,7 +81,7 @@ int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell);
 bool gs_expiry_any(const struct gs_core *core);
 
 /* expiry.c */
-/* The core starts: what is due waits until others had time to tell of later moments. */
+/* Delays deletions after a start, so that peers have time to deliver postponements. */
 void gs_expiry_start(struct gs_core *core);
 /* True shortly after a start, until this node has applied what its peers have: a postponement may be on its way. */
 bool gs_expiry_awaits_peers(const struct gs_core *core);
@@ -89,9 +91,9 @@ bool gs_expiry_may_delete(const struct gs_core *core);
  * state holds. 0; GS_EBUSY: call again when the open group is stored; GS_EINVAL: the state does not allow it; else a
  * failure of the core. */
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base);
-/* Deletes what is due. 0 or a failure of the core. */
+/* Deletes the aggregates that are due. Returns 0 or a failure of the core. */
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update);
-/* When something is due, monotonic; UINT64_MAX: nothing is. */
+/* Returns the monotonic time of the next expiry work, or UINT64_MAX if there is none. */
 uint64_t gs_expiry_deadline(const struct gs_core *core);
 void gs_expiry_close(struct gs_core *core);
 

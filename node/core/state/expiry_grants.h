@@ -11,7 +11,7 @@
 struct gs_cell;
 struct gs_core;
 
-/* Zero-initialise. */
+/* The measured late grants of one aggregate. A zeroed struct is empty. */
 struct gs_late_grants {
     struct gs_arena arena;
     struct gs_late_grant *items; /* in the arena */
@@ -25,7 +25,7 @@ int gs_late_grants_after(struct gs_late_grants *grants, const struct gs_cell *ce
 /* Spends what was measured, by events of type gs.rights.spent; the cell's state is in memory. An amount that has been
  * spent otherwise is skipped. 0; GS_EBUSY: call again when the open group is stored; else a failure of the core. */
 int gs_late_grants_spend(struct gs_core *core, struct gs_late_grants *grants, const struct gs_cell *cell);
-/* Forgets everything; the struct can be used again. */
+/* Removes all items. The struct can be used again. */
 void gs_late_grants_clear(struct gs_late_grants *grants);
 
 #endif

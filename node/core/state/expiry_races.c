@@ -161,7 +161,7 @@ static struct gs_tombstone *find_tombstone(const struct gs_core *core, const str
                : NULL;
 }
 
-static void forget_late(struct gs_tombstone *tombstone) {
+static void clear_late(struct gs_tombstone *tombstone) {
     gs_aggregate_free(tombstone->late);
     tombstone->late = NULL;
     gs_late_grants_clear(&tombstone->grants);
@@ -173,7 +173,7 @@ static void drop_oldest(struct gs_tombstones *all) {
     all->newest = all->oldest != NULL ? all->newest : NULL;
     oldest->cell->has_tombstone = false;
     gs_table_remove(&all->table, &oldest->entry);
-    forget_late(oldest);
+    clear_late(oldest);
     free(oldest);
 }
 
@@ -216,7 +216,7 @@ int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs
     return 0;
 }
 
-/* True if the batch's writer knew the expiry time, and nothing that came of it. */
+/* True if the batch's writer had applied the expiry time, but no later deletion or postponement. */
 static bool is_late(const struct gs_core *core, const struct gs_tombstone *tombstone,
                     const struct gs_batch_head *head) {
     bool late = tombstone->end_count <= ENDS_MAX && had_applied(core, head, &tombstone->set.origin, tombstone->set.seq);
@@ -251,7 +251,7 @@ static int collect_late(struct gs_core *core, struct gs_tombstone *tombstone, co
         return tombstone->late != NULL ? gs_aggregate_apply(tombstone->late, delta) : 0;
     }
     if (late && ends) { /* the writes before a postponement stay with it */
-        forget_late(tombstone);
+        clear_late(tombstone);
     }
     if (!late || ends) {
         return 0;
@@ -345,7 +345,7 @@ int gs_tombstones_step(struct gs_core *core) {
         }
         all->queued = first->next_queued;
         first->is_queued = false;
-        forget_late(first);
+        clear_late(first);
     }
     return all->oldest != NULL && core->mono_ms >= all->prune_mono_ms ? prune(core) : 0;
 }

@@ -45,7 +45,7 @@ static void settle(struct gs_expiry_heap *heap, uint32_t place, struct gs_due du
     put(heap, place, due);
 }
 
-void gs_expiry_forget(struct gs_core *core, struct gs_cell *cell) {
+void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry_heap *heap = heap_of(core, cell);
     if (cell->expiry == 0) {
         return;
@@ -89,7 +89,7 @@ uint64_t gs_expiry_at(const struct gs_cell *cell) {
 /* Leaves the cell in neither heap if the mark changes. */
 static void mark(struct gs_core *core, struct gs_cell *cell, bool expired) {
     if (cell->expired != expired) {
-        gs_expiry_forget(core, cell);
+        gs_expiry_unschedule(core, cell);
         gs_cell_drop_view(core, cell);
         cell->expired = expired;
         core->expiries->hidden = expired ? core->expiries->hidden + 1 : core->expiries->hidden - 1;
@@ -102,7 +102,7 @@ static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) 
         core->expiries->hidden_until_ms = at_ms;
     }
     return gs_expiry_put(
-        core, cell, cell->expired && cell->expiry_came_late ? gs_removal_time_ms(core) + GS_EXPIRY_TURN_MS : at_ms);
+        core, cell, cell->expired && cell->expiry_came_late ? gs_removal_time_ms(core) + GS_EXPIRY_SLOT_MS : at_ms);
 }
 
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
@@ -117,7 +117,7 @@ int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
     if (at_ms != 0) {
         return schedule(core, cell, at_ms);
     }
-    gs_expiry_forget(core, cell);
+    gs_expiry_unschedule(core, cell);
     return 0;
 }
 

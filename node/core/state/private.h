@@ -14,7 +14,7 @@ struct gs_idempotency_keys {
     struct gs_idempotency_entry *oldest;
     struct gs_idempotency_entry *newest;
     struct gs_idempotency_entry *unkept; /* the first entry that is in no checkpoint; NULL: none */
-    uint64_t number;                     /* of the newest entry ever */
+    uint64_t number;                     /* the number of the newest entry ever added */
     struct gs_leaving_requests leaving;
 };
 
@@ -23,7 +23,7 @@ struct gs_ledger {
     struct gs_ledger_entry *oldest, *newest; /* owned */
     uint32_t count;
     size_t bytes;
-    uint64_t recorded; /* ever */
+    uint64_t recorded; /* the number of conflicts that were ever recorded */
 };
 
 /* The state of the module expiry.h. */
@@ -32,7 +32,7 @@ struct gs_expiries {
     struct gs_expiry_heap overdue;  /* hidden aggregates, by the time of the next attempt to delete them */
     uint64_t hidden;                /* cells that are marked `expired` */
     uint64_t hidden_until_ms;       /* no expiry time in `overdue` is later; 0: none was hidden since the last review */
-    uint64_t not_before_mono_ms;    /* what was due could not be deleted */
+    uint64_t not_before_mono_ms;    /* the earliest retry after a due aggregate could not be deleted */
     uint64_t started_mono_ms;       /* when this node began to take writes */
     struct gs_tombstones tombstones;
 };
@@ -40,12 +40,12 @@ struct gs_expiries {
 /* The state of the module erasure.h. */
 struct gs_erasures {
     struct gs_erased_cells all;    /* every erased cell, once */
-    struct gs_erased_cells unkept; /* those that are due for the next checkpoint */
-    struct gs_erased_cells kept;   /* those that the next update reports as checkpointed */
-    uint32_t reported;             /* so many of `all` have been in an update */
-    uint32_t recorded;             /* so many of `all` are known to have a record */
-    uint32_t awaited;              /* the number, from 1, of the cell in `all` whose record is awaited, … */
-    uint64_t repeat_mono_ms;       /* … and when the missing records are written */
+    struct gs_erased_cells unkept; /* the erased cells that are due for the next checkpoint */
+    struct gs_erased_cells kept;   /* the erased cells that the next update reports as checkpointed */
+    uint32_t reported;             /* the number of cells in `all` that an update has reported */
+    uint32_t recorded;             /* the number of cells in `all` that are known to have an erasure record */
+    uint32_t awaited;              /* the index in `all`, plus 1, of the cell whose record is awaited */
+    uint64_t repeat_mono_ms;       /* when this node writes the missing records */
     struct gs_vector horizon;      /* owned: a vector that covers the events of the first `recorded` */
     bool has_started;              /* the first update after the recovery has been made */
     struct gs_cut_erasure *cut;    /* owned; bounded by the notes that hold the removed records */
@@ -53,11 +53,11 @@ struct gs_erasures {
     struct gs_arena arena;
 };
 
-/* Cells that changed since they were cleaned, by their last change. */
+/* The cells that have changed since their last compaction, ordered by their last change. */
 struct gs_compaction {
     struct gs_cell *oldest, *newest;
-    uint64_t mono_ms;       /* the next step not before */
-    uint64_t large_mono_ms; /* a large aggregate is not cleaned before */
+    uint64_t mono_ms;       /* the earliest time of the next compaction */
+    uint64_t large_mono_ms; /* the same for a large aggregate */
 };
 
 #endif

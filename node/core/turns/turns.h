@@ -44,18 +44,18 @@ struct gs_trust_entry;
 struct gs_update;
 
 enum {
-    GS_TURNS_MAX = 4096,        /* aggregates whose turn this region has or waits for */
-    GS_TURN_WAIT_MS = 20000,    /* then the command is rejected; longer than a silent link lasts */
-    GS_TURN_PATIENCE_MS = 5000, /* plus two round trips of the slowest link */
-    GS_TURN_LINGER_MS = 500,    /* longer than GS_WAIT_LOOK_MS, so a command that waits for rights retains the turn */
+    GS_TURNS_MAX = 4096,        /* the limit of aggregates whose turn this region has or waits for */
+    GS_TURN_WAIT_MS = 20000,    /* a command is rejected after this wait, which exceeds a silent link's timeout */
+    GS_TURN_PATIENCE_MS = 5000, /* the wait for another region's claim, plus two round trips of the slowest link */
+    GS_TURN_LINGER_MS = 500,    /* longer than GS_WAIT_RETRY_MS, so a command that waits for rights retains the turn */
     GS_TURN_ID_SIZE = 33
 };
 
 /* This region's interest in the turn of one aggregate. It is not stored, so a restart ends every claim. */
 struct gs_turn {
-    char id[GS_TURN_ID_SIZE]; /* of the turn record */
-    gs_origin origin;         /* of the claim */
-    uint64_t seq;             /* of the claim; 0: there is none */
+    char id[GS_TURN_ID_SIZE]; /* the id of the turn record */
+    gs_origin origin;         /* the origin that wrote the claim */
+    uint64_t seq;             /* the sequence number of the claim; 0: there is no claim */
     bool is_void;
     uint64_t blocked_mono_ms; /* since when this region has waited for the newest claim of another; 0: it has not */
     uint64_t until_mono_ms;   /* the entry is released then, unless a command needs it again */

@@ -42,8 +42,8 @@ static bool exists(const struct gs_volatile_cell *cell) {
     return cell->aggregate != NULL && gs_aggregate_exists(cell->aggregate);
 }
 
-/* The heap by `due_mono_ms`. A write moves an end into the future, and the cell stays where it is: it is looked at too
- * early, once, and sinks then. So a thousand writes cost the heap nothing. */
+/* The heap is ordered by `due_mono_ms`. A write postpones the expiry without moving the cell, which is then checked too
+ * early once and repositioned. Writes therefore need no heap operations. */
 
 static void set_place(struct gs_volatile *all, uint32_t place, struct gs_volatile_cell *cell) {
     all->due[place] = cell;
@@ -102,7 +102,8 @@ static void count_bytes(struct gs_volatile *all, struct gs_volatile_cell *cell) 
     all->bytes += cell->bytes;
 }
 
-/* Request threads forget what they have of it. Also where they have nothing: whoever follows it hears of it by this. */
+/* Invalidates the view that request threads have cached. This is needed even without one, because it also notifies
+ * listeners. */
 static int unpublish(struct gs_volatile_cell *cell, struct gs_update *update) {
     cell->published = false;
     int error = gs_update_publish(update, NULL, cell->entry.key);
@@ -128,7 +129,7 @@ static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slic
         free(cell);
         return NULL;
     }
-    cell->published = true; /* a view that says that there is none */
+    cell->published = true; /* the published view says that the aggregate does not exist */
     cell->due_mono_ms = until_mono_ms;
     cell->place = count;
     rise(all, cell);
@@ -189,7 +190,7 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     return error != 0 ? error : unpublish(cell, update);
 }
 
-/* Of the first of the heap. Its name lives on until the next step: an update speaks of it. */
+/* Removes the first cell of the heap. Its name stays valid until the next step, because the update refers to it. */
 static int remove_first(struct gs_volatile *all, struct gs_update *update) {
     struct gs_volatile_cell *cell = all->due[0];
     struct gs_volatile_cell *last = all->due[all->cells.count - 1];
@@ -210,7 +211,7 @@ static int remove_first(struct gs_volatile *all, struct gs_update *update) {
     return unpublish(cell, update);
 }
 
-static void forget_gone(struct gs_volatile *all) {
+static void free_removed(struct gs_volatile *all) {
     while (all->gone != NULL) {
         struct gs_volatile_cell *next = all->gone->newer;
         free(all->gone);
@@ -221,7 +222,7 @@ static void forget_gone(struct gs_volatile *all) {
 int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
     int error = 0;
-    forget_gone(all);
+    free_removed(all);
     while (error == 0 && all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
         struct gs_volatile_cell *cell = all->due[0];
         if (cell->until_mono_ms <= core->mono_ms) {
@@ -328,7 +329,7 @@ bool gs_volatile_is_counted(const struct gs_core *core) {
 
 void gs_volatile_close(struct gs_core *core) {
     struct gs_volatile *all = core->volatiles;
-    forget_gone(all);
+    free_removed(all);
     while (all->oldest != NULL) {
         struct gs_volatile_cell *next = all->oldest->newer;
         gs_aggregate_free(all->oldest->aggregate);

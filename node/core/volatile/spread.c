@@ -1,6 +1,6 @@
-/* From region to region. Cells are in a list by their last change, and each link knows up to which change it has been
- * told: what comes after that is due there. A cell that changes again moves to the end, so that its newest state goes,
- * once, and a region that is slow costs a number. */
+/* Replicates volatile states. The cells are listed by their last change, and each link records the last change that it
+ * has sent. A cell that changes again moves to the end of the list, so only its newest state is sent, and a slow peer
+ * needs no queue. */
 #include "node/core/exchange/update.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
@@ -12,11 +12,12 @@
 #include "node/core/volatile/volatile.h"
 
 enum {
-    MESSAGE_BYTES = 32 * 1024, /* one state more may go past it: it still passes between two frames of history */
-    LOOK_INTERVAL_MS = 1000,
-    LOST_MS = 10000,  /* what is not confirmed for so long is lost, … */
-    SILENT_MS = 3000, /* … unless the link is slow: something else was confirmed meanwhile */
-    RECENT_MS = 5000, /* what was written so shortly before a region was last heard may not have got everywhere */
+    /* One state may exceed this size. The message still fits between two frames of history. */
+    MESSAGE_BYTES = 32 * 1024,
+    CHECK_INTERVAL_MS = 1000,
+    LOST_MS = 10000,  /* a message that is unacknowledged for this long counts as lost */
+    SILENT_MS = 3000, /* a link with any acknowledgment within this time is only slow, and has lost nothing */
+    RECENT_MS = 5000, /* states written this shortly before a peer's last message may not have reached all regions */
 };
 
 _Static_assert((int)GS_VOLATILE_AGGREGATE_BYTES_MAX <= (int)GS_VOLATILE_STATE_MAX, "what is taken can be sent");
@@ -27,8 +28,8 @@ void gs_volatile_send_soon(struct gs_core *core) {
     }
 }
 
-/* The oldest state that the link has not been told; NULL: none. */
-static struct gs_volatile_cell *first_untold(const struct gs_volatile *all, const struct gs_volatile_link *link) {
+/* Returns the oldest state that was not sent on the link, or NULL. */
+static struct gs_volatile_cell *first_unsent(const struct gs_volatile *all, const struct gs_volatile_link *link) {
     struct gs_volatile_cell *first = NULL;
     for (struct gs_volatile_cell *cell = all->newest; cell != NULL && cell->change > link->told; cell = cell->older) {
         first = cell;
@@ -62,7 +63,7 @@ static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell,
     return out->failed;
 }
 
-/* One message: the states that come next, if there are any, and what we have got. */
+/* Sends one message with the next states, if any, and an acknowledgment. */
 static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_volatile_cell **next,
                     struct gs_update *update) {
     struct gs_volatile_link *link = &peer->volatiles;
@@ -113,7 +114,7 @@ static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_u
         link->all = core->volatiles->changes;
     }
     bool open = may_send(link);
-    struct gs_volatile_cell *next = open ? first_untold(core->volatiles, link) : NULL;
+    struct gs_volatile_cell *next = open ? first_unsent(core->volatiles, link) : NULL;
     int error = send_one(core, peer, &next, update);
     while (error == 0 && next != NULL && may_send(link)) {
         error = send_one(core, peer, &next, update);
@@ -124,8 +125,8 @@ static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_u
     return error;
 }
 
-/* The next message after those that are confirmed was lost, perhaps with others. */
-static void say_again(struct gs_volatile_link *link) {
+/* Rewinds the link to its first unacknowledged message, which was lost. */
+static void rewind_link(struct gs_volatile_link *link) {
     uint64_t before = link->messages[(link->heard + 1) % GS_VOLATILE_BUNDLES_MAX].before;
     link->told = before < link->told ? before : link->told;
 }
@@ -135,7 +136,7 @@ static bool is_lost(const struct gs_core *core, const struct gs_volatile_link *l
            core->mono_ms - link->messages[(link->heard + 1) % GS_VOLATILE_BUNDLES_MAX].mono_ms >= LOST_MS;
 }
 
-/* Does somebody live to whom we have no link, as others say? Then what that region writes has to come through them. */
+/* True if a live member is reachable only through other regions, which must then relay its states. */
 static bool lacks_link(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
@@ -149,15 +150,15 @@ static bool lacks_link(const struct gs_core *core) {
     return false;
 }
 
-/* Now and then: links that are new, or can read more than before, and those that are gone. */
-static void look(struct gs_core *core) {
+/* Periodically checks for lost messages, and for links that are new, upgraded or missing. */
+static void check_links(struct gs_core *core) {
     struct gs_volatile *all = core->volatiles;
     bool lacks = core->peers.count > 0 && lacks_link(core);
-    all->look_mono_ms = core->mono_ms + LOOK_INTERVAL_MS;
+    all->look_mono_ms = core->mono_ms + CHECK_INTERVAL_MS;
     for (uint32_t i = 0; i < core->peers.count; i++) {
         struct gs_volatile_link *link = &core->peers.list[i].volatiles;
         if (is_lost(core, link)) {
-            say_again(link);
+            rewind_link(link);
             link->heard = link->sent;
             link->unseen = 0;
         }
@@ -172,7 +173,7 @@ int gs_volatile_step(struct gs_core *core, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
     int error = 0;
     if (core->peers.count > 0 && core->mono_ms >= all->look_mono_ms) {
-        look(core);
+        check_links(core);
     }
     if (all->send_mono_ms == 0 || core->mono_ms < all->send_mono_ms) {
         return 0;
@@ -190,7 +191,7 @@ uint64_t gs_volatile_deadline(const struct gs_core *core) {
     return all->send_mono_ms != 0 && all->send_mono_ms < next ? all->send_mono_ms : next;
 }
 
-/* Of a time that can be, and is there room for it? */
+/* True if the state's timestamp is plausible and the memory limits allow it. */
 static bool may_take(const struct gs_core *core, const struct gs_volatile_item *item, bool is_there) {
     const struct gs_volatile *all = core->volatiles;
     uint64_t now_ms = gs_clocks_now(core);
@@ -202,7 +203,7 @@ static bool may_take(const struct gs_core *core, const struct gs_volatile_item *
            (is_there || all->cells.count < 2 * (size_t)GS_VOLATILE_AGGREGATES_MAX);
 }
 
-/* 0, GS_ENOMEM, or what is wrong with the bytes. */
+/* Decodes and installs a received state. Returns 0, GS_ENOMEM, or a decoding error. */
 static int take(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_volatile_item *item,
                 struct gs_update *update) {
     struct gs_volatile_state state = {
@@ -233,14 +234,14 @@ void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *pee
     }
 }
 
-/* What the other side says that it has got. */
-static int hear(struct gs_core *core, struct gs_peer_state *peer, const struct gs_volatile_message *message) {
+/* Processes the acknowledgment and the relay request in a peer's message. */
+static int handle_ack(struct gs_core *core, struct gs_peer_state *peer, const struct gs_volatile_message *message) {
     struct gs_volatile_link *link = &peer->volatiles;
     if (message->seen > link->sent) {
         return GS_EFORMAT;
     }
     if (message->missed > link->missed && message->seen > link->heard) {
-        say_again(link);
+        rewind_link(link);
     }
     link->missed = message->missed > link->missed ? message->missed : link->missed;
     while (link->heard < message->seen) {
@@ -248,7 +249,7 @@ static int hear(struct gs_core *core, struct gs_peer_state *peer, const struct g
         link->heard_mono_ms = core->mono_ms;
     }
     if (message->relay && !link->relays) {
-        link->begun = false; /* all that lives, with what came from others */
+        link->begun = false; /* send all live states again, including those of other regions */
         link->told = 0;
     }
     link->relays = message->relay;
@@ -268,7 +269,7 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
                         struct gs_update *update) {
     const struct gs_volatile_message *news = &message->news;
     bool relays = false;
-    int error = hear(core, peer, news);
+    int error = handle_ack(core, peer, news);
     for (uint32_t i = 0; i < news->count && error == 0; i++) {
         const struct gs_volatile_item *item = &news->items[i];
         const struct gs_volatile_cell *cell = gs_volatile_find(core, item->type, item->id);
@@ -276,7 +277,7 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
             continue;
         }
         error = may_take(core, item, cell != NULL) ? take(core, peer, item, update) : GS_EVERSION;
-        if (error == GS_EVERSION) { /* perhaps a newer region's */
+        if (error == GS_EVERSION) { /* a newer version may have written the state */
             core->volatiles->refused++;
             error = 0;
         }

@@ -1,28 +1,25 @@
-/* Volatile aggregates: presence, positions, matchmaking tickets. Types whose schema says so live in memory alone.
+/* Volatile aggregates, such as presence, positions and matchmaking tickets, exist only in memory.
  *
- * An aggregate is one whole state under a stamp: the hybrid clock of its last write, and who wrote. A write is resolved
- * against the state that this region has, by the same code as any other, and the result is the new state. The greatest
- * stamp wins whole: of two writes at the same moment in two regions one is gone, and nothing merges. Nothing of it
- * enters the log, a vector, a digest, history or the audit, and nothing waits for a disk. A server's change of access
- * outranks the stamp: precedence.h.
+ * Each is one whole state with a *stamp*: the hybrid clock and the origin of its last write. A write is resolved
+ * against the local state by the same code as a durable write. The state with the greatest stamp wins, so concurrent
+ * writes do not merge, and one of them is lost. Volatile data is not in the log, vectors, digests, history or the audit
+ * log, and never waits for a disk. A server's change of access outranks the stamp (precedence.h).
  *
- * Life. An aggregate disappears when its ttl has passed since its last write. What travels is how much of that is left,
- * and each node counts it by its own monotonic clock: wall clocks may differ, or be set, and it ends everywhere at the
- * same moment but for the time on the wire. Every write begins the ttl anew, also one that changes nothing. A deletion
- * is a state like others until its ttl has passed, so that no older value comes back. Stamps further ahead than
- * max_skew are refused, and so is what must have ended for longer than that: a node that stood still brings nothing
- * back.
+ * Expiry. An aggregate disappears when its TTL has passed since its last write, even one that changed nothing. Messages
+ * carry the remaining time, which each node counts down on its monotonic clock. The aggregate therefore expires
+ * everywhere at once, apart from network delay, regardless of wall clocks. A deletion remains as a state until its TTL
+ * has passed, so that no older value returns. A node rejects states that are stamped more than max_skew ahead, or that
+ * must have expired more than max_skew ago, so a paused node revives nothing.
  *
- * Ways (spread.c). Every GS_VOLATILE_BUNDLE_MS what has changed here goes to each linked region that can read it, in
- * one message; however often an aggregate changed in between, its newest state goes once. A region that does not
- * confirm what it got is sent nothing more until it does, and then the newest: no queue. What a link has lost is said
- * again, as it is by then. A new link begins with all that lives. Each region sends what was written in it. One that
- * knows from others that somebody lives to whom it has no link asks for what they have of others, too. When a link
- * ends, what came by it a moment ago is passed on: its writer may have died before it had told everybody.
+ * Replication (spread.c). Every GS_VOLATILE_BUNDLE_MS, a region sends the newest state of each locally changed
+ * aggregate, in one message, to each linked region that can read it. A region that stops acknowledging gets nothing
+ * until it resumes, and then only the newest states, so there is no queue. After a lost message, the current states are
+ * sent again. A new link begins with all live states. A region that has no link to some live member asks its peers to
+ * relay other regions' states too. When a link closes, the states that it recently delivered are forwarded, because
+ * their writer may have failed before it reached all regions.
  *
- * Bounds: GS_VOLATILE_AGGREGATES_MAX and GS_VOLATILE_BYTES_MAX. At these, clients' writes that need more are refused
- * with GS_EOVERLOADED; what other regions wrote is taken up to twice as much, and then passed over until it is written
- * again. */
+ * Limits. Clients' writes beyond GS_VOLATILE_AGGREGATES_MAX or GS_VOLATILE_BYTES_MAX are rejected with GS_EOVERLOADED.
+ * States from other regions are accepted up to twice these limits, and then ignored until they are written again. */
 #ifndef GS_NODE_CORE_VOLATILE_H
 #define GS_NODE_CORE_VOLATILE_H
 
@@ -40,10 +37,10 @@ struct gs_update;
 enum {
     GS_VOLATILE_AGGREGATES_MAX = 100000,
     GS_VOLATILE_BYTES_MAX = 128 * 1024 * 1024,
-    GS_VOLATILE_AGGREGATE_BYTES_MAX = 64 * 1024, /* one of them, in memory */
+    GS_VOLATILE_AGGREGATE_BYTES_MAX = 64 * 1024, /* the memory limit of one aggregate */
     GS_VOLATILE_BUNDLE_MS = 30,
-    GS_VOLATILE_BUNDLES_MAX = 16,        /* sent to a region that it has not confirmed, … */
-    GS_VOLATILE_UNSEEN_MAX = 128 * 1024, /* … and their bytes; one more may go past it */
+    GS_VOLATILE_BUNDLES_MAX = 16,        /* the limit of unacknowledged messages to one region */
+    GS_VOLATILE_UNSEEN_MAX = 128 * 1024, /* the limit of unacknowledged bytes; one message may exceed it */
 };
 
 struct gs_volatile_cell {
@@ -51,58 +48,58 @@ struct gs_volatile_cell {
     struct gs_slice type;
     struct gs_slice id;
     struct gs_aggregate *aggregate; /* owned; NULL: it was deleted */
-    uint64_t version;               /* writes that led here */
-    gs_hlc clock;                   /* the stamp … */
-    gs_origin origin;               /* … and who wrote */
-    gs_hlc access_clock;            /* precedence.h */
-    uint64_t until_mono_ms;         /* then it is gone */
-    uint64_t due_mono_ms;           /* when it is looked at: no later than that */
-    uint32_t place;                 /* in gs_volatile.due */
+    uint64_t version;               /* the number of writes that led to this state */
+    gs_hlc clock;                   /* the clock of the last write */
+    gs_origin origin;               /* the origin of the last write */
+    gs_hlc access_clock;            /* the clock of a server's last change of access (precedence.h) */
+    uint64_t until_mono_ms;         /* when the aggregate expires */
+    uint64_t due_mono_ms;           /* when its expiry is checked next; at most `until_mono_ms` */
+    uint32_t place;                 /* its index in gs_volatile.due */
     bool published;                 /* request threads may have a view of it */
     uint64_t from;                  /* the link by which the state came; 0: it was written here */
-    uint64_t change;                /* number of its last change; the list of all by it */
+    uint64_t change;                /* the number of its last change, which orders the list below */
     struct gs_volatile_cell *older, *newer;
-    struct gs_buffer sent; /* the state as it is sent; empty: not needed since it changed */
-    size_t bytes;          /* counted for it */
+    struct gs_buffer sent; /* the cached encoding for peers; empty if not needed since the last change */
+    size_t bytes;          /* its share of gs_volatile.bytes */
     char name[];
 };
 
-/* What is on its way on a link. */
+/* The replication state of volatile aggregates on one link. */
 struct gs_volatile_link {
-    bool begun;             /* anything was sent, or nothing was there */
-    uint64_t told;          /* changes up to here went there, or need not */
-    uint64_t all;           /* of changes up to here what others wrote goes there, too */
-    uint64_t sent;          /* number of our last message */
-    uint64_t heard;         /* the greatest that the other side has confirmed, … */
-    uint64_t missed;        /* … and how many below it have not come there */
-    uint64_t heard_mono_ms; /* when it last confirmed one */
-    size_t unseen;          /* bytes of ours that are not confirmed */
-    uint64_t seen;          /* number of its last message, … */
-    uint64_t lacking;       /* … and how many below it have not come here */
-    bool confirms;          /* that is to be told */
-    bool relays;            /* it wants what others wrote */
-    bool asked;             /* … as we have told it that we do */
+    bool begun;             /* the initial transfer has begun, or there was nothing to send */
+    uint64_t told;          /* the changes up to this number were sent, or need not be */
+    uint64_t all;           /* up to this change number, states written by other regions are sent too */
+    uint64_t sent;          /* the number of the last message sent */
+    uint64_t heard;         /* the greatest message number that the peer has acknowledged */
+    uint64_t missed;        /* the number of earlier messages that the peer did not receive */
+    uint64_t heard_mono_ms; /* when the peer last acknowledged a message */
+    size_t unseen;          /* the bytes sent but not acknowledged */
+    uint64_t seen;          /* the number of the last message received */
+    uint64_t lacking;       /* the number of earlier messages that this node did not receive */
+    bool confirms;          /* an acknowledgment is due */
+    bool relays;            /* the peer has requested the states that other regions wrote */
+    bool asked;             /* this node has requested those states from the peer */
     struct {
         size_t size;
-        uint64_t before;                 /* it was told so far before it */
+        uint64_t before;                 /* the last change number sent before this message */
         uint64_t mono_ms;                /* when it was sent */
-    } messages[GS_VOLATILE_BUNDLES_MAX]; /* those not confirmed: message n at n modulo as many */
+    } messages[GS_VOLATILE_BUNDLES_MAX]; /* a ring of the unacknowledged messages, indexed by number */
 };
 
-/* In whose name all regions write inside of these states: whoever wrote last has all that there is, rights of bounded
- * counters, too. No origin of the log. */
+/* The pseudo-origin that all regions use inside volatile states, so that the last writer owns everything, including the
+ * rights of bounded counters. It never appears in the log. */
 extern const gs_origin gs_volatile_writer;
 
 /* The ttl of a type's aggregates, or 0: they are durable. */
 uint32_t gs_volatile_ttl_ms(const struct gs_core *core, struct gs_slice type);
 
-/* A schema is to give the type this ttl, or make it durable (0): GS_EVOLATILE if there are aggregates of the other
- * kind, GS_EOLDREGION if some region could not read them. */
+/* Checks whether a schema may give the type this TTL (0: durable). Returns GS_EVOLATILE if aggregates of the other kind
+ * exist, or GS_EOLDREGION if some region could not read them. */
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem);
 
 /* cells.c */
 struct gs_volatile_cell *gs_volatile_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* A state that is to take the place of what there is. */
+/* A new state that replaces an aggregate's current one. */
 struct gs_volatile_state {
     struct gs_slice type, id;
     struct gs_aggregate *aggregate; /* NULL: deleted */
@@ -113,40 +110,41 @@ struct gs_volatile_state {
     uint32_t left_ms;
     uint64_t from;
 };
-/* Takes the aggregate, also when it fails. 0 or GS_ENOMEM. */
+/* Installs the state, and takes its aggregate even on failure. Returns 0 or GS_ENOMEM. */
 int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update);
-/* From now on the state goes to all links, as if it had been written here. */
+/* Treats the state as locally written, so that it is sent to all peers. */
 void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell);
-/* At the beginning of each step: what has ended disappears. 0 or GS_ENOMEM. */
+/* Removes the expired aggregates at the beginning of each step. Returns 0 or GS_ENOMEM. */
 int gs_volatile_expire(struct gs_core *core, struct gs_update *update);
-/* A reference to a view of it as it is; NULL when out of memory. */
+/* Returns a reference to a view of the current state, or NULL when out of memory. */
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
                                  struct gs_slice id);
-/* The ETag: names the stamp. */
+/* Computes the ETag, which identifies the last write. */
 void gs_volatile_etag(const struct gs_volatile_cell *cell, char ret_etag[GS_ETAG_SIZE]);
-bool gs_volatile_is_counted(const struct gs_core *core); /* an invariant (check.h) */
+bool gs_volatile_is_counted(const struct gs_core *core); /* checks the bookkeeping, as an invariant (check.h) */
 void gs_volatile_close(struct gs_core *core);
 
 /* write.c */
-/* True if the write changes a volatile aggregate; if all that the command writes does. */
+/* The first is true if the write changes a volatile aggregate, and the second if all writes of the command do. */
 bool gs_volatile_concerns(const struct gs_core *core, const struct gs_write *write);
 bool gs_volatile_is_all(const struct gs_core *core, const struct gs_command *command);
-/* Carries out a command of which the latter holds, and answers it. */
+/* Executes a command whose writes are all volatile, and responds to it. */
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Carries out one write of a command that has others, too; its results are there. A refusal is in the result. 0 or a
- * failure of the core. */
+/* Executes one volatile write of a mixed command, whose results must be allocated. A rejection is reported in the
+ * write's result. Returns 0 or a failure of the core. */
 int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t index, struct gs_update *update);
 
 /* spread.c */
-/* Something is to be sent. */
+/* Schedules the next messages to the peers. */
 void gs_volatile_send_soon(struct gs_core *core);
 int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update);
-/* A link is gone: its region may have died, and have told its newest states to us alone. */
+/* Forwards the states recently received on a closed link, because the peer may have failed before it sent them to
+ * others. */
 void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *peer);
 /* At the end of each step: sends what is due. */
 int gs_volatile_step(struct gs_core *core, struct gs_update *update);
-/* When the core must be called for any of this; UINT64_MAX: never. */
+/* Returns the time of the next expiry or replication work, or UINT64_MAX if there is none. */
 uint64_t gs_volatile_deadline(const struct gs_core *core);
 
 /* Sets the statistics of volatile aggregates. */

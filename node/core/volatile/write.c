@@ -26,12 +26,12 @@ struct staged {
     struct gs_change_result *result;
 };
 
-/* Of one event, or of several that stand and fall together: each sees the ones before it. */
+/* The staged changes of one event or of an atomic batch. Each change sees the ones before it. */
 struct staging {
     struct gs_arena arena;
     struct staged *items;
     uint32_t count, capacity;
-    const struct gs_write *write; /* the present one */
+    const struct gs_write *write; /* the write being staged */
 };
 
 static void close_staging(struct staging *staging) {
@@ -41,7 +41,7 @@ static void close_staging(struct staging *staging) {
     gs_arena_close(&staging->arena);
 }
 
-static int refuse(struct gs_write_result *result, int error) {
+static int reject(struct gs_write_result *result, int error) {
     result->error = error;
     if (result->problem.code == 0) {
         gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));
@@ -49,7 +49,7 @@ static int refuse(struct gs_write_result *result, int error) {
     return error;
 }
 
-/* What there is to write on, and the stamp that the write must exceed. */
+/* Finds the state to which the change applies, and the stamp that the write must exceed. */
 static struct gs_write_target find_target(const struct gs_core *core, const struct staging *staging,
                                           const struct gs_write_change *change, gs_hlc *ret_clock) {
     struct gs_write_target target = {.aggregate = core->cells.empty};
@@ -76,7 +76,7 @@ static struct gs_write_target find_target(const struct gs_core *core, const stru
     return target;
 }
 
-/* What needs a log, or other regions' answers. */
+/* Rejects the features that need a log, or responses from other regions. */
 static int check_change(const struct gs_write_change *change, uint64_t version, struct gs_write_result *result) {
     if (change->base != NULL) {
         result->has_current_version = true;
@@ -131,7 +131,7 @@ static int apply_copy(const struct gs_core *core, const struct gs_write_change *
     struct gs_aggregate *copy = gs_aggregate_clone(aggregate, NULL);
     int error = copy == NULL ? GS_ENOMEM : gs_aggregate_apply(copy, delta);
     error = error != 0 ? error : spend_dropped(core, change, delta, copy, &state->clock);
-    if (error == 0) { /* nothing ever merges with it: what it has seen needs no bookkeeping */
+    if (error == 0) { /* the state is never merged, so it needs no causal metadata */
         const struct gs_stability all = {.stable = gs_aggregate_context(copy)};
         error = gs_aggregate_compact(copy, &all);
     }
@@ -146,8 +146,8 @@ static int apply_copy(const struct gs_core *core, const struct gs_write_change *
     return 0;
 }
 
-/* An empty document takes all away, rights of bounded counters, too, and nobody comes to spend them later: it is
- * written on nothing. */
+/* An empty document removes everything, including rights of bounded counters, which no later event could spend. It is
+ * therefore applied to an empty state. */
 static int prepare_empty(struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
                          struct gs_arena *arena, struct gs_write_target *target, struct gs_delta *ret_delta) {
     static const uint8_t empty_map = 0x80;
@@ -155,18 +155,18 @@ static int prepare_empty(struct gs_core *core, const struct gs_write_change *cha
         return 0;
     }
     struct gs_write_change bare = *change;
-    struct gs_write judged = *target->write; /* it was, when it was prepared on what there is */
+    struct gs_write validated = *target->write; /* the write was already validated against the real state */
     struct gs_violations none = {.arena = arena};
     struct gs_write_result result = {0};
     bare.precondition = (struct gs_precondition){0};
-    judged.internal = true;
+    validated.internal = true;
     target->aggregate = core->cells.empty;
     const struct gs_write_target on_nothing = {
-        .aggregate = core->cells.empty, .write = &judged, .version = target->version};
+        .aggregate = core->cells.empty, .write = &validated, .version = target->version};
     return gs_write_prepare_change(core, &bare, &on_nothing, stamp, &none, ret_delta, &result);
 }
 
-/* True if the change finds nothing to do: a DELETE of what is not there. Everything else writes, if only a new end. */
+/* True for a DELETE of a missing aggregate. Every other change writes, if only to renew the TTL. */
 static bool is_idle(const struct gs_write_change *change, const struct gs_write_target *target) {
     return change->kind == GS_WRITE_DELETE && !gs_aggregate_exists(target->aggregate);
 }
@@ -232,7 +232,7 @@ static int check_write(const struct gs_core *core, const struct gs_write *write,
     return error == 0 && write->idempotency.present ? gs_volatile_check_repeatable(write, problem) : error;
 }
 
-/* One event. What it would write is staged; a refusal is in the result. */
+/* Stages the changes of one event. A rejection is reported in the result. */
 static int stage(struct gs_core *core, struct staging *staging, const struct gs_write *write,
                  struct gs_write_result *result) {
     uint32_t before = staging->count;
@@ -247,7 +247,7 @@ static int stage(struct gs_core *core, struct staging *staging, const struct gs_
     result->unchanged = error == 0 && staging->count == before && write->change_count > 0;
     result->origin = core->origins.self->origin;
     result->clock = staging->count > before ? staging->items[staging->count - 1].state.clock : 0;
-    return error != 0 ? refuse(result, error) : 0;
+    return error != 0 ? reject(result, error) : 0;
 }
 
 /* True if there is room for all of it. Players leave a quarter of the capacity to servers. */
@@ -301,8 +301,8 @@ static int fill_result(struct gs_core *core, struct gs_command *command, uint32_
     return result->region == NULL ? GS_ENOMEM : 0;
 }
 
-/* Who is refused for what others wrote learns what is there, as the base of the next try. */
-static int tell_current(const struct gs_core *core, struct gs_command *command, uint32_t index) {
+/* Adds the current ETag to the result of a conflicting write, as the base for the client's retry. */
+static int report_current(const struct gs_core *core, struct gs_command *command, uint32_t index) {
     const struct gs_write *write = &command->request.write.writes[index];
     struct gs_write_result *result = &command->result.write.items[index];
     const struct gs_volatile_cell *cell =
@@ -331,19 +331,19 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
     int error = gs_access_admit_write(core, command, index);
     error = error != 0 ? error : stage(core, &staging, &command->request.write.writes[index], result);
     if (error == 0 && !has_room(core, command, &staging)) {
-        error = refuse(result, GS_EOVERLOADED);
+        error = reject(result, GS_EOVERLOADED);
     }
     if (error == 0) {
         failed = put_all(core, command, &staging, update);
         failed = failed != 0 ? failed : fill_result(core, command, index);
     } else {
-        failed = tell_current(core, command, index);
+        failed = report_current(core, command, index);
     }
     close_staging(&staging);
     return failed;
 }
 
-/* Several events, all or none. */
+/* Writes several events atomically. */
 static int write_atomic(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct staging staging = {0};
     int failed = 0;
@@ -354,7 +354,7 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
                            : stage(core, &staging, &command->request.write.writes[i], &command->result.write.items[i]);
     }
     if (error == 0 && !has_room(core, command, &staging)) {
-        error = refuse(&command->result.write.items[0], GS_EOVERLOADED);
+        error = reject(&command->result.write.items[0], GS_EOVERLOADED);
     }
     if (error == 0) {
         failed = put_all(core, command, &staging, update);

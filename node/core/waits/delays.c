@@ -34,8 +34,8 @@ enum {
 
 enum need {
     NEED_NONE,
-    NEED_PREFERRED, /* without the newer form, the write has an older and weaker meaning */
-    NEED_REQUIRED   /* without it, the write is refused */
+    NEED_PREFERRED, /* without the feature level, the write has an older and weaker meaning */
+    NEED_REQUIRED   /* without the feature level, the write is rejected */
 };
 
 static enum need find_need(const struct gs_core *core, const struct gs_write_change *change) {
@@ -129,7 +129,7 @@ static int visit_dropped(void *context, const struct gs_rights *rights) {
     return rights->is_unset && is_affected(dropped, &rights->path) && will_be_spent(dropped, rights);
 }
 
-/* The awaited events change the version, so a client's condition on the version is judged at once. */
+/* The awaited events change the version, so a client's condition on the version is evaluated at once. */
 static bool awaits_shares(struct gs_core *core, const struct gs_write_change *change) {
     struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
     bool conditional = change->precondition.has_version || gs_write_wants_etag(change);

@@ -1,6 +1,7 @@
-/* Stored elsewhere before the answer. Whom a write must have reached is a vector: its event, or, where there was
- * nothing to write, all that the answer shows. What a peer has on disk it says in its vectors, by what its own batches
- * name, and, if it can, as soon as we ask: one question a commit, one word for each of its own. */
+/* Delays a response until other regions have stored the write. They must reach a version vector: the write's event or,
+ * if nothing was written, everything that the response shows. A peer reveals what it has stored through its vectors,
+ * the dependencies of its batches and, if its version can, explicit confirmations. This node sends one request for each
+ * commit, and the peer one confirmation for each of its own commits. */
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/log/group.h"
@@ -26,7 +27,7 @@ static int need_shown(struct gs_core *core, const struct gs_write *write, struct
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
         if (cell != NULL && gs_cold_fetch(core, cell) != 0) {
-            return gs_vector_copy(needed, &core->log.stored); /* what it shows is among that */
+            return gs_vector_copy(needed, &core->log.stored); /* this covers everything that the response shows */
         }
         const struct gs_context *context = cell != NULL ? gs_aggregate_context(cell->aggregate) : NULL;
         for (uint32_t j = 0; context != NULL && error == 0 && j < context->count; j++) {
@@ -109,7 +110,7 @@ static int ask(struct gs_core *core, const struct gs_vector *needed, struct gs_u
     return error;
 }
 
-int gs_elsewhere_look(struct gs_core *core, struct gs_wait *wait, struct gs_update *update) {
+int gs_elsewhere_retry(struct gs_core *core, struct gs_wait *wait, struct gs_update *update) {
     struct gs_command *command = wait->command;
     uint32_t count = count_regions(core, &wait->needed);
     if (count < command->request.write.stored_in && gs_waits_may(core, command) &&
@@ -128,7 +129,7 @@ int gs_elsewhere_look(struct gs_core *core, struct gs_wait *wait, struct gs_upda
     return gs_update_answer(update, command);
 }
 
-int gs_elsewhere_answer(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {
         return gs_update_answer(update, command);
     }
@@ -138,10 +139,10 @@ int gs_elsewhere_answer(struct gs_core *core, struct gs_command *command, struct
         command->error = GS_ENOTSTORED;
         return gs_update_answer(update, command);
     }
-    return wait.needed.count > 0 ? gs_elsewhere_look(core, &wait, update) : gs_update_answer(update, command);
+    return wait.needed.count > 0 ? gs_elsewhere_retry(core, &wait, update) : gs_update_answer(update, command);
 }
 
-static int tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static int send_confirmation(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_stored_word word = {.origin = peer->wants.origin,
                                   .seq = gs_vector_seq(&core->log.stored, &peer->wants.origin)};
     if (peer->wants.seq == 0 || word.seq <= peer->wants.told) {
@@ -165,13 +166,13 @@ int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const
     peer->wants.origin = word->origin;
     peer->wants.seq = word->seq;
     peer->wants.told = 0;
-    return tell(core, peer, update);
+    return send_confirmation(core, peer, update);
 }
 
-int gs_elsewhere_tell(struct gs_core *core, struct gs_update *update) {
+int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
-        error = tell(core, &core->peers.list[i], update);
+        error = send_confirmation(core, &core->peers.list[i], update);
     }
     return error;
 }

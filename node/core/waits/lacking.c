@@ -1,4 +1,4 @@
-/* What a refused write lacks, who holds it, and the questions to them.
+/* Determines which rights a rejected write lacks, and requests them from their holders.
  *
  * The writes are first rehearsed as if this region held all rights. If that fails, no other region can help. Otherwise
  * the rehearsal's deltas show what is taken from each counter, including counters that the writes create.
@@ -40,21 +40,21 @@ struct counter {
     struct gs_lacking lacking;
     struct gs_slice type, id;
     struct gs_path path;
-    int64_t taken;           /* by the changes so far, less the rights that they make */
-    int64_t granted;         /* by the changes so far */
+    int64_t taken;           /* the amount that the changes so far spend, minus the rights that they create */
+    int64_t granted;         /* the amount that the changes so far grant */
     int64_t needed_drawing;  /* lacking.needed for a region that may draw those grants */
-    bool needs_decision;     /* this region has to become the one that may */
-    int64_t held;            /* here, with what this node may draw */
-    int64_t pool;            /* granted, and drawn by nobody yet */
-    struct gs_keeper keeper; /* who draws that; only if there is any, or the writes grant something */
-    struct source *others;   /* who holds rights, most first; in the arena */
+    bool needs_decision;     /* this region must become the one that may draw the grants */
+    int64_t held;            /* this region's rights, including what it may draw */
+    int64_t pool;            /* the granted amount that no region has drawn yet */
+    struct gs_keeper keeper; /* the region that draws the pool; set only if there is a pool or a new grant */
+    struct source *others;   /* the other holders, largest share first; in the arena */
     uint32_t other_count;
 };
 
 struct search {
     struct gs_core *core;
     struct gs_arena *arena;
-    struct gs_table counters; /* which are in the arena */
+    struct gs_table counters; /* the entries are in the arena */
     struct counter *first, *last;
 };
 
@@ -80,7 +80,7 @@ static int compare_sources(const void *a, const void *b) {
                                   : gs_origin_compare(&x->origin->origin, &y->origin->origin);
 }
 
-/* What nobody has drawn counts as its keeper's, who draws it to give it. */
+/* The pool counts as rights of the region that may draw it, which does so when it transfers them. */
 static void add_pool(struct search *search, struct counter *counter) {
     struct gs_keeper *keeper = &counter->keeper;
     gs_keeper_find(search->core, counter->type, counter->id, keeper);
@@ -185,7 +185,7 @@ static int visit_rights(void *context, const struct gs_rights *rights) {
     return error != 0 ? error : 1;
 }
 
-/* Who holds the counter's rights now; nobody, if it does not exist yet. 0 or GS_ENOMEM. */
+/* Finds the current holders of the counter's rights. A new counter has none. Returns 0 or GS_ENOMEM. */
 static int find_sources(struct search *search, struct counter *counter) {
     const struct gs_cell *cell = gs_cell_find(search->core, counter->type, counter->id);
     struct visit visit = {.search = search, .counter = counter};
@@ -206,7 +206,7 @@ static bool is_agreeing(const struct gs_core *core, const struct gs_keeper *keep
     return (keeper->origin == NULL || keeper->origin == core->origins.self) && !keeper->draws && keeper->soon;
 }
 
-/* True if those who can be asked hold what is missing. */
+/* True if reachable regions hold the missing rights. */
 static bool can_come(const struct gs_core *core, const struct counter *counter) {
     int64_t missing = counter->lacking.needed - counter->held;
     missing -= missing > 0 && is_agreeing(core, &counter->keeper) ? counter->pool : 0;
@@ -276,7 +276,7 @@ static const struct counter *find_worst(const struct search *search) {
     return worst;
 }
 
-/* What all who wait here lack together: the command comes on top of those before it. */
+/* Returns the rights that this command and the waiting commands before it lack in total. */
 static int64_t count_missing(const struct gs_core *core, const struct counter *counter) {
     int64_t missing = counter->lacking.needed - counter->held;
     for (uint32_t i = 0; i < core->waits->count; i++) {
@@ -320,8 +320,8 @@ static int ask(struct gs_core *core, const struct gs_command *command, const str
     return error;
 }
 
-/* Whoever gives rights must have heard of us. */
-static void be_known(struct gs_core *core) {
+/* Schedules a first event if this origin has none, because peers transfer rights only to known origins. */
+static void announce_origin(struct gs_core *core) {
     if (gs_vector_seq(&core->log.stored, &core->origins.self->origin) == 0 && core->log.writer.count == 0 &&
         !core->log.in_flight) {
         gs_ack_schedule(core, 0);
@@ -394,10 +394,10 @@ static int gather(const struct search *search, struct gs_command *command, uint3
         error = at->lacking.needed > at->held ? ask(core, command, at, update) : 0;
         error = error == 0 && at->needs_decision ? ask_for_decision(core, command, at, update) : error;
         if (lacks(at) && !is_agreeing(core, &at->keeper)) { /* otherwise it asks as soon as the members agree */
-            command->progress.write.ask_mono_ms = core->mono_ms + GS_WAIT_LOOK_MS;
+            command->progress.write.ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
         }
     }
-    be_known(core);
+    announce_origin(core);
     if (error == 0) {
         list_lacking(search, &wait);
         command->progress.write.next = first;
@@ -460,14 +460,14 @@ static int explain(const struct gs_core *core, const struct counter *counter, st
     return error;
 }
 
-/* The trial's error replaces that of `refused`. If both are the same, the text with this region's rights stays. */
-static int adopt_error(struct search *search, struct gs_command *command, struct gs_write_result *refused,
+/* The rehearsal's error replaces that of `rejected`. If both are the same, the text with this region's rights stays. */
+static int adopt_error(struct search *search, struct gs_command *command, struct gs_write_result *rejected,
                        const struct gs_write_trial *trial) {
     struct gs_write_result *result = &command->result.write.items[trial->failed];
-    if (result != refused || trial->result.error != GS_EBOUND ||
+    if (result != rejected || trial->result.error != GS_EBOUND ||
         strcmp(result->problem.field, trial->result.problem.field) != 0) {
-        refused->error = 0;
-        refused->problem = (struct gs_problem){0};
+        rejected->error = 0;
+        rejected->problem = (struct gs_problem){0};
         *result = trial->result;
     }
     if (result->error != GS_EBOUND) {
@@ -484,15 +484,15 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
     struct gs_arena arena = {0};
     struct search search = {.core = core, .arena = &arena};
     struct gs_write_trial trial;
-    struct gs_write_result *refused = &command->result.write.items[first];
-    while (refused->error != GS_EBOUND) {
-        refused++;
+    struct gs_write_result *rejected = &command->result.write.items[first];
+    while (rejected->error != GS_EBOUND) {
+        rejected++;
     }
     *ret_waits = false;
     memcpy(search.counters.secret, core->cells.table.secret, sizeof search.counters.secret);
     int error = gs_write_try(core, command, first, end, &arena, &trial);
     if (error == 0 && trial.result.error != 0) {
-        error = adopt_error(&search, command, refused, &trial);
+        error = adopt_error(&search, command, rejected, &trial);
     } else if (error == 0) {
         error = find_counters(&search, trial.events, end - first);
         const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
@@ -501,8 +501,8 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
             gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
             error = gather(&search, command, first, until_mono_ms, ret_waits, update);
         }
-        refused->is_unreachable = !*ret_waits;
-        error = error == 0 && worst != NULL && !*ret_waits ? explain(core, worst, refused) : error;
+        rejected->is_unreachable = !*ret_waits;
+        error = error == 0 && worst != NULL && !*ret_waits ? explain(core, worst, rejected) : error;
     }
     gs_table_close(&search.counters);
     gs_arena_close(&arena);

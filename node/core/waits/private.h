@@ -8,11 +8,11 @@
 struct gs_waits {
     struct gs_wait *list; /* owned, as are the vectors in it; oldest first */
     uint32_t count, capacity;
-    bool news;                /* something has moved that somebody may wait for */
-    bool shut;                /* nobody waits any more */
-    bool any_reads;           /* all that is applied is news */
-    uint64_t look_mono_ms;    /* the next look at the latest */
-    uint64_t started_mono_ms; /* of the core's first step */
+    bool news;                /* something has changed that may unblock a command */
+    bool shut;                /* no more commands may wait */
+    bool any_reads;           /* a read is waiting, so any applied event may unblock it */
+    uint64_t look_mono_ms;    /* the latest time of the next retry */
+    uint64_t started_mono_ms; /* the time of the core's first step */
 };
 
 #endif

@@ -6,7 +6,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
-/* Each one that is looked at goes, or is added again behind those before it: the order stays, in the same memory. */
+/* Each retried command finishes or is added again after its predecessors, which preserves the order in place. */
 int gs_waits_step(struct gs_core *core, struct gs_update *update) {
     struct gs_waits *waits = core->waits;
     waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
@@ -23,7 +23,7 @@ int gs_waits_step(struct gs_core *core, struct gs_update *update) {
         if (error != 0) {
             waits->list[waits->count++] = wait;
         } else if (wait.is_stored) {
-            error = gs_elsewhere_look(core, &wait, update);
+            error = gs_elsewhere_retry(core, &wait, update);
         } else if (wait.reads) {
             error = gs_read_command(core, wait.command, update);
         } else if (wait.homes && gs_homes_are_as_before(core, &wait)) {

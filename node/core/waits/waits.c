@@ -17,7 +17,7 @@ int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_upd
         gs_update_wait(update, wait->command) != 0) {
         return GS_ENOMEM;
     }
-    uint64_t look = core->mono_ms + GS_WAIT_LOOK_MS;
+    uint64_t look = core->mono_ms + GS_WAIT_RETRY_MS;
     uint64_t until = wait->reads   ? wait->command->progress.read.until_mono_ms
                      : wait->homes ? wait->command->progress.write.home_until_mono_ms
                                    : wait->command->progress.write.until_mono_ms;
@@ -33,7 +33,7 @@ uint64_t gs_waits_deadline(const struct gs_core *core) {
     return core->waits->count == 0 ? UINT64_MAX : core->waits->news ? core->mono_ms : core->waits->look_mono_ms;
 }
 
-/* What others do with bounded counters, and what gives this region more rights. */
+/* Waiting commands are retried when another region changes a bounded counter, or when this region gains rights. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
     if (core->waits->count == 0) {
         return;
@@ -61,7 +61,7 @@ void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *
         }
         if (wait.is_stored) {
             waits->shut = true;
-            (void)gs_elsewhere_look(core, &wait, update);
+            (void)gs_elsewhere_retry(core, &wait, update);
             continue;
         }
         wait.command->error = gs_command_abandon_error(wait.command, error);

@@ -1,6 +1,6 @@
-/* Commands that wait for other regions: writes that lack rights of bounded counters, and writes that are stored here
- * and are to be stored elsewhere before they are answered. Bounded in number (GS_WAITS_MAX, and what each command
- * allows) and in time (`wait_ms` of the command). */
+/* Commands that wait for other regions, such as writes that lack rights of bounded counters, or that other regions must
+ * store before the response. GS_WAITS_MAX and the command's `waits_max` limit their number, and its `wait_ms` limits
+ * the time. */
 #ifndef GS_NODE_CORE_WAITS_H
 #define GS_NODE_CORE_WAITS_H
 
@@ -13,42 +13,43 @@ struct gs_update;
 
 enum {
     GS_WAITS_MAX = 4096,
-    GS_LACKING_MAX = 8,       /* bounded counters whose rights a waiting command keeps from younger ones */
-    GS_WAIT_LOOK_MS = 250,    /* who waits looks again, and asks again, after so long */
-    GS_RIGHTS_GIFTS_MAX = 250 /* transfers to one region in a second, because it asked */
+    GS_LACKING_MAX = 8,     /* the limit of counters whose rights a waiting command reserves against newer commands */
+    GS_WAIT_RETRY_MS = 250, /* the interval at which a waiting command retries and repeats its requests */
+    GS_RIGHTS_TRANSFERS_MAX = 250 /* the limit of requested transfers to one region per second */
 };
 
-/* A bounded counter that a command takes from. */
+/* A bounded counter from which a command spends. */
 struct gs_lacking {
     uint8_t counter[16]; /* hash of its aggregate's name and its path */
-    int64_t needed;      /* rights that the command needs in all, those that are here included */
+    int64_t needed;      /* the total rights that the command needs, including those that this region holds */
 };
 
 struct gs_wait {
     struct gs_command *command;
-    bool is_stored; /* here: it waits for other regions' disks; else for rights */
-    bool reads;     /* it waits for what an aggregate's home has written */
+    bool is_stored; /* the write is stored here, and waits for other regions to store it, not for rights */
+    bool reads;     /* the command is a read that waits for the events of an aggregate's home */
     bool homes;     /* it waits for the homes of its aggregates */
     struct gs_wait_watched {
         uint32_t write, change;
-        uint64_t mark; /* of its moves */
-    } watched;         /* … of which this one stands for all, if they are many */
+        uint64_t mark; /* changes whenever the home moves */
+    } watched;         /* the one home that is watched if the command needs many */
     struct gs_vector needed;
-    uint64_t look_mono_ms; /* it is looked at then, if not before; 0: as all are */
+    uint64_t look_mono_ms; /* the latest time of the next retry; 0: the common interval applies */
     uint32_t lacking_count;
     struct gs_lacking lacking[GS_LACKING_MAX];
 };
 
-/* True if the command may wait now: it wants to, its time is not up, and there is room. */
+/* True if the command allows waiting, its deadline has not passed, and the limit of waiting commands is not reached. */
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command);
-/* Takes the command, and the wait's vector. GS_ENOMEM: neither. */
+/* Takes the command and the wait's vector. If it returns GS_ENOMEM, the caller still owns both. */
 int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update);
-/* After every step: tries again what may have come, and answers what has waited for long enough. */
+/* After each step, retries the commands that may be unblocked, and responds to those that have timed out. */
 int gs_waits_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_waits_deadline(const struct gs_core *core);
-/* A delta was applied. */
+/* Call for each applied delta, because it may unblock a waiting command. */
 void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta);
-/* Answers those that wait for rights, with `error`; and, if `all`, the others with what is known. */
+/* Fails the commands that wait for rights with `error`. With `all`, also responds to the others with their results so
+ * far. */
 void gs_waits_fail(struct gs_core *core, int error, bool all, struct gs_update *update);
 void gs_waits_close(struct gs_core *core);
 
@@ -58,7 +59,7 @@ void gs_waits_close(struct gs_core *core);
  * that a node with all rights would return, or else GS_EBOUND with `is_unreachable`. 0 or GS_ENOMEM. */
 int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                     struct gs_update *update);
-/* Names a counter for gs_lacking. */
+/* Computes the hash that identifies a counter in gs_lacking. */
 void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_path *path, uint8_t ret_counter[16]);
 
 /* delays.c: `*ret_waits` if one of the writes from `first` to `end` should wait for an event that another region is
@@ -66,21 +67,22 @@ void gs_rights_name(struct gs_slice type, struct gs_slice id, const struct gs_pa
 int gs_delays_await(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                     struct gs_update *update);
 
-/* giving.c: a region asks us for rights. */
+/* Handles a peer's request for rights (serve_rights.c). */
 int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_rights_question *question);
 
 /* elsewhere.c */
-/* Answers a command whose writes are stored here; or keeps it until as many regions have them as it wants. */
-int gs_elsewhere_answer(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Looks at one that waits. Takes it. */
-int gs_elsewhere_look(struct gs_core *core, struct gs_wait *wait, struct gs_update *update);
+/* Responds to a locally stored command, or makes it wait until the requested number of regions have stored its
+ * writes. */
+int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* Takes a waiting command, and checks again whether enough regions have stored it. */
+int gs_elsewhere_retry(struct gs_core *core, struct gs_wait *wait, struct gs_update *update);
 /* How many regions there are that can store a write, this one included. */
 uint32_t gs_elsewhere_regions(const struct gs_core *core);
-/* A peer asks what we have on disk, or says what it has. */
+/* Handles a peer's request for a storage confirmation, or its own confirmation. */
 int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
                          struct gs_update *update);
-/* A commit is stored: who has asked is told. */
-int gs_elsewhere_tell(struct gs_core *core, struct gs_update *update);
+/* After a commit is stored, sends confirmations to the peers that requested them. */
+int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update);
 
 /* Schedules a retry of the waiting commands, because something has changed for which they may wait. */
 void gs_waits_wake(struct gs_core *core);

@@ -1,4 +1,4 @@
-/* Writes that wait for room in a commit: first in, first out. */
+/* The FIFO queue of writes that wait for space in a commit. */
 #ifndef GS_NODE_CORE_WRITE_BACKLOG_H
 #define GS_NODE_CORE_WRITE_BACKLOG_H
 
@@ -7,7 +7,7 @@
 struct gs_core;
 struct gs_update;
 
-/* Takes the command, or answers it when there is no memory for it. */
+/* Takes and queues the command. When out of memory, responds to it with an error. */
 int gs_backlog_push(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 struct gs_command *gs_backlog_pop(struct gs_core *core);
 void gs_backlog_unpop(struct gs_core *core, struct gs_command *command);

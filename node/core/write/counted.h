@@ -1,4 +1,5 @@
-/* Which `once` increments of a write did not count, because their names were used. Answers leave those out. */
+/* Determines which `once` increments of a write were skipped because their names were already used. Responses omit
+ * them. */
 #ifndef GS_NODE_CORE_WRITE_COUNTED_H
 #define GS_NODE_CORE_WRITE_COUNTED_H
 

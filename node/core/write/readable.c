@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-static int refuse(const struct gs_core *core, const struct gs_write_change *change, uint32_t number, enum gs_form form,
+static int reject(const struct gs_core *core, const struct gs_write_change *change, uint32_t number, enum gs_form form,
                   struct gs_problem *problem) {
     const char *region = gs_forms_who_lacks(core, form);
     char field[GS_PROBLEM_FIELD_MAX];
@@ -22,7 +22,7 @@ static int refuse(const struct gs_core *core, const struct gs_write_change *chan
                           region != NULL ? region : "this", what);
 }
 
-/* Takes out of a rollback what it does to names, as far as a member cannot follow it. 0 or GS_ENOMEM. */
+/* Removes from a rollback the effects on `once` names that some member cannot read. Returns 0 or GS_ENOMEM. */
 static int admit_names(const struct gs_core *core, struct gs_arena *arena, const struct gs_op **ops, uint32_t *count) {
     if (*count == 0 || gs_forms_may_write(core, GS_FORM_RELEASES)) {
         return 0;
@@ -46,7 +46,7 @@ static int admit_names(const struct gs_core *core, struct gs_arena *arena, const
     return 0;
 }
 
-static int refuse_score(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
+static int reject_score(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
                         enum gs_form form, const char *member, struct gs_problem *problem) {
     const char *region = gs_forms_who_lacks(core, form);
     char field[GS_PROBLEM_FIELD_MAX];
@@ -57,7 +57,7 @@ static int refuse_score(const struct gs_core *core, const struct gs_write_change
                           region != NULL ? region : "this", member);
 }
 
-static int refuse_update(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
+static int reject_update(const struct gs_core *core, const struct gs_write_change *change, uint32_t number,
                          struct gs_problem *problem) {
     const char *region = gs_forms_who_lacks(core, GS_FORM_ENTRIES);
     char field[GS_PROBLEM_FIELD_MAX];
@@ -72,24 +72,24 @@ static int admit_ops(const struct gs_core *core, const struct gs_write_change *c
     struct gs_op *plain = NULL;
     for (uint32_t i = 0; i < count; i++) {
         if ((*ops)[i].kind == GS_OP_RESET && !gs_forms_may_write(core, GS_FORM_SEASONS)) {
-            return refuse(core, change, i, GS_FORM_SEASONS, problem);
+            return reject(core, change, i, GS_FORM_SEASONS, problem);
         }
         if ((*ops)[i].kind == GS_OP_UPDATE && change->kind == GS_WRITE_OPS &&
             !gs_forms_may_write(core, GS_FORM_ENTRIES)) {
-            return refuse_update(core, change, i, problem);
+            return reject_update(core, change, i, problem);
         }
         if ((*ops)[i].has_season && !gs_forms_may_write(core, GS_FORM_LADDERS)) {
-            return refuse_score(core, change, i, GS_FORM_LADDERS, "season", problem);
+            return reject_score(core, change, i, GS_FORM_LADDERS, "season", problem);
         }
         bool is_max = (*ops)[i].kind == GS_OP_SCORE_MAX;
         if ((is_max || (*ops)[i].kind == GS_OP_SCORE_MIN) && !gs_forms_may_write(core, GS_FORM_LOGS)) {
-            return refuse_score(core, change, i, GS_FORM_LOGS, is_max ? "max" : "min", problem);
+            return reject_score(core, change, i, GS_FORM_LOGS, is_max ? "max" : "min", problem);
         }
         if ((*ops)[i].kind != GS_OP_INCREMENT_ONCE || gs_forms_may_write(core, GS_FORM_ONCE)) {
             continue;
         }
         if ((*ops)[i].once == NULL) {
-            return refuse(core, change, i, GS_FORM_ONCE, problem);
+            return reject(core, change, i, GS_FORM_ONCE, problem);
         }
         plain = plain != NULL ? plain : gs_arena_copy(arena, *ops, count * sizeof *plain);
         if (plain == NULL) {
@@ -136,5 +136,5 @@ int gs_readable_check(const struct gs_core *core, const struct gs_write_change *
     while (number + 1 < count && gs_slice_compare(ops[number].member, granted->member) != 0) {
         number++;
     }
-    return refuse(core, change, number, GS_FORM_GRANTS, problem);
+    return reject(core, change, number, GS_FORM_GRANTS, problem);
 }

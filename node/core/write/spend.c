@@ -14,14 +14,13 @@
 
 struct spending {
     const struct gs_core *core;
-    struct gs_slice type, id; /* of the aggregate */
+    struct gs_slice type, id; /* the aggregate's name */
     struct gs_arena *arena;
     struct gs_op *ops;
     uint32_t count, capacity;
-    bool left; /* something that this node may not draw now */
-    bool asks; /* for the shares of other regions, too: the command waits until they have come */
-    bool
-        only_unset; /* counters that are taken away already, each with its own unset; else all, for one of everything */
+    bool left;       /* a pool remains that this node may not draw now */
+    bool asks;       /* the command also requests the shares of other regions, and waits for them */
+    bool only_unset; /* spend only counters that are already unset, and unset each again; otherwise spend all */
 };
 
 /* A write with a base removes only what its client saw, and does not wait. */
@@ -63,7 +62,7 @@ static int64_t find_share(struct spending *spending, const struct gs_rights *rig
         }
     }
     bool draws = rights->pool > 0 && gs_keeper_is_self(spending->core, spending->type, spending->id);
-    if (draws) { /* on the way */
+    if (draws) { /* spending draws the pool */
         held = held < INT64_MAX - rights->pool ? held + rights->pool : INT64_MAX;
     }
     if (spending->asks && __builtin_sub_overflow(rights->value, rights->bound, &held)) {
@@ -73,7 +72,7 @@ static int64_t find_share(struct spending *spending, const struct gs_rights *rig
     return held;
 }
 
-static int look_at_counter(void *context, const struct gs_rights *rights) {
+static int spend_counter(void *context, const struct gs_rights *rights) {
     struct spending *spending = context;
     int64_t held = rights->is_unset || !spending->only_unset ? find_share(spending, rights) : 0;
     return held > 0 ? spend(spending, rights, held) : 0;
@@ -84,7 +83,7 @@ int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change
                         uint32_t *ret_count) {
     struct spending spending = {
         .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .asks = asks(change)};
-    int error = gs_aggregate_visit_rights(aggregate, look_at_counter, &spending);
+    int error = gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
     error = error != 0 ? error : add(&spending, &(struct gs_op){.kind = GS_OP_UNSET, .leaves_rights = true});
     *ret_ops = spending.ops;
     *ret_count = spending.count;
@@ -96,7 +95,7 @@ int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_chang
                          uint32_t *ret_count) {
     struct spending spending = {
         .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .only_unset = true};
-    int error = gs_aggregate_visit_rights(aggregate, look_at_counter, &spending);
+    int error = gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
     *ret_ops = spending.ops;
     *ret_count = spending.count;
     return error;
@@ -174,7 +173,7 @@ static int drop_counter(void *context, const struct gs_rights *rights) {
 struct preview {
     struct gs_aggregate *state; /* owned, or NULL */
     struct gs_stamp stamp;
-    uint32_t applied; /* ops of the spending */
+    uint32_t applied; /* the number of ops applied to `state` */
     bool has_failed;  /* the change itself reports why */
 };
 
@@ -234,7 +233,7 @@ static bool takes_away(const struct gs_write_change *change, const struct gs_op 
 
 bool gs_spend_is_asking(const struct gs_write_change *change) {
     bool asked = asks(change) && change->kind == GS_WRITE_DELETE;
-    const struct gs_op unset = {.kind = GS_OP_UNSET, .path.depth = 1}; /* what a document can become */
+    const struct gs_op unset = {.kind = GS_OP_UNSET, .path.depth = 1}; /* an op that a PUT can produce */
     asked = asked || (asks(change) && change->kind == GS_WRITE_PUT && takes_away(change, &unset));
     for (uint32_t i = 0; i < change->op_count && asks(change) && !asked; i++) {
         asked = takes_away(change, &change->ops[i]);
@@ -304,7 +303,7 @@ static int is_there(void *context, const struct gs_rights *rights) {
     return rights->is_unset ? 1 : 0;
 }
 
-/* What takes bounded counters away, or gives rights to somebody who may know that one has gone. */
+/* True if the delta removes bounded counters, or gives rights to a region that may have applied such a removal. */
 static bool may_leave_rights(const struct gs_aggregate *aggregate, const struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
@@ -348,7 +347,7 @@ int gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, stru
     GS_ASSERT(cell->aggregate != NULL);
     struct spending spending = {
         .core = core, .type = gs_cell_type(cell), .id = gs_cell_id(cell), .arena = arena, .only_unset = true};
-    int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &spending);
+    int error = gs_aggregate_visit_rights(cell->aggregate, spend_counter, &spending);
     if (spending.left) {
         gs_keepers_note_unspent_pool(core);
     }

@@ -12,7 +12,7 @@
 
 enum { TICK_MS = 20 /* the tick interval while rights are left to spend */ };
 
-enum { READS_PER_TICK = 16 /* of states that are not in memory: everything else waits for them */ };
+enum { READS_PER_TICK = 16 /* limits the reads of evicted states, which block the core */ };
 
 static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
     static const char type[] = GS_SPENT_EVENT_TYPE;
@@ -43,13 +43,13 @@ static int spend_if_left(struct gs_core *core, struct gs_cell *cell) {
     }
     int error = gs_cold_fetch(core, cell);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : error == GS_ESTORE ? GS_EBUSY : 0; /* a damaged one holds nobody up */
+        return error == GS_ENOMEM ? error : error == GS_ESTORE ? GS_EBUSY : 0; /* a damaged state is skipped */
     }
     error = spend_of(core, cell);
     return error == GS_EINVAL ? 0 : error;
 }
 
-static int look_everywhere(struct gs_core *core) {
+static int scan_all(struct gs_core *core) {
     int error = 0;
     for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL && error == 0;
          entry = gs_table_next(&core->cells.table, entry)) {
@@ -74,7 +74,7 @@ int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
         gs_closing_has_ended_self(core) || core->mode.retired || core->mode.must_reload || core->mode.halted) {
         return 0;
     }
-    int error = core->spend->again ? look_everywhere(core) : 0;
+    int error = core->spend->again ? scan_all(core) : 0;
     for (int reads = 0; error == 0 && core->spend->notes != NULL && reads < READS_PER_TICK;) {
         struct gs_spend_note *note = core->spend->notes;
         struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),
@@ -85,7 +85,7 @@ int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
             drop_notes(core, note->next); /* also one that the spending event itself has caused */
         }
     }
-    return error == GS_EBUSY ? 0 : error; /* the next time */
+    return error == GS_EBUSY ? 0 : error; /* the next tick retries */
 }
 
 void gs_spend_close(struct gs_core *core) {

@@ -1,4 +1,4 @@
-/* Clients' writes, and the node's own. */
+/* Executes clients' writes and the node's internal writes. */
 #ifndef GS_NODE_CORE_WRITE_WRITE_H
 #define GS_NODE_CORE_WRITE_WRITE_H
 
@@ -7,18 +7,19 @@
 struct gs_core;
 struct gs_update;
 
-/* A command has come: its time begins. */
+/* Starts the timeouts of a command that has just arrived. */
 void gs_write_begin(const struct gs_core *core, struct gs_command *command);
-/* True if the keys of all its writes are known. gs_write_command then replays it, in any condition of the node. */
+/* True if the idempotency keys of all the command's writes are known. gs_write_command then replays it, in any
+ * condition of the node. */
 bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *command);
-/* Carries it out, or goes on with it; or puts it where it waits. */
+/* Executes or resumes the command, or queues it if it has to wait. */
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Carries out waiting writes as far as there is room for them. */
+/* Executes as many queued writes as fit in the open commit group. */
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update);
-/* Empty results for all writes of the command. 0 or GS_ENOMEM. */
+/* Allocates empty results for all writes of the command. Returns 0 or GS_ENOMEM. */
 int gs_write_allocate_results(struct gs_command *command);
-/* An event of the node's own; nobody is answered. 0; GS_EBUSY: there is no room for it now; GS_EINVAL: the state does
- * not allow it; else a failure of the core. */
+/* Writes an internal event, which has no response. Returns 0, GS_EBUSY if there is no space for it now, GS_EINVAL if
+ * the state does not allow it, or a failure of the core. */
 int gs_write_own(struct gs_core *core, const struct gs_write *write);
 
 #endif

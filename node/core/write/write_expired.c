@@ -20,7 +20,7 @@ static int delete_one(struct gs_core *core, struct gs_cell *cell) {
         return GS_EBUSY;
     }
     error = gs_expiry_may_delete(core) ? gs_expiry_delete(core, cell, NULL) : 0;
-    return error == GS_EINVAL ? 0 : error; /* gs_write_after_expiry refuses the write */
+    return error == GS_EINVAL ? 0 : error; /* gs_write_after_expiry rejects the write */
 }
 
 int gs_write_delete_expired(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end) {
@@ -60,7 +60,7 @@ static int spend_as(struct gs_aggregate *state, const gs_origin *holder, const s
     error = error != 0 ? error : gs_aggregate_apply(state, &delta);
     gs_buffer_close(&number);
     gs_arena_close(&arena);
-    return error == GS_ENOMEM ? error : 0; /* rights that cannot be spent stay, as they will */
+    return error == GS_ENOMEM ? error : 0; /* unspendable rights remain, as they will in the real state */
 }
 
 static int spend_others(void *context, const struct gs_rights *rights) {

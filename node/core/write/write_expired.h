@@ -1,6 +1,6 @@
 /* Clients' writes to aggregates that have expired and are not deleted yet (node/core/state/expiry.h).
  *
- * The region deletes such an aggregate first, so the write is judged exactly as it would be after the deletion. The
+ * The region deletes such an aggregate first, so the write is validated exactly as it would be after the deletion. The
  * write then waits, for as long as its command allows, until other regions have spent the rights of bounded counters
  * that the deletion left. */
 #ifndef GS_NODE_CORE_WRITE_WRITE_EXPIRED_H
@@ -19,8 +19,8 @@ int gs_write_delete_expired(struct gs_core *core, const struct gs_command *comma
 int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
                           struct gs_aggregate **ret_state, struct gs_problem *problem);
 
-/* Refuses a PUT whose base has expired since, if nothing has replaced it: merged as a write beside the deletion, it
- * would leave the changed fields without an expiry time. 0, or GS_EVERSIONCONFLICT with `result`. */
+/* Rejects a PUT whose base state has expired and was not replaced. Merging it with the deletion would leave the changed
+ * fields without an expiry time. Returns 0, or GS_EVERSIONCONFLICT with `result`. */
 int gs_write_check_base(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_write_target *target, struct gs_write_result *result);
 

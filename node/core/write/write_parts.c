@@ -1,17 +1,17 @@
-/* Writes that take away more than one event holds: a DELETE of a board of 100,000 members, a document without them. The
- * first parts of what goes become events of their own, one in a group, so that others write in between; the write
- * itself takes the rest and is answered. Each part is an unset like any other, which every version reads and beside
- * which new writes stay. Who reads in between sees the collection shrink. */
+/* Splits a write whose removals do not fit in one event, such as the deletion of a leaderboard with 100,000 members.
+ * The first removals become separate events, one in each commit group, so that other writes can run in between. The
+ * write itself removes the rest, and gets the response. Each part is an ordinary unset, which every version reads and
+ * which concurrent writes survive. Readers see the collection shrink meanwhile. */
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
 
 enum {
-    PART_BYTES = GS_EVENT_BYTES_MAX / 2, /* sizes are estimated, and the write has something to bring, too */
-    TURN_BYTES = GS_EVENT_BYTES_MAX / 4  /* for so much others wait */
+    PART_BYTES = GS_EVENT_BYTES_MAX / 2, /* leaves a margin for estimation errors and for the write's additions */
+    YIELD_BYTES = GS_EVENT_BYTES_MAX / 4 /* the part size that bounds the delay of other writes */
 };
 
-/* The size of a delta without what it takes away; SIZE_MAX when out of memory. */
-static size_t measure_brought(const struct gs_delta *delta) {
+/* Returns the size of a delta without its removals, or SIZE_MAX when out of memory. */
+static size_t measure_additions(const struct gs_delta *delta) {
     struct gs_arena arena = {0};
     struct gs_origin_table table = {0};
     struct gs_buffer bytes = {0};
@@ -36,7 +36,7 @@ static size_t measure_brought(const struct gs_delta *delta) {
 bool gs_write_has_parts(const struct gs_event *event) {
     size_t left = PART_BYTES / 2;
     for (uint32_t i = 0; i < event->change_count; i++) {
-        size_t brought = measure_brought(&event->changes[i].delta);
+        size_t brought = measure_additions(&event->changes[i].delta);
         if (brought > left) {
             return false;
         }
@@ -45,7 +45,7 @@ bool gs_write_has_parts(const struct gs_event *event) {
     return true;
 }
 
-/* What went is gone from what the writers had seen, too: the next part begins behind it. */
+/* Also applies the removals to the write's base states, so that the next part continues after them. */
 static int apply_to_bases(const struct gs_write *write, const struct gs_event *event) {
     int error = 0;
     for (uint32_t i = 0; i < event->change_count && error == 0; i++) {
@@ -64,7 +64,7 @@ int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_
     for (uint32_t parts = 0; error == 0; parts++) {
         struct gs_arena arena = {0};
         struct gs_event event = {0};
-        error = gs_write_prepare_part(core, write, may_wait ? TURN_BYTES : PART_BYTES, &arena, &event);
+        error = gs_write_prepare_part(core, write, may_wait ? YIELD_BYTES : PART_BYTES, &arena, &event);
         bool last = error == 0 && event.change_count == 0;
         if (error == 0 && !last) {
             error = gs_group_add_event(core, &event);

@@ -5,13 +5,13 @@
 #include "node/model/commands/origins.h"
 
 enum {
-    GS_LEDGER_VALUE_MAX = 4096, /* bytes of a value; of a larger one, only the size is recorded */
-    GS_LEDGER_PAGE_MAX = 1000,  /* entries in one result */
+    GS_LEDGER_VALUE_MAX = 4096, /* for a value with more bytes than this, only the size is recorded */
+    GS_LEDGER_PAGE_MAX = 1000,  /* the limit of entries in one result */
     GS_LEDGER_EVENT = 255,      /* the field type of a conflict between whole events */
-    GS_LEDGER_VALUE_MEMBERS = 7 /* of a value in a record */
+    GS_LEDGER_VALUE_MEMBERS = 7 /* the number of members of a value in a stored entry */
 };
 
-/* An event, by its origin's number. */
+/* Identifies an event by its origin and sequence number. */
 struct gs_conflict_writer {
     gs_origin origin;
     uint64_t seq; /* 0: not known */
@@ -20,12 +20,12 @@ struct gs_conflict_writer {
 /* An entry of the conflict ledger. */
 struct gs_conflict_item {
     uint64_t number;
-    struct gs_slice type; /* of its aggregate */
+    struct gs_slice type; /* the aggregate's type */
     struct gs_slice id;
     struct gs_slice record; /* the entry in its stored form (node/core/state/ledger.c), without type and id */
-    struct gs_slice rule;   /* that chose the winner; points into `record` */
+    struct gs_slice rule;   /* the rule that chose the winner; points into `record` */
     gs_hlc detected;
-    struct gs_conflict_writer *writers; /* the events that met, in the arena */
+    struct gs_conflict_writer *writers; /* the conflicting events, in the arena */
     uint32_t writer_count;
 };
 
@@ -38,7 +38,7 @@ struct gs_conflicts_request {
 };
 
 struct gs_conflicts_result {
-    const char *region;               /* that recorded the entries */
+    const char *region;               /* the region that recorded the entries */
     struct gs_origins_result origins; /* for the names of the writers; without `final_ms` */
     struct gs_conflict_item *items;
     uint32_t count;

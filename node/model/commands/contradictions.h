@@ -7,8 +7,8 @@
 struct gs_contradictions_request {
     struct gs_slice type;
     struct gs_slice after;    /* the scan begins after this id */
-    struct gs_slice document; /* canonical, and known to be a schema */
-    uint32_t limit;           /* of aggregates to scan */
+    struct gs_slice document; /* the proposed schema, canonical and already validated */
+    uint32_t limit;           /* the maximum number of aggregates to scan */
     uint32_t show;            /* the limit of aggregates to return with their violations */
     bool force;               /* stored values may lose their names: there is no GS_ERENAME */
     bool is_last;             /* no page follows, so the aggregates after this page are not scanned */
@@ -24,8 +24,8 @@ struct gs_contradictions_result {
     uint32_t count, capacity;
     uint32_t scanned;
     uint32_t found;        /* aggregates that violate the schema */
-    uint64_t version;      /* of the current schema's aggregate */
-    struct gs_slice links; /* to be stored with the document (node/core/rules/renames.h) */
+    uint64_t version;      /* the version of the current schema's aggregate */
+    struct gs_slice links; /* the map of renamed fields to store with the schema (node/core/rules/renames.h) */
     struct gs_slice last;  /* the last id that was scanned; empty: the scan is complete */
 };
 

@@ -37,7 +37,7 @@ struct gs_drain_reports {
 
 struct gs_drain_result {
     enum gs_drain_stage stage;
-    bool is_draining; /* this region */
+    bool is_draining; /* this region has an open drain */
     struct gs_drain_reports drains;
 };
 

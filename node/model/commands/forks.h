@@ -4,17 +4,17 @@
 
 #include "node/model/names.h"
 
-/* What may be decided about a fork, as this node sees it; for who asks on behalf of a person. */
+/* The options that an operator has for resolving a fork, according to this node. */
 struct gs_fork_choice {
     bool located;
-    bool alone; /* it is not, and no member has another branch than the one that is here: only that can be kept */
+    bool alone; /* the fork point is unknown and no member has another branch, so only the local one can stay */
     bool decided;
     uint64_t seq;
     gs_hash point;
     gs_hash branches[2];
-    bool here[2];                              /* this node has applied it */
-    char region[GS_REGION_NAME_MAX + 1];       /* of this node */
-    char other_holder[GS_REGION_NAME_MAX + 1]; /* a region that has the other one; "": not known */
+    bool here[2];                              /* for each branch, whether this node has applied it */
+    char region[GS_REGION_NAME_MAX + 1];       /* this node's region */
+    char other_holder[GS_REGION_NAME_MAX + 1]; /* a region that has the other branch; "": unknown */
     bool importer_known;                       /* the region that the command names has a key that is trusted */
 };
 
@@ -30,8 +30,8 @@ struct gs_fork_branch {
     gs_hash hash;
     uint64_t first_seq, last_seq;
     uint64_t events_here;
-    bool is_here;        /* this node has applied it */
-    bool is_alone;       /* and no member has another branch */
+    bool is_here;        /* this node has applied the branch */
+    bool is_alone;       /* this node has applied the branch, and no member has another one */
     const char *held_by; /* a region that has it, if this node does not; may be NULL */
 };
 
@@ -54,8 +54,8 @@ struct gs_fork_report {
     struct gs_origin_label region;
     enum gs_fork_state state;
     uint64_t applied_seq;
-    bool is_located; /* both branches begin right after the point where they part */
-    bool is_agreed;  /* unless the state is GS_FORK_UNDECIDED */
+    bool is_located; /* both branches begin directly after the fork point */
+    bool is_agreed;  /* valid unless the state is GS_FORK_UNDECIDED */
     struct gs_fork_branch branches[2];
     struct gs_fork_waiter *waiters;
     struct gs_fork_decision_report *decisions;

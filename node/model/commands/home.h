@@ -5,10 +5,10 @@
 
 #include "gossip/batch.h"
 
-/* GS_EHOME: the region that decides, and when it was last heard of. */
+/* The details of GS_EHOME: the owner region, and the time of the last contact with it. */
 struct gs_home_shown {
-    char region[GS_REGION_NAME_MAX + 1]; /* "": there is none yet */
-    uint64_t heard_ms;                   /* wall clock; 0: never */
+    char region[GS_REGION_NAME_MAX + 1]; /* empty if the aggregate has no home yet */
+    uint64_t heard_ms;                   /* the wall clock at the last contact; 0: never */
 };
 
 struct gs_home_request {
@@ -24,10 +24,10 @@ struct gs_home_result {
     bool is_agreed;
     const char *missing[GS_HOME_MISSING_MAX]; /* regions that have not agreed yet */
     uint32_t missing_count;
-    /* With an id: */
+    /* The members below are set only if the request has an id. */
     const char *region; /* the home, or the region that a write would make the home; NULL: unknown */
     bool has_record;
-    gs_hlc since; /* if `has_record` */
+    gs_hlc since; /* valid only if `has_record` is set */
 };
 
 #endif

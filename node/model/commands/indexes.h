@@ -12,7 +12,7 @@ struct gs_index_progress {
     struct gs_slice field; /* its path, as the schema names it */
     bool is_ready;
     uint64_t percent;
-    const char *problem; /* static; NULL: none */
+    const char *problem; /* a static error message, or NULL */
 };
 
 struct gs_indexes_result {

@@ -6,19 +6,19 @@
 
 struct gs_verdict_exchange;
 
-/* What readers of the past need to know of an origin. */
+/* The details of an origin that history queries need. */
 struct gs_origin_name {
     gs_origin origin;
     gs_public_key key;
-    char region[GS_REGION_NAME_MAX + 1]; /* plain */
+    char region[GS_REGION_NAME_MAX + 1]; /* the region's name, without an incarnation suffix */
     char name[GS_REGION_NAME_MAX + 8];   /* as the API prints it: an earlier incarnation is "region~XXXX" */
-    bool is_latest;                      /* the one that goes by the plain name */
-    bool is_inherited;                   /* it has ended, and this region answers for what it wrote */
+    bool is_latest;                      /* this is the region's latest incarnation, whose name has no suffix */
+    bool is_inherited;                   /* the origin has ended, and this region is responsible for its events */
     uint64_t stable_seq;                 /* GS_COMMAND_ORIGINS: every member has applied its events up to this one */
 };
 
 struct gs_origins_request {
-    struct gs_verdict_exchange *verdicts; /* NULL, or the input and results of violation detection (../verdicts.h) */
+    struct gs_verdict_exchange *verdicts; /* NULL, or the input and results of violation detection */
 };
 
 struct gs_origins_result {

@@ -19,8 +19,9 @@ struct gs_read_request {
     const struct gs_read_key *keys;
     uint32_t count;
     struct gs_view_fields fields;
-    bool newest; /* wait for the events that the aggregate's home has written by now; GS_EHOME */
-    /* Not NULL: return these entries of the collection at `entries_path`, and a view without a document. GS_ETYPE. */
+    bool newest; /* wait for all events that the aggregate's home has written so far, or fail with GS_EHOME */
+    /* If not NULL, return these entries of the collection at `entries_path`, and a view without a document. The read
+     * can then fail with GS_ETYPE. */
     const struct gs_entries_wanted *entries;
     struct gs_path entries_path;
     /* Not NULL: the view has this earlier state, and no ETag. The core supplies the region, the home and the schema. */

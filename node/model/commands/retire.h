@@ -6,7 +6,7 @@
 #include <globalstate/memory.h>
 
 struct gs_retire_request {
-    struct gs_slice region; /* its name */
+    struct gs_slice region; /* the name of the region to retire */
     struct gs_slice heir;   /* the region that receives its rights of bounded counters; empty: this one */
     struct gs_slice reason; /* a canonical text, or empty */
     struct gs_slice actor;  /* the subject that decided */

@@ -14,11 +14,11 @@ struct gs_stability_request {
 struct gs_stability_holder {
     struct gs_origin_label region;
     bool is_linked;
-    struct gs_named_vector needed, shown; /* only of the origins whose events it has not acknowledged */
+    struct gs_named_vector needed, shown; /* both list only the origins with unacknowledged events */
 };
 
 struct gs_stability_result {
-    struct gs_read_key key; /* the request's */
+    struct gs_read_key key; /* the key from the request */
     struct gs_named_vector vector;
     struct gs_stability_holder *holders;
     uint32_t holder_count;

@@ -5,12 +5,12 @@
 #include "node/model/commands/drain.h"
 #include "node/model/names.h"
 
-/* What we make of another region. */
+/* The failure detector's assessment of another region. */
 enum gs_peer_life { GS_PEER_ALIVE, GS_PEER_SUSPECT, GS_PEER_DEAD, GS_PEER_LEFT };
 enum gs_peer_reach {
-    GS_REACH_DIRECT,   /* heard on its link, and it hears us */
-    GS_REACH_ONE_WAY,  /* heard on its link, but it answers nothing: what we send may not get there */
-    GS_REACH_INDIRECT, /* not heard, but others bring its answers */
+    GS_REACH_DIRECT,   /* the link works in both directions */
+    GS_REACH_ONE_WAY,  /* the peer's messages arrive, but it does not respond, so it may receive nothing */
+    GS_REACH_INDIRECT, /* nothing arrives directly, but other regions relay the peer's responses */
     GS_REACH_NONE
 };
 
@@ -23,9 +23,9 @@ struct gs_peer_report {
     bool was_heard;
     bool is_retired;
     bool ignores_schemas;   /* it runs a version without schemas */
-    uint64_t round_trip_ms; /* if `is_linked` */
-    uint64_t silent_ms;     /* if `was_heard` */
-    const char **addresses; /* that it advertises */
+    uint64_t round_trip_ms; /* valid if `is_linked` is set */
+    uint64_t silent_ms;     /* the time since the last contact; valid if `was_heard` is set */
+    const char **addresses; /* the addresses that the peer advertises */
     uint32_t address_count;
     const char *version, *notice, *location;
     uint64_t lag_events, lag_bytes, lag_ms;
@@ -47,7 +47,7 @@ struct gs_status_origin {
 };
 
 struct gs_status_counter {
-    const char *name; /* static */
+    const char *name; /* a static string */
     uint64_t value;
 };
 
@@ -55,7 +55,7 @@ struct gs_status_result {
     const char *region, *location;
     gs_origin origin;
     bool is_started, is_retired;
-    bool members_agreed; /* node/core/peers/keepers.h */
+    bool members_agreed; /* all members have declared the same member set (node/core/peers/keepers.h) */
     bool is_draining;
     struct gs_drain_reports drains;
     struct gs_named_vector vector, stable;

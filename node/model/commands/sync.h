@@ -17,15 +17,15 @@ enum gs_sync_ask { GS_SYNC_START, GS_SYNC_GET, GS_SYNC_LIST, GS_SYNC_CANCEL };
 
 struct gs_sync_request {
     enum gs_sync_ask ask;
-    /* START */
+    /* The parameters of GS_SYNC_START. */
     enum gs_sync_mode mode;
     const struct gs_slice *regions; /* none: all other regions */
     uint32_t region_count;
     const struct gs_slice *types; /* at most GS_JOB_TYPES_MAX; none: all */
     uint32_t type_count;
     bool dry_run;
-    uint64_t rate; /* bytes a second that events may take on their way here; 0: no cap */
-    /* GET, CANCEL */
+    uint64_t rate; /* the limit for incoming events, in bytes per second; 0: unlimited */
+    /* The job for GS_SYNC_GET and GS_SYNC_CANCEL. */
     struct gs_slice id;
 };
 
@@ -36,7 +36,7 @@ struct gs_sync_result {
     uint32_t count;
     char id[GS_SYNC_ID_SIZE];
     bool over;           /* the job has come to an end */
-    uint32_t bad_region; /* START, GS_EINVAL: the number of a region that is not another one of the trust file */
+    uint32_t bad_region; /* if GS_SYNC_START fails with GS_EINVAL, the index of a region that is no trusted peer */
 };
 
 #endif

@@ -13,9 +13,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out);
 
 /* Parts of responses. A `name` is a member's name, as in json_document.h. */
 void gs_render_vector(const char *name, struct gs_named_vector vector, struct gs_buffer *out);
-/* The statement is complete: the trust file suffices to verify it. */
+/* Writes an attestation in full, so that the trust file suffices to verify it. */
 void gs_render_statement(const gs_cluster *cluster, const struct gs_attestation *attestation, struct gs_buffer *out);
-/* `page` supplies the names. */
+/* Writes one conflict, with the origins' names from `page`. */
 void gs_render_conflict(const struct gs_conflict_item *entry, const struct gs_conflicts_result *page,
                         struct gs_buffer *out);
 /* These two write the elements of an array, without its brackets. */

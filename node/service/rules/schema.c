@@ -10,8 +10,8 @@
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
-#include "node/core/rules/parted.h"
 #include "node/core/rules/rules.h"
+#include "node/core/rules/schema_split.h"
 #include "node/model/render/render.h"
 #include "node/service/request/view.h"
 #include "node/service/rules/access_warnings.h"
@@ -309,7 +309,7 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
     struct gs_buffer index = {0};
     if (!against->deletes) { /* an object would become fields; an element of an array stays one value */
         gs_write_array(&value, 1);
-        gs_schema_part(against->document, &value, &index);
+        gs_schema_split(against->document, &value, &index);
     }
     struct gs_admin_decision decision = {
         .type = GS_SCHEMA_TYPE,

@@ -1,4 +1,4 @@
-#include "node/core/rules/parted.h"
+#include "node/core/rules/schema_split.h"
 
 #include "node/core/rules/rules.h"
 
@@ -30,7 +30,7 @@ static bool is_in(struct gs_slice names, struct gs_slice name) {
     return false;
 }
 
-/* The field with `index`, or without. */
+/* Writes the field's definition with or without `index`. */
 static void write_field(struct gs_slice field, bool with, struct gs_buffer *out) {
     const struct gs_slice index = gs_slice_make("index", 5);
     struct gs_reader reader;
@@ -76,7 +76,7 @@ bool gs_schema_adds(struct gs_slice name) {
     return gs_slice_is(name, "indexes") || gs_slice_is(name, "homes") || gs_slice_is(name, "storedAs");
 }
 
-/* The document without what GET adds, each field with `index` if `names` has it or, without `names`, without. */
+/* Writes the document without the members that GET adds. Only the fields in `names`, which may be NULL, get `index`. */
 static void rewrite(struct gs_slice document, const struct gs_slice *names, struct gs_buffer *out) {
     struct gs_reader reader;
     struct gs_reader fields;
@@ -106,7 +106,7 @@ static void rewrite(struct gs_slice document, const struct gs_slice *names, stru
     }
 }
 
-void gs_schema_part(struct gs_slice document, struct gs_buffer *ret_plain, struct gs_buffer *ret_index) {
+void gs_schema_split(struct gs_slice document, struct gs_buffer *ret_plain, struct gs_buffer *ret_index) {
     struct gs_reader reader;
     struct gs_buffer names = {0};
     uint32_t count = 0;
@@ -126,7 +126,7 @@ void gs_schema_part(struct gs_slice document, struct gs_buffer *ret_plain, struc
     gs_buffer_close(&names);
 }
 
-void gs_schema_unite(struct gs_slice plain, struct gs_slice index, struct gs_buffer *out) {
+void gs_schema_join(struct gs_slice plain, struct gs_slice index, struct gs_buffer *out) {
     if (gs_value_kind(plain) != GS_KIND_MAP || index.length == 0) {
         copy(out, plain);
         return;
@@ -135,5 +135,5 @@ void gs_schema_unite(struct gs_slice plain, struct gs_slice index, struct gs_buf
 }
 
 void gs_schema_show(struct gs_slice document, struct gs_buffer *out) {
-    gs_schema_unite(gs_rules_entry(document, "schema"), gs_map_get(gs_map_get(document, "state"), "index"), out);
+    gs_schema_join(gs_rules_entry(document, "schema"), gs_map_get(gs_map_get(document, "state"), "index"), out);
 }

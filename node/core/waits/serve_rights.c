@@ -1,5 +1,5 @@
-/* Another region lacks rights that we hold. It gets them by an ordinary transfer: what it asks for, or, when there is
- * plenty, an equal share, so that its next write need not ask. */
+/* Serves a peer's request for rights with an ordinary transfer. The peer gets the requested amount, or an equal share
+ * if that is more, so that its next write needs no request. */
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/follow.h"
@@ -22,7 +22,7 @@ struct holding {
     const struct gs_core *core;
     const struct gs_path *path;
     int64_t held;
-    int64_t pool; /* granted, and drawn by nobody yet */
+    int64_t pool; /* the granted amount that no region has drawn yet */
 };
 
 static int find_held(void *context, const struct gs_rights *rights) {
@@ -41,7 +41,7 @@ static int find_held(void *context, const struct gs_rights *rights) {
     return 0;
 }
 
-/* Of two regions that lack rights of one counter the older client comes first, everywhere the same one. */
+/* If two regions lack rights of one counter, the older write has priority. All regions compute the same order. */
 static bool comes_before(const struct gs_core *core, const struct gs_command *ours,
                          const struct gs_rights_question *question) {
     uint64_t since_ms = ours->progress.write.since_ms;
@@ -49,7 +49,7 @@ static bool comes_before(const struct gs_core *core, const struct gs_command *ou
                                           : gs_origin_compare(&core->origins.self->origin, &question->asker) < 0;
 }
 
-/* Does a client of ours wait for the same rights? `*ret_first`: it comes before the other region's. */
+/* True if a local write waits for the same rights. Sets `*ret_first` if it has priority over the peer's request. */
 static bool is_wanted_here(const struct gs_core *core, const struct gs_rights_question *question,
                            const struct gs_path *path, bool *ret_first) {
     uint8_t counter[16];
@@ -68,8 +68,8 @@ static bool is_wanted_here(const struct gs_core *core, const struct gs_rights_qu
 }
 
 /* `*ret_hands_over`: the other region is to draw the pool itself, and gets rights only for the remainder. */
-static int64_t count_gift(const struct gs_core *core, const struct gs_rights_question *question,
-                          const struct gs_cell *cell, const struct gs_path *path, bool *ret_hands_over) {
+static int64_t choose_amount(const struct gs_core *core, const struct gs_rights_question *question,
+                             const struct gs_cell *cell, const struct gs_path *path, bool *ret_hands_over) {
     struct holding holding = {.core = core, .path = path};
     bool first = false;
     bool wanted = is_wanted_here(core, question, path, &first);
@@ -85,27 +85,27 @@ static int64_t count_gift(const struct gs_core *core, const struct gs_rights_que
     int64_t under_way =
         gs_aggregate_rights_given(cell->aggregate, path, &core->origins.self->origin, &question->asker) -
         question->given;
-    int64_t gift = under_way > 0 ? question->by - under_way : question->by;
-    gift = *ret_hands_over && gift > 0 ? gift - holding.pool : gift;
+    int64_t amount = under_way > 0 ? question->by - under_way : question->by;
+    amount = *ret_hands_over && amount > 0 ? amount - holding.pool : amount;
     int64_t share = wanted ? 0 : holding.held / ((int64_t)core->peers.count + 1);
-    gift = gift > 0 && gift < share ? share : gift;
-    return gift < holding.held ? gift : holding.held;
+    amount = amount > 0 && amount < share ? share : amount;
+    return amount < holding.held ? amount : holding.held;
 }
 
-/* So many a second; what comes of more is asked for again. */
-static bool may_give(const struct gs_core *core, struct gs_peer_state *peer) {
+/* Limits the transfers per second. The peer repeats a request that exceeds the limit. */
+static bool may_transfer(const struct gs_core *core, struct gs_peer_state *peer) {
     if (core->mono_ms - peer->gifts_mono_ms >= 1000) {
         peer->gifts_mono_ms = core->mono_ms;
         peer->gifts = 0;
     }
-    return peer->gifts < GS_RIGHTS_GIFTS_MAX;
+    return peer->gifts < GS_RIGHTS_TRANSFERS_MAX;
 }
 
-static int give(struct gs_core *core, const struct gs_cell *cell, const struct gs_path *path, const gs_origin *to,
-                int64_t gift) {
+static int write_transfer(struct gs_core *core, const struct gs_cell *cell, const struct gs_path *path,
+                          const gs_origin *to, int64_t amount) {
     static const char type[] = "gs.rights.transfer";
     struct gs_buffer number = {0};
-    gs_write_int(&number, gift);
+    gs_write_int(&number, amount);
     struct gs_op op = {.kind = GS_OP_TRANSFER, .path = *path, .target = *to, .has_target = true};
     op.value = gs_slice_make(number.bytes, number.length);
     struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
@@ -117,7 +117,7 @@ static int give(struct gs_core *core, const struct gs_cell *cell, const struct g
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     int error = number.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
     gs_buffer_close(&number);
-    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* it asks again */
+    return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* the peer repeats its request */
 }
 
 int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_rights_question *question) {
@@ -127,20 +127,20 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     bool writes =
         !core->mode.store_away && !core->mode.waiting_for_peers && !core->mode.retired && !gs_bootstrap_is_active(core);
     bool known = asker != NULL && asker->is_latest && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
-    if (!writes || core->mode.catching_up || !known || cell == NULL || !may_give(core, peer)) {
+    if (!writes || core->mode.catching_up || !known || cell == NULL || !may_transfer(core, peer)) {
         return 0;
     }
-    if (cell->aggregate == NULL) { /* it asks again */
+    if (cell->aggregate == NULL) { /* the peer repeats its request */
         return gs_cold_ask(core, cell);
     }
     bool hands_over = false;
-    int64_t gift = count_gift(core, question, cell, &path, &hands_over);
+    int64_t amount = choose_amount(core, question, cell, &path, &hands_over);
     const struct gs_home_question for_record = {
         .asker = question->asker, .since_ms = question->since_ms, .type = question->type, .id = question->id};
     int error = hands_over ? gs_home_asked(core, peer, &for_record) : 0;
-    if (error != 0 || gift <= 0) {
+    if (error != 0 || amount <= 0) {
         return error;
     }
     peer->gifts++;
-    return give(core, cell, &path, &question->asker, gift);
+    return write_transfer(core, cell, &path, &question->asker, amount);
 }

@@ -1,4 +1,4 @@
-/* Who stays in memory, and what a cell keeps of a state that has left. */
+/* Evicts states from memory, and maintains the metadata that an evicted cell retains. */
 #include "node/core/cold/cold.h"
 #include "node/core/cold/private.h"
 #include "node/core/digest/digest.h"
@@ -18,11 +18,11 @@
 #include <string.h>
 
 enum {
-    LOOKS_PER_STEP = 512, /* cells that are asked whether they can leave */
-    AGAIN_MS = 5          /* if there are more */
+    CANDIDATES_PER_STEP = 512, /* the number of eviction candidates examined in one step */
+    AGAIN_MS = 5               /* the delay before eviction continues */
 };
 
-/* Few, and looked at without asking first. */
+/* True for the internal types that are never evicted. They have few aggregates, which the core reads without a load. */
 static bool is_permanent(struct gs_slice type) {
     static const char own[] = "gs.";
     bool ours = type.length >= sizeof own - 1 && memcmp(type.bytes, own, sizeof own - 1) == 0;
@@ -63,7 +63,7 @@ void gs_cold_follow(struct gs_core *core, struct gs_cell *cell) {
         gs_evict_add(place_of(core, cell), &cell->warm->recent, cell->entry.hash, bytes);
         return;
     }
-    if (cell->is_passing && cell->behind) { /* it was loaded to be shown, and somebody writes to it now */
+    if (cell->is_passing && cell->behind) { /* the state was loaded for a read, and is now being written */
         gs_cold_use(core, cell);
         return;
     }
@@ -74,29 +74,29 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell) {
     gs_evict_remove(place_of(core, cell), &cell->warm->recent, 0);
 }
 
-/* All of it is on the disk, and who waited for it has had his turn. */
-static bool may_leave(const struct gs_core *core, const struct gs_cell *cell) {
+/* True if the state is completely stored, and the requests that waited for it have had time to use it. */
+static bool may_evict(const struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_cold *cold = core->cold;
     bool others = cold->wait_count > 0 || cold->batches_wait || gs_backlog_count(core) > 0;
     uint64_t stay = others ? GS_COLD_WAITED_MS : GS_COLD_STAY_MS;
     bool awaited = cell->warm->loaded_mono_ms != 0 && core->mono_ms - cell->warm->loaded_mono_ms < stay;
-    /* What was asked for and then fetched: the answer to come is of the state as it was. */
+    /* A cell with a pending load stays, even if it was fetched meanwhile: the load would deliver an outdated state. */
     return !cell->asked && !cell->behind && !cell->dirty && cell->warm->kept_version == cell->version &&
            cell->version > 0 && cell->warm->kept_in <= cold->written && cell->last_group <= core->log.stored_group &&
            !awaited;
 }
 
-static int look_at_rights(void *context, const struct gs_rights *rights) {
+static int mark_rights(void *context, const struct gs_rights *rights) {
     struct gs_keep_marks *marks = context;
     marks->has_rights = true;
     marks->leaves_rights = marks->leaves_rights || rights->is_unset;
     return 0;
 }
 
-static void let_go(struct gs_core *core, struct gs_cell *cell) {
+static void evict_cell(struct gs_core *core, struct gs_cell *cell) {
     struct gs_keep_marks marks = {0};
-    if (gs_aggregate_visit_rights(cell->aggregate, look_at_rights, &marks) != 0) {
-        return; /* another time */
+    if (gs_aggregate_visit_rights(cell->aggregate, mark_rights, &marks) != 0) {
+        return; /* a later step retries */
     }
     cell->has_rights = marks.has_rights;
     cell->leaves_rights = marks.leaves_rights;
@@ -111,7 +111,7 @@ static void let_go(struct gs_core *core, struct gs_cell *cell) {
     gs_cell_cool(cell);
 }
 
-/* Lets go until no more than `room` is taken, or `*looks` is used up. True: there is more to do. */
+/* Evicts states until they use at most `room` bytes or `*looks` reaches 0. Returns true if more work remains. */
 static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room, uint32_t *looks) {
     while (core->stats.aggregate_bytes > room && *looks > 0) {
         struct gs_cell *cell = cell_of(gs_evict_next(recent, room));
@@ -119,8 +119,8 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
             return false;
         }
         (*looks)--;
-        if (may_leave(core, cell)) {
-            let_go(core, cell);
+        if (may_evict(core, cell)) {
+            evict_cell(core, cell);
         } else {
             core->cold->is_pressed = core->cold->is_pressed || cell->behind;
             if (cell->dirty && !cell->behind) { /* no checkpoint is going to hash it */
@@ -132,16 +132,16 @@ static bool make_room(struct gs_core *core, struct gs_evict *recent, size_t room
     return core->stats.aggregate_bytes > room;
 }
 
-void gs_cold_make_room(struct gs_core *core) {
+void gs_cold_evict(struct gs_core *core) {
     struct gs_cold *cold = core->cold;
-    uint32_t looks = LOOKS_PER_STEP;
+    uint32_t looks = CANDIDATES_PER_STEP;
     cold->is_pressed = false;
     if (gs_cold_is_off(core) || core->stats.aggregate_bytes <= cold->spare) {
         cold->again_mono_ms = 0;
         return;
     }
     (void)make_room(core, &cold->passing, cold->spare, &looks);
-    looks = LOOKS_PER_STEP; /* however many of those are waited for */
+    looks = CANDIDATES_PER_STEP; /* protected cells in the first queue must not use up the second one's budget */
     bool more = make_room(core, &cold->recent, cold->room, &looks);
     cold->again_mono_ms = more ? core->mono_ms + AGAIN_MS : 0;
 }
@@ -152,7 +152,7 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
     gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     *ret_marks = (struct gs_keep_marks){
         .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
-    int error = gs_aggregate_visit_rights(cell->aggregate, look_at_rights, ret_marks);
+    int error = gs_aggregate_visit_rights(cell->aggregate, mark_rights, ret_marks);
     if (error == 0 && cell->dirty) {
         error = gs_digest_refresh(core, cell);
     }

@@ -1,4 +1,4 @@
-/* The line of the clients that wait for homes here, and whether one of them stands before a region that asks. */
+/* Orders the local writes that wait for homes against the requests of other regions. */
 #include "node/core/home/home.h"
 
 #include "node/base/assertion.h"
@@ -19,7 +19,7 @@ uint32_t gs_homes_waiting(const struct gs_core *core) {
     return count;
 }
 
-/* A logical clock: by the time alone, regions whose clocks are behind would always be first. */
+/* This is a logical clock. With wall clocks alone, regions whose clocks are behind would always be first. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core) {
     return core->now_ms > core->homes->latest_since_ms ? core->now_ms : core->homes->latest_since_ms + 1;
 }
@@ -30,7 +30,7 @@ static int compare_names(const void *a, const void *b) {
     return left < right ? -1 : left > right;
 }
 
-/* Keeps one of each name; how many these are. */
+/* Sorts the needs and merges duplicates. Returns the new count. */
 static uint32_t fold_needs(struct gs_home_need *needs, uint32_t count) {
     uint32_t kept = 0;
     qsort(needs, count, sizeof *needs, compare_names);
@@ -44,7 +44,7 @@ static uint32_t fold_needs(struct gs_home_need *needs, uint32_t count) {
     return kept;
 }
 
-/* Of all that it changes: a type may get homes while the command waits. */
+/* Lists every aggregate that the command changes, because a type may get homes while the command waits. */
 static int list_needs(const struct gs_core *core, struct gs_command *command) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < command->request.write.count; i++) {
@@ -86,9 +86,9 @@ static bool comes_before(const struct gs_core *core, const struct gs_command *ou
     return since != since_ms ? since < since_ms : gs_origin_compare(&core->origins.self->origin, asker) < 0;
 }
 
-/* What is written in parts, and has begun, cannot be refused any more: it is before all. */
-static bool stands_before(const struct gs_core *core, const struct gs_command *command, uint64_t name,
-                          const gs_origin *asker, uint64_t since_ms) {
+/* A write whose first parts are written can no longer be rejected, so it has priority over all requests. */
+static bool has_priority(const struct gs_core *core, const struct gs_command *command, uint64_t name,
+                         const gs_origin *asker, uint64_t since_ms) {
     bool before = command->progress.write.in_parts || (core->mono_ms < command->progress.write.home_until_mono_ms &&
                                                        comes_before(core, command, asker, since_ms));
     const struct gs_home_need *need =
@@ -99,16 +99,15 @@ static bool stands_before(const struct gs_core *core, const struct gs_command *c
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms) {
     bool first = false;
     for (uint32_t i = 0; i < gs_waits_count(core) && !first; i++) {
-        first =
-            gs_waits_at(core, i)->homes && stands_before(core, gs_waits_at(core, i)->command, name, asker, since_ms);
+        first = gs_waits_at(core, i)->homes && has_priority(core, gs_waits_at(core, i)->command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < gs_cold_waiting_count(core) && !first; i++) {
         const struct gs_command *command = gs_cold_waiting_command(core, i);
-        first = command->kind == GS_COMMAND_WRITE && stands_before(core, command, name, asker, since_ms);
+        first = command->kind == GS_COMMAND_WRITE && has_priority(core, command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < gs_backlog_count(core) && !first; i++) {
         const struct gs_command *command = gs_backlog_at(core, i);
-        first = stands_before(core, command, name, asker, since_ms);
+        first = has_priority(core, command, name, asker, since_ms);
     }
     return first;
 }

@@ -1,5 +1,5 @@
-/* A region that is new, or has lost its disk, takes writes long before the log has brought it all schemas. So the first
- * thing that it hears on a link is which types have homes, and it writes to none of them until its log says so, too. */
+/* A region that is new, or has lost its disk, accepts writes before it has received all schemas. Each link therefore
+ * begins by announcing the types that have homes, and the region does not write to them until its log confirms that. */
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
 #include "node/core/home/private.h"
@@ -11,14 +11,15 @@
 #include <string.h>
 
 bool gs_home_is_only_told(const struct gs_home_type *home) {
-    /* A round is declared after its schema: who has some of the round, and another schema, has a later one. */
+    /* A round is declared after its schema. If this node has part of the round and a different schema, its schema is
+     * newer. */
     return home->told_round > home->greatest.round ||
            (home->told_round > 0 && home->told_round == home->greatest.round && home->wanted &&
             home->greatest.step < GS_HOME_OWNED);
 }
 
-/* A region that is new has declared nothing yet, and needs it most. */
-static bool may_hear(const struct gs_core *core, const gs_public_key *key) {
+/* A new region has not declared its feature level yet, but needs the announcement most. */
+static bool may_announce_to(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (memcmp(&origin->key, key, sizeof *key) == 0 && gs_vector_seq(&core->origins.applied, &origin->origin) > 0) {
@@ -31,7 +32,7 @@ static bool may_hear(const struct gs_core *core, const gs_public_key *key) {
 int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     const struct gs_table *types = &core->homes->types;
     int error = 0;
-    if (types->count == 0 || !may_hear(core, &peer->key)) {
+    if (types->count == 0 || !may_announce_to(core, &peer->key)) {
         return 0;
     }
     for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL && error == 0;
