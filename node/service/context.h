@@ -59,10 +59,12 @@ struct gs_service {
     struct gs_provider *provider; /* NULL: there is no identity provider */
     struct gs_token_reports token_reports;
     struct gs_tickets *tickets;
-    struct gs_rate_limit *address_limit; /* NULL: none */
-    struct gs_rate_limit *subject_limit; /* NULL: none */
-    struct gs_rate_limit *reason_limit;  /* access/audit_reason.h */
-    struct gs_rate_limit *player_limit;  /* NULL: none */
+    struct gs_rate_limit *address_limit;      /* NULL: none */
+    struct gs_rate_limit *subject_limit;      /* NULL: none */
+    struct gs_rate_limit *reason_limit;       /* access/audit_reason.h */
+    uint32_t player_rate;                     /* requests per second; 0: unlimited */
+    struct gs_rate_limit *player_query_limit; /* for `subscribe` and `unsubscribe`; NULL: none */
+    struct gs_rate_limit *player_limit;       /* NULL: none */
     struct gs_player_quotas *player_quotas;
     struct gs_accounts *accounts; /* access/account.h */
     uint32_t requests_max;        /* in progress over HTTP */

@@ -30,10 +30,13 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     service->subject_limit = config->subject_rate > 0 ? gs_rate_limit_new(config->subject_rate, secret) : NULL;
     service->reason_limit = gs_rate_limit_new(GS_AUDIT_REASON_RATE, secret);
     service->player_limit = config->player_rate > 0 ? gs_rate_limit_new(config->player_rate, secret) : NULL;
+    const uint32_t query_rate = config->player_rate < GS_RATE_MAX / 2 ? 2 * config->player_rate : GS_RATE_MAX;
+    service->player_query_limit = query_rate > 0 ? gs_rate_limit_new(query_rate, secret) : NULL;
+    service->player_rate = config->player_rate;
     service->player_quotas = gs_player_quotas_new();
     service->accounts = gs_accounts_new(&config->player_budgets);
     if (service->reason_limit == NULL || service->accounts == NULL || service->player_quotas == NULL ||
-        (config->player_rate > 0 && service->player_limit == NULL) ||
+        (config->player_rate > 0 && (service->player_limit == NULL || service->player_query_limit == NULL)) ||
         (config->address_rate > 0 && service->address_limit == NULL) ||
         (config->subject_rate > 0 && service->subject_limit == NULL)) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the rate limits");
@@ -139,6 +142,7 @@ void gs_service_free(struct gs_service *service) {
     gs_rate_limit_free(service->reason_limit);
     gs_provider_free(service->provider);
     gs_rate_limit_free(service->player_limit);
+    gs_rate_limit_free(service->player_query_limit);
     gs_player_quotas_free(service->player_quotas);
     gs_accounts_free(service->accounts);
     gs_keyring_close(&service->keyring);

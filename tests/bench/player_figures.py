@@ -28,6 +28,7 @@ MINIMAL = {"Prefer": "return=minimal"}
 FUTURE = base64.urlsafe_b64encode(b"\x01" + b"\x07" * 16 + b"\x09").decode()
 ACCESS = {"read": ["*"], "write": {"": {"who": ["*"], "ops": ["set", "increment", "append", "remove"]}}}
 COUNT = {"op": "increment", "path": "/n", "by": 1}
+CHATTER = (WebSocket.frame(PONG, b"") + WebSocket.frame(TEXT, b"{}")) * 4000
 KEYS = {f"{key:x}": 1 for key in range(900)}
 
 
@@ -138,6 +139,11 @@ def upload(player: Player) -> None:
     player.send_bytes(header + b" " * 4_000_000 if player.tick < SOCKETS else b"")
 
 
+def chatter(player: Player) -> None:
+    """Sends control frames and invalid messages as fast as the node reads them."""
+    player.send_bytes(CHATTER)
+
+
 def ordinary(player: Player) -> None:
     """50 live queries, 22 positions a second that all ten players see, and a chat."""
     if player.tick < 50:
@@ -149,7 +155,7 @@ def ordinary(player: Player) -> None:
 
 
 Behavior = Callable[[Player], None]
-HOSTILE: List[Behavior] = [grow, spread, flood, render, read, volatile, multiply, watch, stall, wait, upload]
+HOSTILE: List[Behavior] = [grow, spread, flood, render, read, volatile, multiply, watch, stall, wait, upload, chatter]
 ROWS = {**{each.__name__: [each] for each in HOSTILE}, "mixed": HOSTILE, "ordinary": [ordinary]}
 
 

@@ -225,6 +225,9 @@ static void decode(struct gs_websocket *connection, struct gs_slice bytes) {
             const struct gs_frame_event event = gs_frame_decode(&connection->all->codec, &connection->decoder, &bytes);
             handle_event(connection, &event);
             has_more = event.kind != GS_FRAME_NEEDS_INPUT;
+            if (has_more) {
+                gs_session_note_input(connection->session, 0);
+            }
         }
     }
 }
@@ -238,7 +241,7 @@ static void receive(struct gs_websocket *connection) {
     const ssize_t length = recv(connection->socket, all->received, sizeof all->received, 0);
     if (length > 0) {
         connection->active_ms = uv_now(&all->loop);
-        gs_session_note_input(connection->session);
+        gs_session_note_input(connection->session, (size_t)length);
         decode(connection, gs_slice_make(all->received, (size_t)length));
     } else if (length == 0 || connection->is_broken || (errno != EAGAIN && errno != EINTR)) {
         gs_websocket_abort(connection);
@@ -373,6 +376,9 @@ void gs_websocket_tick(void *owner) {
         gs_websocket_wake(connection);
     } else if (connection->close_code == 0) {
         gs_session_tick(connection->session, wall_ms);
+        if (connection->input == INPUT_PAUSED) {
+            gs_websocket_wake(connection);
+        }
         if (uv_now(&connection->all->loop) - connection->active_ms >= PING_MS && connection->unsent.length == 0) {
             queue_control(connection, GS_OPCODE_PING, (struct gs_slice){0});
         }

@@ -128,7 +128,7 @@ int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault)
 }
 
 /* Behind a proxy, players and servers have the same address. `request->rate` is still the result for that address. */
-static int limit_player(struct gs_request *request, struct gs_fault *fault) {
+static int limit_player(struct gs_request *request, struct gs_rate_limit *players, struct gs_fault *fault) {
     struct gs_rate_limit *limit = request->service->address_limit;
     const uint32_t share = gs_players_share(request->rate.limit);
     const uint32_t reserve = share > 0 ? request->rate.limit - share : 0;
@@ -141,18 +141,31 @@ static int limit_player(struct gs_request *request, struct gs_fault *fault) {
             &fault->problem, GS_ERATE, NULL,
             "too many requests from this address; the rest of its rate limit is reserved for servers");
     }
-    return take(request, request->service->player_limit, request->principal->subject, "player", fault);
+    return take(request, players, request->principal->subject, "player", fault);
 }
 
-int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault) {
+static int limit_subject(struct gs_request *request, struct gs_rate_limit *players, struct gs_fault *fault) {
     const struct gs_principal *principal = request->principal;
-    int error = principal->player ? limit_player(request, fault) : 0;
+    int error = principal->player ? limit_player(request, players, fault) : 0;
     return error != 0 ? error : take(request, request->service->subject_limit, principal->subject, "subject", fault);
 }
 
-int gs_caller_limit(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault) {
+int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault) {
+    return limit_subject(request, request->service->player_limit, fault);
+}
+
+static int limit_message(struct gs_service *service, const struct gs_caller *caller, struct gs_rate_limit *players,
+                         struct gs_fault *fault) {
     struct gs_request message = {
         .service = service, .client = caller->client, .principal = gs_caller_principal(caller)};
     int error = gs_request_limit_address(&message, fault);
-    return error != 0 ? error : gs_request_limit_subject(&message, fault);
+    return error != 0 ? error : limit_subject(&message, players, fault);
+}
+
+int gs_caller_limit(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault) {
+    return limit_message(service, caller, service->player_limit, fault);
+}
+
+int gs_caller_limit_query(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault) {
+    return limit_message(service, caller, service->player_query_limit, fault);
 }

@@ -34,5 +34,8 @@ int gs_request_limit_address(struct gs_request *request, struct gs_fault *fault)
 int gs_request_limit_subject(struct gs_request *request, struct gs_fault *fault);
 /* Counts one message of an admitted caller as a request against both limits. GS_ERATE. */
 int gs_caller_limit(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault);
+/* The same for a `subscribe` or `unsubscribe`. A player has a separate bucket for these, so that it can open all its
+ * live queries at once and still send requests. */
+int gs_caller_limit_query(struct gs_service *service, const struct gs_caller *caller, struct gs_fault *fault);
 
 #endif

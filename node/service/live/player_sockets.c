@@ -1,13 +1,19 @@
 #include "node/service/live/player_sockets.h"
 
+#include "node/base/clock.h"
+
 #include <globalstate/error.h>
 
 #include <stdlib.h>
 #include <string.h>
 
+enum { INPUT_OVERHEAD = 1024, INPUT_PER_REQUEST = 32768, INPUT_MIN = 1024 * 1024 };
+
 struct gs_socket_group {
     struct gs_table_entry entry; /* key: the subject */
     TAILQ_HEAD(, gs_player_socket) sockets;
+    uint64_t second; /* monotonic */
+    uint64_t input;  /* the bytes that were counted in that second */
     uint32_t count;
     uint8_t subject[];
 };
@@ -57,9 +63,19 @@ void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket 
     }
 }
 
-void gs_player_socket_note_input(struct gs_player_socket *socket) {
-    if (socket->group != NULL) {
-        TAILQ_REMOVE(&socket->group->sockets, socket, link);
-        TAILQ_INSERT_TAIL(&socket->group->sockets, socket, link);
+void gs_player_socket_note_input(struct gs_player_socket *socket, size_t bytes) {
+    struct gs_socket_group *group = socket->group;
+    if (group != NULL) {
+        const uint64_t second = gs_mono_ms() / 1000;
+        group->input = (group->second == second ? group->input : 0) + bytes + INPUT_OVERHEAD;
+        group->second = second;
+        TAILQ_REMOVE(&group->sockets, socket, link);
+        TAILQ_INSERT_TAIL(&group->sockets, socket, link);
     }
+}
+
+bool gs_player_socket_is_flooded(const struct gs_player_socket *socket, uint32_t rate) {
+    const struct gs_socket_group *group = socket->group;
+    return group != NULL && rate > 0 && group->input > INPUT_MIN && group->input > (uint64_t)rate * INPUT_PER_REQUEST &&
+           group->second == gs_mono_ms() / 1000;
 }

@@ -278,7 +278,7 @@ static int pass_to_hub(void *context, struct gs_slice message) {
         session->listener = gs_listener_open(session->sessions->listeners, session->caller.credentials, session->packed,
                                              session->owner);
     }
-    int limited = gs_caller_limit(session->sessions->service, &session->caller, &fault);
+    int limited = gs_caller_limit_query(session->sessions->service, &session->caller, &fault);
     if (limited == 0 && session->claim != NULL) {
         limited = gs_player_check_size(message.length, &fault.problem);
     }
@@ -294,8 +294,8 @@ static int pass_in_order(struct gs_session *session, struct gs_slice message) {
                : gs_query_order_defer(session->pipeline, &session->caller, message, session->packed, hub);
 }
 
-void gs_session_note_input(struct gs_session *session) {
-    gs_player_socket_note_input(&session->socket);
+void gs_session_note_input(struct gs_session *session, size_t bytes) {
+    gs_player_socket_note_input(&session->socket, bytes);
 }
 
 int gs_session_receive(struct gs_session *session, struct gs_slice message) {
@@ -318,6 +318,7 @@ int gs_session_receive(struct gs_session *session, struct gs_slice message) {
 
 bool gs_session_is_full(const struct gs_session *session) {
     return gs_pipeline_is_full(session->pipeline) ||
+           gs_player_socket_is_flooded(&session->socket, session->sessions->service->player_rate) ||
            (session->listener != NULL && gs_listener_is_full(session->listener));
 }
 

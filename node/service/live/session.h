@@ -71,12 +71,13 @@ const char *gs_session_check(struct gs_session *session, uint64_t wall_ms);
 /* The front calls it once a second. It queues the notice that the token is about to expire. */
 void gs_session_tick(struct gs_session *session, uint64_t wall_ms);
 
-/* The front calls it whenever bytes arrive, including those of pings and pongs. */
-void gs_session_note_input(struct gs_session *session);
+/* The front calls it for each read, and with 0 for each message, ping and pong. */
+void gs_session_note_input(struct gs_session *session, size_t bytes);
 /* Handles one message of the client; an invalid message gets an error message. The connection must be closed after
  * GS_ENOMEM, and after GS_ETOOBIG: the message is not a request, and exceeds GS_SESSION_MESSAGE_MAX. */
 int gs_session_receive(struct gs_session *session, struct gs_slice message);
-/* True if the front must not read from the connection. It checks again after each `wake`, once it has sent messages. */
+/* True if the front must not read from the connection. It checks again after each `wake`, once it has sent messages,
+ * and once a second. */
 bool gs_session_is_full(const struct gs_session *session);
 /* True if every request has received its response. */
 bool gs_session_is_idle(const struct gs_session *session);

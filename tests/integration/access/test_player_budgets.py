@@ -8,13 +8,14 @@ import json
 import random
 import socket as sockets
 import sys
+import time
 import unittest
 
 from support.builders import op
 from support.cluster import Cluster, wait_for
 from support.http_client import Connection
 from support.players import listen, patch, player, put_schema, receive_until, succeed
-from support.websocket import TEXT, Closed, WebSocket
+from support.websocket import PING, PONG, TEXT, Closed, WebSocket
 
 PROGRAM = sys.argv.pop(1)
 OPS = ["set", "unset", "increment", "add", "remove", "append", "score"]
@@ -33,7 +34,7 @@ class Base(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cluster = Cluster(PROGRAM, regions=["eu-west"], GS_RATE_PLAYER="0", **cls.settings)
+        cluster = Cluster(PROGRAM, regions=["eu-west"], **{"GS_RATE_PLAYER": "0", **cls.settings})
         cls.node = cls.enterClassContext(cluster)["eu-west"]
         put_schema(cls.node, "room", {"fields": FIELDS, "access": ACCESS})
         put_schema(cls.node, "lobby", {"lifetime": {"kind": "volatile", "ttlSeconds": 600}, "access": ACCESS})
@@ -76,6 +77,24 @@ class Base(unittest.TestCase):
 
     def first_rejection(self, attempt):
         return wait_for("a rejection", lambda: (response := attempt()).status >= 400 and response.json, 60, every=0)
+
+
+class DefaultRate(Base):
+    settings = {"GS_RATE_PLAYER": "50", "GS_PLAYER_CPU_MS": "0"}
+
+    def test_all_live_queries_open_at_once_beside_requests(self):
+        socket = self.connect()
+        for number in range(64):
+            socket.subscribe(f"q{number}", self.room)
+        socket.send_requests(*[("GET", "/state/" + self.room)] * 10)
+        results = [body.get("status", kind) for _ in range(74) for kind, body in socket.receive().items()]
+        self.assertEqual((results.count("snapshot"), results.count(200)), (64, 10))
+
+    def test_a_flood_of_frames_is_slowed_down_and_loses_nothing(self):
+        socket, begun = self.connect(), time.monotonic()
+        socket.socket.sendall(socket.frame(PONG, b"") * 4000 + socket.frame(PING, b"last"))
+        self.assertEqual(socket.read_frame(), (PONG, b"last"))
+        self.assertGreater(time.monotonic() - begun, 1)  # The frames need the allowances of three seconds.
 
 
 class WrittenBytes(Base):
