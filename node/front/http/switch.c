@@ -22,10 +22,15 @@ static bool lists_token(const struct gs_http_head *head, const char *name, const
     return found;
 }
 
+/* Clients of earlier releases may append the path to an address that ends in a slash. */
+static bool is_stream_path(const char *path) {
+    return strcmp(path + strspn(path, "/"), stream_path + 1) == 0;
+}
+
 static int check_request(const struct gs_http_exchange *exchange, struct gs_problem *problem) {
     const struct gs_http_head *head = &exchange->head;
     const struct gs_http_server *server = exchange->connection->loop->server;
-    if (strcmp(head->path, stream_path) != 0) {
+    if (!is_stream_path(head->path)) {
         return gs_problem_set(
             problem, GS_EROUTE, NULL,
             "this port serves only WebSocket connections, at /stream (STREAM_ADDR); the REST API is at SERVER_ADDR");

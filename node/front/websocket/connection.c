@@ -5,7 +5,9 @@
 #include "node/front/websocket/handshake.h"
 
 #include <errno.h>
+#include <linux/sockios.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum {
@@ -321,6 +323,11 @@ static void send_frames(struct gs_websocket *connection) {
     send_scratch(connection);
 }
 
+static bool kernel_has_unsent(const struct gs_websocket *connection) {
+    int bytes = 0;
+    return ioctl(connection->socket, SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
+}
+
 /* Returns true if it has passed input to the session. */
 static bool serve(struct gs_websocket *connection) {
     flush(connection);
@@ -329,6 +336,9 @@ static bool serve(struct gs_websocket *connection) {
     }
     gs_session_note_unsent(connection->session, connection->unsent.length);
     const bool has_sent_all = connection->close_sent && connection->unsent.length == 0;
+    if (has_sent_all && connection->input == INPUT_CLOSED && kernel_has_unsent(connection)) {
+        connection->input = INPUT_INVALID; /* a ping or pong to a closed socket would discard those responses */
+    }
     if (connection->is_aborted || (has_sent_all && connection->input == INPUT_CLOSED)) {
         destroy(connection);
         return false;

@@ -51,7 +51,7 @@ static int check_origin(const struct gs_request *request, struct gs_fault *fault
         error = gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Host",
                                "when authentication is off, the host must be localhost, 127.0.0.1 or [::1]");
     }
-    if (error == 0 && origin.bytes != NULL && !is_allowed(&request->service->cors, origin, host)) {
+    if (error == 0 && origin.length > 0 && !is_allowed(&request->service->cors, origin, host)) {
         error =
             gs_problem_set(&fault->problem, GS_EFORBIDDEN, "Origin", "this origin is not listed in GS_CORS_ORIGINS");
     }

@@ -139,6 +139,22 @@ class Protocol(unittest.TestCase):
             self.assertRaises(Closed, client.receive)
         self.assertEqual(self.node.call("GET", "/state/note/after").status, 404)
 
+    def test_a_ping_after_the_close_frame_loses_no_response(self):
+        with WebSocket(self.node.http_port, timeout=60, receive_buffer=4096) as client:
+            client.socket.sendall(frame(TEXT, json.dumps(put("late", "x" * 30000)).encode()) + frame(CLOSE, b""))
+            while data := client.socket.recv(1024):
+                client.rest += data
+                if len(client.rest) < 15000:
+                    client.send_frame(PING, b"")
+                    self.node.state("note/none")  # gives the node time to close
+            self.assertEqual(text_of(client.receive()), "x" * 30000)
+            self.assertRaises(Closed, client.receive)
+
+    def test_the_stream_address_accepts_a_doubled_slash_and_an_empty_origin(self):
+        for options in ({"path": "//stream"}, {"headers": {"Origin": ""}}):
+            with self.subTest(options), WebSocket(self.node.stream_port, timeout=60, **options) as client:
+                self.assertEqual(client.call("GET", "/state/note")["status"], 200)
+
     def test_the_last_ping_of_a_flood_is_answered(self):
         with WebSocket(self.node.http_port, timeout=60, receive_buffer=4096) as client:
             client.socket.sendall(frame(PING, bytes(125)) * 100_000 + frame(PING, b"last"))
