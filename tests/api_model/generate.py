@@ -60,7 +60,8 @@ class Draws:
         return drained if drained in self.scenario.regions.running() and self.rng.random() < 0.4 else self.region()
 
     def transport(self) -> dict[str, str]:
-        return self.rng.choice([{"via": "socket"}, {"via": "msgpack"}, *[{}] * 6])
+        newer = [{"via": "socket+close"}, {"via": "socket+subscribe"}] if self.release >= (0, 4) else [{}, {}]
+        return self.rng.choice([{"via": "socket"}, {"via": "msgpack"}, *newer, *[{}] * 4])
 
     def neighbour(self, key: str) -> str:
         """Another aggregate that one event can change together with this one."""

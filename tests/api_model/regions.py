@@ -7,8 +7,9 @@ import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Callable, Optional, TypeVar
+from typing import Any, Callable, Optional, Sequence, TypeVar
 
+import sockets
 from format import msgpack
 from support.cluster import Cluster
 from support.forwarder import Network
@@ -26,7 +27,8 @@ SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE
 REQUEST_SECONDS, IDLE_SECONDS = 60, 3
 PEER_WAIT_SECONDS = 1.5  # the default of GS_START_WAIT
 # Refusals of which docs/errors.md says that nothing was applied and that the request is to be repeated.
-TRANSIENT = {"overloaded", "index_not_ready", "starting", "not_caught_up", "region_too_old", "home_unreachable"}
+TRANSIENT = {"overloaded", "index_not_ready", "starting", "not_caught_up", "region_too_old", "home_unreachable",
+             "request_timeout"}
 
 
 def code_of(answer: Answer) -> Optional[str]:
@@ -50,6 +52,7 @@ class Regions:
         self.feed_starts: dict[str, str] = {}  # each region's cursor at the start of the round
         self.tokens: dict[str, Optional[str]] = dict.fromkeys(REGIONS)  # the newest causal token of each one's group
         self.origins = {region: bytes.fromhex(self.cluster[region].status()["origin"]) for region in REGIONS}
+        self.followed: dict[str, Any] = {}  # the live messages of the latest `sockets.exchange`
         self.serials = itertools.count(1)  # for the type names of scenarios
         self.latency = 0.0  # of recent requests on average, in seconds
         self.used_at = dict.fromkeys(REGIONS, 0.0)
@@ -77,16 +80,22 @@ class Regions:
     def begin_round(self) -> None:
         self.feed_starts = {region: self.call(region, "GET", "/events?since=now").json["next"] for region in REGIONS}
 
+    def stream_port(self, region: str) -> int:
+        node = self.cluster[region]
+        return node.http_port if self.release >= (0, 4) and region != REGIONS[-1] else node.stream_port
+
     def send_on_socket(self, region: str, method: str, path: str, body: Any, fields: dict[str, Any],
-                       bearer: str) -> Answer:
-        with WebSocket(self.cluster[region].stream_port, bearer, timeout=REQUEST_SECONDS) as socket:
-            response = socket.call(method, path, body, {name: value for name, value in fields.items() if value})
+                       bearer: str, via: str, follows: Sequence[str]) -> Answer:
+        request = {"id": 0, "method": method, "path": path, "body": body,
+                   "headers": {name: value for name, value in fields.items() if value}}
+        with WebSocket(self.stream_port(region), bearer, timeout=REQUEST_SECONDS) as socket:
+            response, self.followed = sockets.exchange(socket, request, via, follows)
         content = json.dumps(response["body"], separators=(",", ":")) if response.get("body") is not None else ""
         return Answer(response["status"], {name.lower(): value for name, value in response["headers"].items()},
                       content.encode())
 
     def send(self, region: str, method: str, path: str, body: Any = None, headers: Optional[dict[str, str]] = None,
-             actor: str = "tester", via: str = "json") -> Answer:
+             actor: str = "tester", via: str = "json", follows: Sequence[str] = ()) -> Answer:
         """One request, which the region answers after everything that its group has answered before."""
         fields = {"Causal-Token": self.tokens[region], "Causal-Wait": "10000", **(headers or {})}
         client = self.clients[region]
@@ -94,8 +103,8 @@ class Regions:
             client.close()  # the node may be closing an idle connection
         start = time.monotonic()
         bearer = token(actor.removeprefix("player:"), "player" if actor.startswith("player:") else "admin")
-        if via == "socket":
-            answer = self.send_on_socket(region, method, path, body, fields, bearer)
+        if via.startswith("socket"):
+            answer = self.send_on_socket(region, method, path, body, fields, bearer, via, follows)
         elif via == "msgpack" and body is not None:
             answer = client.call(method, path, msgpack(body), {**fields, "Content-Type": "application/msgpack"}, bearer)
         else:

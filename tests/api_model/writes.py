@@ -182,8 +182,9 @@ class Write:
         if not self.world.is_linked:
             time.sleep(0.002)  # so that the nodes' clocks order concurrent writes as the model's clock does
         request = self.request()
+        named = {self.session.name(key): key for key in self.keys if key not in self.chosen}
         answer = self.session.regions.call(self.region, *request, transient=is_transient, actor=self.actor,
-                                           via=self.step.get("via", "json"))
+                                           via=self.step.get("via", "json"), follows=list(named))
         self.period.end(time.time())
         if self.mode == "batch" and code_of(answer) != "draining":
             self.judge_batch(answer)
@@ -196,6 +197,19 @@ class Write:
             self.session.sent[self.step["n"]] = Sent(request, self.region, answer, self.keys, self.actor,
                                                      aliases_of(self.session, self.keys))
         self.follow_up(answer)
+        # A rejected request may not have waited for its causal token.
+        if self.step.get("via") == "socket+subscribe" and not is_refused and not self.drops_rights:
+            for name, key in named.items():
+                self.compare_live(key, self.session.regions.followed[name])
+
+    def compare_live(self, key: str, message: dict[str, Any]) -> None:
+        """A live query directly behind the write begins with the state and the permissions that the write left."""
+        is_readable = self.may_read(self.world.state(key, self.region))
+        expect("subscribe after a write", [body.get("code", kind) for kind, body in message.items()],
+               ["snapshot" if is_readable else "forbidden"], text(message))
+        if is_readable:
+            state = next((item["state"] for item in message["snapshot"]["items"]), None)
+            expect("subscribe after a write: state", state, self.session.shown(key, self.region), key)
 
     def is_permitted_refusal(self, problem: dict[str, Any], predictions: list[Prediction]) -> bool:
         """Rights can be unreachable only for a write that a region with all rights would accept."""
