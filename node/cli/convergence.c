@@ -119,14 +119,9 @@ static int raise_cut(void *context, const struct gs_region_view *source, const c
             return 0;
         }
     }
-    if (convergence->cut_count == convergence->cut_capacity) {
-        uint32_t capacity = convergence->cut_capacity * 2 + 16;
-        struct gs_cut_entry *grown = realloc(convergence->cut, capacity * sizeof *grown);
-        if (grown == NULL) {
-            return GS_ENOMEM;
-        }
-        convergence->cut = grown;
-        convergence->cut_capacity = capacity;
+    if (gs_array_grow(NULL, &convergence->cut, convergence->cut_count, &convergence->cut_capacity, 16,
+                      sizeof *convergence->cut) != 0) {
+        return GS_ENOMEM;
     }
     struct gs_cut_entry *entry = &convergence->cut[convergence->cut_count++];
     entry->seq = seq;

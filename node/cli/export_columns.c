@@ -77,14 +77,9 @@ static uint32_t find(struct gs_export_columns *columns, const char *pointer) {
 static int find_or_add(struct gs_export_columns *columns, const char *pointer, uint32_t *ret_column) {
     uint32_t column = find(columns, pointer);
     if (column == columns->count) {
-        if (columns->count == columns->capacity) {
-            uint32_t capacity = columns->capacity == 0 ? 64 : columns->capacity * 2;
-            struct gs_export_column *longer = realloc(columns->columns, capacity * sizeof *longer);
-            if (longer == NULL) {
-                return GS_ENOMEM;
-            }
-            columns->columns = longer;
-            columns->capacity = capacity;
+        if (gs_array_grow(NULL, &columns->columns, columns->count, &columns->capacity, 64, sizeof *columns->columns) !=
+            0) {
+            return GS_ENOMEM;
         }
         columns->columns[column] = (struct gs_export_column){.pointer = strdup(pointer)};
         if (columns->columns[column].pointer == NULL) {

@@ -52,14 +52,8 @@ struct gs_slice gs_sheet_trim(struct gs_slice text) {
 /* Until the row is whole, `kind` says whether the cell stood in quotes: STRING, or TYPED. */
 static int add_cell(struct attempt *attempt, const uint8_t *begin, const uint8_t *end, bool is_quoted) {
     struct gs_sheet_splitter *splitter = attempt->splitter;
-    if (attempt->count == splitter->capacity) {
-        uint32_t capacity = splitter->capacity == 0 ? 64 : splitter->capacity * 2;
-        struct gs_sheet_cell *longer = realloc(splitter->cells, capacity * sizeof *longer);
-        if (longer == NULL) {
-            return GS_ENOMEM;
-        }
-        splitter->cells = longer;
-        splitter->capacity = capacity;
+    if (gs_array_grow(NULL, &splitter->cells, attempt->count, &splitter->capacity, 64, sizeof *splitter->cells) != 0) {
+        return GS_ENOMEM;
     }
     splitter->cells[attempt->count++] = (struct gs_sheet_cell){.kind = is_quoted ? GS_SHEET_STRING : GS_SHEET_TYPED,
                                                                .text = gs_slice_make(begin, (size_t)(end - begin))};
