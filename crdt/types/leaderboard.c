@@ -599,7 +599,7 @@ static uint32_t count(const union gs_store *store) {
 
 const struct gs_type_ops gs_type_leaderboard = {
     .name = "leaderboard",
-    .traits = GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE,
+    .traits = GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_MEMBER_RULE,
     .takes = "an array of {member: string, score: int64}",
     .count = count,
     .clears = GS_CLEARS_TREE,

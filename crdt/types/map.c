@@ -191,7 +191,7 @@ static const struct gs_op first = {.kind = GS_OP_MAKE_MAP};
 
 const struct gs_type_ops gs_type_map = {
     .name = "map",
-    .traits = GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE,
+    .traits = GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_ROSTER,
     .first = &first,
     .clears = GS_CLEARS_TREE,
     .open = gs_store_map_open,

@@ -120,7 +120,8 @@ static bool is_settled(const union gs_store *store) {
 
 const struct gs_type_ops gs_type_set = {
     .name = "set",
-    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
+    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_ROSTER |
+              GS_TRAIT_MEMBER_RULE,
     .opaque = "continues into a set: use contains on the set", /* a number could be an element or a position */
     .takes = "an array of strings, numbers, true, false and null",
     .has = has,

@@ -263,7 +263,8 @@ static int visit_conflicts(const union gs_store *store, const struct gs_path *pa
 
 const struct gs_type_ops gs_type_set_rw = {
     .name = "set_rw",
-    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE,
+    .traits = GS_TRAIT_ELEMENTS | GS_TRAIT_COLLECTION | GS_TRAIT_SETTABLE | GS_TRAIT_INDEXABLE | GS_TRAIT_ROSTER |
+              GS_TRAIT_MEMBER_RULE,
     .opaque = "continues into a set: use contains on the set",
     .takes = "an array of strings, numbers, true, false and null",
     .visit_conflicts = visit_conflicts,

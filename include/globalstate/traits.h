@@ -24,6 +24,8 @@ enum gs_type_trait {
     GS_TRAIT_VALUE_RULE = 1 << 10,  /* A schema can declare "value". */
     GS_TRAIT_LIMIT_RULES = 1 << 11, /* A schema can declare "min" and "max". */
     GS_TRAIT_GAIN_RULE = 1 << 12,   /* A schema can declare "maxGain". */
+    GS_TRAIT_ROSTER = 1 << 13,      /* An access rule can grant access to the players that its keys or elements name. */
+    GS_TRAIT_MEMBER_RULE = 1 << 14, /* The path of an access rule can end in one of its elements or members. */
 };
 
 /* True if `type` has at least one of `traits`. False if there is no such type. */

@@ -1,6 +1,7 @@
 #include "node/history/rollback_attempts.h"
 
 #include "node/history/rollback_planning.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/leaderboard.h>
 #include <globalstate/traits.h>
@@ -8,7 +9,7 @@
 #include <sodium.h>
 
 static bool names_element(enum gs_op_kind kind) {
-    return kind == GS_OP_ADD || kind == GS_OP_REMOVE || kind == GS_OP_ADD_RW || kind == GS_OP_REMOVE_RW;
+    return gs_op_has(kind, GS_OPS_NAMES_ELEMENT);
 }
 
 bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change) {
@@ -158,11 +159,11 @@ bool gs_places_overlap_delta(const struct gs_places *places, const struct gs_del
 }
 
 static bool adds_entries(enum gs_op_kind kind) {
-    return kind == GS_OP_APPEND || kind == GS_OP_RESTORE;
+    return gs_op_has(kind, GS_OPS_GROWS_LOG);
 }
 
 static bool may_resize_log(enum gs_op_kind kind) {
-    return adds_entries(kind) || kind == GS_OP_DELETE_ENTRIES || kind == GS_OP_DELETE_IDS || kind == GS_OP_UNSET;
+    return gs_op_has(kind, GS_OPS_GROWS_LOG | GS_OPS_SHRINKS_LOG);
 }
 
 /* An increment without a name is a rollback's reversal of other increments. */
@@ -171,8 +172,7 @@ static bool removes_amounts(const struct gs_change *change) {
 }
 
 static bool writes_value(const struct gs_change *change) {
-    return gs_op_keeps_best((int)change->kind) || names_element(change->kind) || change->kind == GS_OP_SCORE_TO ||
-           change->kind == GS_OP_OBSERVE ||
+    return gs_op_has(change->kind, GS_OPS_MAY_BLOCK) ||
            gs_type_has(gs_change_type(change), GS_TRAIT_BOOLEAN | GS_TRAIT_ANY_VALUE | GS_TRAIT_MULTI_VALUE);
 }
 
@@ -257,7 +257,7 @@ static int retry(const struct gs_attempts *attempts, struct gs_replay *replay, c
 static int retry_attempt(const struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta,
                          struct gs_change attempt, bool *revived) {
     int64_t score = 0;
-    if ((attempt.kind != GS_OP_SCORE_MAX && attempt.kind != GS_OP_SCORE_MIN) ||
+    if (!gs_op_keeps_best((int)attempt.kind) || !gs_op_names_member((int)attempt.kind) ||
         !gs_places_overlap(&attempts->blocked, &attempt) || !gs_whole_read(attempt.value, &score)) {
         return retry(attempts, replay, &attempt, delta->clock, revived);
     }
@@ -281,9 +281,7 @@ static int retry_attempt(const struct gs_attempts *attempts, struct gs_replay *r
 static bool is_overwritten(const struct gs_delta *delta, const struct gs_change *best) {
     const struct gs_op op = op_of(best);
     for (uint32_t i = 0; i < delta->count; i++) {
-        enum gs_op_kind kind = delta->changes[i].kind;
-        if ((kind == GS_OP_SCORE_TO || kind == GS_OP_REMOVE_MEMBER || kind == GS_OP_UNSET || kind == GS_OP_RESET) &&
-            gs_op_overlaps(&op, &delta->changes[i])) {
+        if (gs_op_has(delta->changes[i].kind, GS_OPS_DISCARDS_SCORE) && gs_op_overlaps(&op, &delta->changes[i])) {
             return true;
         }
     }

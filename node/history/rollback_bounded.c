@@ -1,5 +1,7 @@
 #include "node/history/rollback_bounded.h"
 
+#include "node/model/op_properties.h"
+
 #include <globalstate/error.h>
 #include <globalstate/rights.h>
 
@@ -137,8 +139,7 @@ int gs_replay_prepare_drop(struct gs_replay *replay, const struct gs_delta *delt
     int error = gs_replay_drop_counters(replay, path);
     for (uint32_t i = 0; i < index && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
-        const bool is_amount =
-            change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT || change->kind == GS_OP_GRANT_ONCE;
+        const bool is_amount = gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL);
         if (is_amount && change->by > INT64_MIN && is_within(&change->path, path)) {
             error = refund(replay, &change->path, -change->by);
         }
@@ -217,7 +218,7 @@ int gs_replay_give_back(struct gs_replay *replay, const struct gs_delta *delta) 
     int error = 0;
     for (uint32_t i = 0; i < delta->count && error == 0; i++) {
         const struct gs_change *change = &delta->changes[i];
-        bool is_amount = change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT;
+        bool is_amount = gs_op_has(change->kind, GS_OPS_CHANGES_SHARE);
         if (is_amount && change->by > INT64_MIN && !is_dropped_share(delta, i)) {
             error = refund(replay, &change->path, -change->by);
         }

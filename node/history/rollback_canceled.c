@@ -1,6 +1,7 @@
 #include "node/history/rollback_canceled.h"
 
 #include "node/history/rollback_supersede.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/error.h>
 #include <globalstate/traits.h>
@@ -59,9 +60,9 @@ static const struct gs_cleared *keep_amounts(const struct gs_cleared *cleared, u
 /* True if later changes can rely on the change: they continue its amount, its list position or its season. */
 static bool must_be_applied(const struct gs_change *change) {
     const int type = gs_change_type(change);
-    return type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER || change->kind == GS_OP_UNSET ||
-           change->kind == GS_OP_INSERT || change->kind == GS_OP_SCORE_BY || change->kind == GS_OP_RESET ||
-           change->kind == GS_OP_STRIKE || (gs_op_names_member((int)change->kind) && change->mark_count > 0);
+    return type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER ||
+           gs_op_has(change->kind, GS_OPS_CONTINUED | GS_OPS_SETS_BASELINE) ||
+           (gs_op_names_member((int)change->kind) && change->mark_count > 0);
 }
 
 int gs_replay_apply_canceled(struct gs_replay *replay, const struct gs_delta *delta, struct gs_arena *arena) {

@@ -13,6 +13,7 @@
 #include "node/history/rollback_causality.h"
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/leaderboard.h>
 #include <globalstate/rights.h>
@@ -212,7 +213,7 @@ static int take_back(struct gs_planning *planning, struct picking *picking, cons
         error = gs_planning_invert(planning, picking->replay.state, past, &arena, &ops, &count);
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        bool changes_list = ops[i].kind == GS_OP_INSERT || ops[i].kind == GS_OP_DELETE || ops[i].kind == GS_OP_RESTORE;
+        bool changes_list = gs_op_has(ops[i].kind, GS_OPS_UNDOES_ENTRIES);
         if (ops[i].kind == GS_OP_SCORE_TO && ops[i].reached == 0 && !lists_are_undone) {
             error = restore_increments(planning, picking, &ops[i]);
         } else if (!changes_list || !lists_are_undone) {
@@ -233,9 +234,7 @@ static int claims_picked(void *context, const gs_origin *origin, gs_point at) {
 static bool builds_on(const struct gs_rollback_goal *goal, const struct gs_delta *delta, uint32_t index) {
     const struct gs_delta one = {
         .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[index]};
-    enum gs_op_kind kind = delta->changes[index].kind;
-    return kind != GS_OP_INCREMENT_BC && kind != GS_OP_GRANT && kind != GS_OP_GRANT_ONCE && kind != GS_OP_APPEND &&
-           kind != GS_OP_SCORE_BY && kind != GS_OP_RESTORE &&
+    return !gs_op_has(delta->changes[index].kind, GS_OPS_INDEPENDENT) &&
            gs_delta_visit_claims(&one, claims_picked, (void *)goal) != 0;
 }
 

@@ -1,5 +1,7 @@
 #include "node/history/rollback_supersede.h"
 
+#include "node/model/op_properties.h"
+
 #include <globalstate/error.h>
 #include <globalstate/traits.h>
 
@@ -30,7 +32,7 @@ int gs_point_reaches_first(void *firsts, const gs_origin *origin, gs_point at) {
 }
 
 bool gs_op_only_removes(enum gs_op_kind kind) {
-    return kind == GS_OP_UNSET || kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_MEMBER;
+    return gs_op_has(kind, GS_OPS_ONLY_REMOVES);
 }
 
 static bool keeps(struct filter *filter, const gs_origin *origin, uint64_t seq) {
@@ -115,24 +117,10 @@ static int apply_removal(struct gs_replay *replay, struct gs_change change, stru
 
 /* The kind of operation that finds the values that a change of `kind` replaces, or GS_OP_KIND_COUNT for none. */
 static enum gs_op_kind probe_kind(enum gs_op_kind kind) {
-    switch (kind) {
-    case GS_OP_SCORE_TO:
-    case GS_OP_SCORE_MAX:
-    case GS_OP_SCORE_MIN:
-        return GS_OP_REMOVE_MEMBER;
-    case GS_OP_SET:
-    case GS_OP_WRITE:
-    case GS_OP_ADD:
-    case GS_OP_ADD_RW:
-    case GS_OP_REMOVE_RW:
-    case GS_OP_ENABLE:
-    case GS_OP_DISABLE:
-    case GS_OP_ENABLE_DW:
-    case GS_OP_DISABLE_DW:
-        return kind;
-    default:
-        return gs_op_only_removes(kind) ? kind : GS_OP_KIND_COUNT;
+    if (!gs_op_has(kind, GS_OPS_SUPERSEDES | GS_OPS_ONLY_REMOVES)) {
+        return GS_OP_KIND_COUNT;
     }
+    return gs_op_names_member((int)kind) ? GS_OP_REMOVE_MEMBER : kind;
 }
 
 int gs_replay_supersede(struct gs_replay *replay, const struct gs_change *change, const struct gs_seen *seen,

@@ -1,5 +1,7 @@
 #include "node/insight/measure.h"
 
+#include "node/model/op_properties.h"
+
 #include <globalstate/schema.h>
 
 #include <math.h>
@@ -23,30 +25,18 @@ static enum gs_measure_kind valued(struct gs_slice value, double *ret_size) {
 
 enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size) {
     *ret_size = 0;
-    switch (change->kind) {
-    case GS_OP_INCREMENT:
-    case GS_OP_INCREMENT_BC:
-    case GS_OP_SCORE_BY:
+    switch (gs_op_size_of(change->kind)) {
+    case GS_OP_SIZE_AMOUNT:
         return moved((double)change->by, ret_size);
-    case GS_OP_INCREMENT_ONCE:
-    case GS_OP_GRANT_ONCE:
+    case GS_OP_SIZE_GAIN:
         return moved((double)gs_change_gain(change), ret_size);
-    case GS_OP_GRANT: /* what the counter begins with */
+    case GS_OP_SIZE_INITIAL: /* what the counter begins with */
         return moved((double)change->bound + (double)change->by, ret_size);
-    case GS_OP_SET:
-    case GS_OP_MAX:
-    case GS_OP_MIN:
-    case GS_OP_ADD:
-    case GS_OP_ADD_RW:
-    case GS_OP_WRITE:
-    case GS_OP_INSERT:
-    case GS_OP_APPEND:
-    case GS_OP_RESTORE:
-    case GS_OP_UPDATE:
-    case GS_OP_SCORE_MAX:
-    case GS_OP_SCORE_MIN:
+    case GS_OP_SIZE_VALUE:
+    case GS_OP_SIZE_ELEMENT:
+    case GS_OP_SIZE_ENTRIES:
         return valued(change->value, ret_size);
-    case GS_OP_SCORE_TO:
+    case GS_OP_SIZE_SCORE:
         *ret_size = fabs((double)change->by);
         return *ret_size > 0 ? GS_MEASURE_NUMBER : GS_MEASURE_NONE;
     default:
@@ -55,8 +45,9 @@ enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size
 }
 
 uint32_t gs_measure_elements(const struct gs_change *change) {
-    if (change->kind == GS_OP_INSERT || change->kind == GS_OP_APPEND || change->kind == GS_OP_RESTORE) {
+    const enum gs_op_size size = gs_op_size_of(change->kind);
+    if (size == GS_OP_SIZE_ENTRIES) {
         return gs_change_last_index(change) - change->index + 1;
     }
-    return change->kind == GS_OP_ADD || change->kind == GS_OP_ADD_RW ? 1 : 0;
+    return size == GS_OP_SIZE_ELEMENT ? 1 : 0;
 }

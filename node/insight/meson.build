@@ -22,6 +22,6 @@ insight_lib = static_library(
     'windows.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [gossip, crdt, sodium, dependency('threads'), cc.find_library('m', required: false)],
+  dependencies: [model, gossip, crdt, sodium, dependency('threads'), cc.find_library('m', required: false)],
 )
-insight = declare_dependency(link_with: insight_lib, include_directories: root_include, dependencies: [gossip, crdt, sodium, dependency('threads')])
+insight = declare_dependency(link_with: insight_lib, include_directories: root_include, dependencies: [model, gossip, crdt, sodium, dependency('threads')])

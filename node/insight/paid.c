@@ -1,5 +1,7 @@
 #include "node/insight/paid.h"
 
+#include "node/model/op_properties.h"
+
 enum { FEE_PART = 2 /* at most one of so many parts is a fee */ };
 
 void gs_paid_read(struct gs_paid *ret_paid, const struct gs_event *event) {
@@ -19,8 +21,7 @@ void gs_paid_read(struct gs_paid *ret_paid, const struct gs_event *event) {
 
 bool gs_paid_gives(const struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
-        enum gs_op_kind kind = delta->changes[i].kind;
-        if (kind == GS_OP_REMOVE || kind == GS_OP_REMOVE_RW || kind == GS_OP_DELETE) {
+        if (gs_op_size_of(delta->changes[i].kind) == GS_OP_SIZE_PAYMENT) {
             return true;
         }
     }

@@ -9,6 +9,7 @@ model_lib = static_library(
     'erasure.c',
     'heads.c',
     'keep.c',
+    'op_properties.c',
     'priors.c',
     'manifest.c',
     'access_loss.c',

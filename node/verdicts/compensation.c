@@ -1,6 +1,7 @@
 #include "node/verdicts/compensation.h"
 
 #include "node/history/rollback_plan.h"
+#include "node/model/op_properties.h"
 #include "node/verdicts/evaluate.h"
 #include "node/verdicts/verdict.h"
 
@@ -71,8 +72,7 @@ static int unset_written(struct gs_survivors *target, const struct gs_op *unset,
     for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         const struct gs_op removal = change->path.depth < unset->path.depth ? *unset : gs_change_removal(change);
-        if (gs_op_overlaps(unset, change) && change->kind != GS_OP_CREATE && change->kind != GS_OP_MAKE_MAP &&
-            change->kind != GS_OP_INSERT && gs_change_type(change) != GS_TYPE_LOG &&
+        if (gs_op_overlaps(unset, change) && !gs_op_has(change->kind, GS_OPS_NO_REMOVAL) &&
             gs_aggregate_field(target->replay.state, &removal.path, NULL) != 0 &&
             gs_aggregate_visit_rights_below(target->replay.state, &removal.path, has_rights, NULL) == 0) {
             error = gs_survivors_apply_op(target, &removal, delta->clock);

@@ -3,6 +3,7 @@
 #include "node/history/rollback_canceled.h"
 #include "node/history/rollback_planning.h"
 #include "node/model/commands/write.h"
+#include "node/model/op_properties.h"
 
 enum { PAGE = 128 };
 
@@ -13,21 +14,10 @@ bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b) {
 /* True if later changes of the same origin carry its amount, or are placed beside it. An amount under a `once` name is
  * not: it must still count if an event that stays has the same name, as every creation has for `initial`. */
 static bool is_built_upon(const struct gs_change *change) {
-    switch (change->kind) {
-    case GS_OP_INCREMENT_ONCE:
+    if (change->kind == GS_OP_INCREMENT_ONCE) {
         return change->member.length == 0; /* it takes other increments back */
-    case GS_OP_INCREMENT:
-    case GS_OP_INCREMENT_BC:
-    case GS_OP_GRANT:
-    case GS_OP_DRAW:
-    case GS_OP_TRANSFER:
-    case GS_OP_TAKEOVER:
-    case GS_OP_SCORE_BY:
-    case GS_OP_INSERT:
-        return true;
-    default:
-        return false;
     }
+    return gs_op_has(change->kind, GS_OPS_CONTINUED);
 }
 
 int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock) {

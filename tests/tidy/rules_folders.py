@@ -18,7 +18,7 @@ MAY_INCLUDE = {
     "script": "",
     "auth": "base",
     "sheet": "",
-    "insight": "",
+    "insight": "model",
     "dashboard": "",
     "core": "base model script",
     "store": "base model",

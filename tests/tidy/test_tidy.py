@@ -61,6 +61,14 @@ class Sample(unittest.TestCase):
         self.expect({path: text, build: listed, os.path.join(folder, "README.md"): "# Role\n"}, *expected)
 
 
+class Operations(Sample):
+    def test_lists(self):
+        for text in ("k == GS_OP_A || c->k == GS_OP_B ||\n c[i].k == GS_OP_C", "{GS_OP_A, GS_OP_B, GS_OP_C}",
+                     "k != GS_OP_A && k != GS_OP_B && k != GS_OP_C", "case GS_OP_A:\ncase GS_OP_B:\ncase GS_OP_C:"):
+            self.expect_source("node/history/a.c", text + "\n", "node/history/a.c:1: operation-list")
+        self.expect_source("node/history/a.c", "k == GS_OP_A || k == GS_OP_B\n")
+
+
 class Docs(Sample):
     def test_links_and_paths(self):
         page = """# A page

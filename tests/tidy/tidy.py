@@ -15,6 +15,7 @@ import rules_folders
 import rules_house
 import rules_include
 import rules_layout
+import rules_operations
 
 CHECKS = (
     rules_include.check,
@@ -22,6 +23,7 @@ CHECKS = (
     rules_folders.check,
     rules_folders.check_readme,
     rules_calls.check,
+    rules_operations.check,
     rules_layout.check_lines,
     rules_layout.check_machine_paths,
     rules_layout.check_shell,

@@ -60,6 +60,7 @@ unit_tests = [
   ['prepare_copy', files('test_prepare_copy.c'), [crdt]],
   ['part', files('test_part.c'), [crdt]],
   ['schema', files('test_schema.c'), [crdt]],
+  ['op_properties', files('test_op_properties.c'), [model]],
   ['traits', files('test_traits.c'), [crdt]],
   ['schema_names', files('test_schema_names.c'), [crdt]],
   ['schema_judge', files('test_schema_judge.c'), [crdt]],

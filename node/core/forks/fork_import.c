@@ -285,9 +285,35 @@ static int make_op(const struct gs_core *core, const struct gs_event_change *on,
     case GS_OP_DELETE_IDS:
     case GS_OP_UPDATE:
         return GS_EUNSUPPORTED;
-    default:
-        return 0;
+    /* These need no conversion. There is no default, so that the compiler reports a new kind. */
+    case GS_OP_SET:
+    case GS_OP_UNSET:
+    case GS_OP_ADD:
+    case GS_OP_REMOVE:
+    case GS_OP_MAX:
+    case GS_OP_MIN:
+    case GS_OP_MAKE_MAP:
+    case GS_OP_CREATE:
+    case GS_OP_WRITE:
+    case GS_OP_ENABLE:
+    case GS_OP_DISABLE:
+    case GS_OP_ENABLE_DW:
+    case GS_OP_DISABLE_DW:
+    case GS_OP_ADD_RW:
+    case GS_OP_REMOVE_RW:
+    case GS_OP_SCORE_TO:
+    case GS_OP_REMOVE_MEMBER:
+    case GS_OP_OBSERVE:
+    case GS_OP_REQUIRE:
+    case GS_OP_EXPIRE:
+    case GS_OP_RESET:
+    case GS_OP_SCORE_MAX:
+    case GS_OP_SCORE_MIN:
+    case GS_OP_STRIKE:
+    case GS_OP_KIND_COUNT:
+        break;
     }
+    return 0;
 }
 
 static bool has_insert(const struct gs_event *event) {

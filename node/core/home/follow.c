@@ -8,6 +8,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/write/spend.h"
+#include "node/model/op_properties.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,8 +76,7 @@ static struct use find_use(const struct gs_delta *delta) {
                 i > 0 && change[-1].kind == GS_OP_INCREMENT_BC &&
                 gs_spend_is_touched(&(struct gs_op){.kind = GS_OP_UNSET, .path = change->path}, 1, &change[-1].path);
             use.spends = use.spends && !drops;
-        } else if (change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT ||
-                   change->kind == GS_OP_GRANT_ONCE) {
+        } else if (gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL)) {
             use.is_bounded = true;
             use.spends = use.spends || (change->kind == GS_OP_INCREMENT_BC && change->by < 0);
         }

@@ -9,6 +9,7 @@
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
 
@@ -21,8 +22,7 @@ struct claim {
 };
 
 static bool is_on_bounded(const struct gs_change *change) {
-    return change->kind == GS_OP_GRANT || change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_TRANSFER ||
-           change->kind == GS_OP_TAKEOVER || change->kind == GS_OP_GRANT_ONCE || change->kind == GS_OP_DRAW;
+    return gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL | GS_OPS_DRAWS_POOL | GS_OPS_MOVES_RIGHTS);
 }
 
 static bool names_bounded(const struct gs_delta *delta) {
@@ -36,8 +36,7 @@ static bool names_bounded(const struct gs_delta *delta) {
 
 bool gs_rights_move(const struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
-        enum gs_op_kind kind = delta->changes[i].kind;
-        if (kind == GS_OP_TRANSFER || kind == GS_OP_GRANT || kind == GS_OP_GRANT_ONCE) {
+        if (gs_op_has(delta->changes[i].kind, GS_OPS_OFFERS_RIGHTS)) {
             return true;
         }
     }
@@ -47,7 +46,7 @@ bool gs_rights_move(const struct gs_delta *delta) {
 bool gs_rights_only_move(const struct gs_delta *delta) {
     bool only = delta->count > 0;
     for (uint32_t i = 0; only && i < delta->count; i++) {
-        only = delta->changes[i].kind == GS_OP_TRANSFER || delta->changes[i].kind == GS_OP_TAKEOVER;
+        only = gs_op_has(delta->changes[i].kind, GS_OPS_MOVES_RIGHTS);
     }
     return only;
 }

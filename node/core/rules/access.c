@@ -5,6 +5,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
 #include "node/model/command.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -96,7 +97,7 @@ static struct gs_slice member_of(const struct gs_op *op) {
     if (gs_op_names_member((int)op->kind)) {
         return op->member;
     }
-    if ((op->kind != GS_OP_ADD && op->kind != GS_OP_REMOVE) || gs_value_kind(op->value) != GS_KIND_STR) {
+    if (!gs_op_has(op->kind, GS_OPS_NAMES_ELEMENT) || gs_value_kind(op->value) != GS_KIND_STR) {
         return (struct gs_slice){0};
     }
     struct gs_reader reader;
@@ -153,7 +154,7 @@ static bool is_group(const struct subject *subject, const struct gs_access_list 
         const struct gs_path path =
             gs_access_resolve(&subject->rules->schema, subject->aggregate, &who->fields[i], names);
         const int type = gs_aggregate_field(subject->aggregate, &path, NULL);
-        found = type == GS_TYPE_MAP || type == GS_TYPE_SET || type == GS_TYPE_SET_RW;
+        found = gs_type_has(type, GS_TRAIT_ROSTER);
         if (type == GS_TYPE_REGISTER) {
             struct gs_buffer value = {0};
             (void)gs_aggregate_field(subject->aggregate, &path, &value);

@@ -1,7 +1,10 @@
 /* Reads and validates the member `access` of a schema. */
 #include "node/core/rules/access.h"
 
+#include "node/model/op_properties.h"
+
 #include <globalstate/json.h>
+#include <globalstate/traits.h>
 #include <globalstate/whole.h>
 
 #include <stdio.h>
@@ -92,8 +95,7 @@ static int parse_field(const struct parsing *parsing, struct gs_slice text, cons
         }
     }
     const struct gs_schema_field *field = gs_schema_find(parsing->schema, ret_path);
-    if (field != NULL && field->type != GS_TYPE_REGISTER && field->type != GS_TYPE_SET &&
-        field->type != GS_TYPE_SET_RW && field->type != GS_TYPE_MAP) {
+    if (field != NULL && field->type != GS_TYPE_REGISTER && !gs_type_has((int)field->type, GS_TRAIT_ROSTER)) {
         return gs_problem_set(parsing->problem, GS_EINVAL, place,
                               "\"%.*s\" is a %s, but a rule must name a register, a set or a map", shown_length(text),
                               (const char *)text.bytes, gs_type_name((int)field->type));
@@ -141,11 +143,9 @@ static bool is_op(struct gs_slice name) {
 
 /* These control the lifetime of an aggregate, the types of its fields, or what regions own. */
 static bool is_for_servers(struct gs_slice name) {
-    static const enum gs_op_kind kinds[] = {GS_OP_EXPIRE,   GS_OP_TRANSFER, GS_OP_CREATE, GS_OP_RESET,
-                                            GS_OP_TAKEOVER, GS_OP_DRAW,     GS_OP_STRIKE};
     bool found = false;
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && !found; i++) {
-        found = gs_slice_is(name, gs_op_name((int)kinds[i]));
+    for (int kind = 0; kind < GS_OP_KIND_COUNT && !found; kind++) {
+        found = gs_op_has((enum gs_op_kind)kind, GS_OPS_SERVER_ONLY) && gs_slice_is(name, gs_op_name(kind));
     }
     return found;
 }
@@ -274,7 +274,7 @@ bool gs_access_path_has_me(const struct gs_path *path) {
 }
 
 bool gs_access_type_has_members(int type) {
-    return type == GS_TYPE_SET || type == GS_TYPE_SET_RW || type == GS_TYPE_LEADERBOARD;
+    return gs_type_has(type, GS_TRAIT_MEMBER_RULE);
 }
 
 bool gs_access_lists_op(const struct gs_access *access, enum gs_op_kind kind) {

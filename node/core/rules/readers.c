@@ -3,6 +3,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/private.h"
 #include "node/core/state/cells.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -122,8 +123,7 @@ static struct gs_slice player_of(const struct gs_path *field, const struct gs_ch
     if (change->path.depth > field->depth) {
         return change->path.names[field->depth];
     }
-    const bool is_element = change->kind == GS_OP_ADD || change->kind == GS_OP_REMOVE || change->kind == GS_OP_ADD_RW ||
-                            change->kind == GS_OP_REMOVE_RW;
+    const bool is_element = gs_op_has(change->kind, GS_OPS_NAMES_ELEMENT);
     if (change->path.depth < field->depth || !is_element || gs_value_kind(change->value) != GS_KIND_STR) {
         return (struct gs_slice){0};
     }

@@ -10,6 +10,7 @@
 #include "node/core/turns/turns.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
+#include "node/model/op_properties.h"
 
 #include <string.h>
 
@@ -30,9 +31,7 @@ static struct gs_slice text(const char *string) {
 static bool needs_turn(const struct gs_write_change *change) {
     for (uint32_t i = 0; change->kind == GS_WRITE_BACK && i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
-        if (op->kind == GS_OP_INSERT || op->kind == GS_OP_DELETE || op->kind == GS_OP_INCREMENT ||
-            op->kind == GS_OP_RESTORE || op->kind == GS_OP_UPDATE ||
-            (op->kind == GS_OP_CREATE && op->initial > op->bound)) {
+        if (gs_op_has(op->kind, GS_OPS_NEEDS_TURN) || (op->kind == GS_OP_CREATE && op->initial > op->bound)) {
             return true;
         }
     }

@@ -1,5 +1,7 @@
 #include "node/core/volatile/repeatable.h"
 
+#include "node/model/op_properties.h"
+
 #include <globalstate/traits.h>
 
 /* True if one path is the other, or leads to it. */
@@ -16,9 +18,7 @@ static bool paths_overlap(const struct gs_path *a, const struct gs_path *b) {
  * overwrites the same field, and then omit them. */
 static bool follows_overwrite(const struct gs_op *ops, uint32_t index) {
     for (uint32_t i = 0; i < index; i++) {
-        enum gs_op_kind kind = ops[i].kind;
-        bool overwrites = kind == GS_OP_SET || kind == GS_OP_MAKE_MAP || kind == GS_OP_UNSET || kind == GS_OP_SCORE_TO;
-        if (overwrites && paths_overlap(&ops[i].path, &ops[index].path)) {
+        if (gs_op_has(ops[i].kind, GS_OPS_OVERWRITES) && paths_overlap(&ops[i].path, &ops[index].path)) {
             return true;
         }
     }

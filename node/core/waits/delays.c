@@ -22,8 +22,10 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
+#include <globalstate/traits.h>
 
 enum {
     POLL_MS = 20,
@@ -46,12 +48,11 @@ static enum need find_need(const struct gs_core *core, const struct gs_write_cha
     }
     for (uint32_t i = 0; i < change->op_count; i++) {
         const struct gs_op *op = &change->ops[i];
-        if (op->kind == GS_OP_RESET || op->has_season || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
+        if (op->has_season || (op->kind == GS_OP_INCREMENT_ONCE && op->once == NULL)) {
             return NEED_REQUIRED;
         }
-        if (op->kind == GS_OP_SCORE_MAX || op->kind == GS_OP_SCORE_MIN || op->kind == GS_OP_APPEND ||
-            op->kind == GS_OP_RESTORE || op->kind == GS_OP_UPDATE ||
-            (op->kind == GS_OP_CREATE && op->type == GS_TYPE_LOG)) {
+        if (gs_op_has(op->kind, GS_OPS_NEEDS_LEVEL) ||
+            (op->kind == GS_OP_CREATE && gs_type_feature_level((int)op->type) != GS_FORM_BASE)) {
             return NEED_REQUIRED;
         }
         need = op->once != NULL ? NEED_PREFERRED : need;

@@ -21,6 +21,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/spend.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
 
@@ -153,8 +154,8 @@ static struct counter *obtain(struct search *search, struct gs_slice type, struc
 }
 
 static int add_change(struct search *search, const struct gs_event_change *on, const struct gs_change *change) {
-    bool makes = change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT;
-    if (!makes && change->kind != GS_OP_TRANSFER && change->kind != GS_OP_GRANT_ONCE) {
+    bool makes = gs_op_has(change->kind, GS_OPS_CHANGES_SHARE);
+    if (!makes && !gs_op_has(change->kind, GS_OPS_OFFERS_RIGHTS)) {
         return 0;
     }
     struct counter *counter = obtain(search, on->aggregate_type, on->aggregate_id, &change->path);

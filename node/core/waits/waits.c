@@ -2,6 +2,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/waits/private.h"
+#include "node/model/op_properties.h"
 
 #include <stdlib.h>
 
@@ -42,8 +43,7 @@ void gs_waits_notice(struct gs_core *core, const struct gs_delta *delta) {
     bool ours = gs_origin_equal(&delta->origin, &core->origins.self->origin);
     for (uint32_t i = 0; !core->waits->news && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        bool bounded = change->kind == GS_OP_GRANT || change->kind == GS_OP_INCREMENT_BC ||
-                       change->kind == GS_OP_TRANSFER || change->kind == GS_OP_TAKEOVER;
+        bool bounded = gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_MOVES_RIGHTS);
         core->waits->news = change->kind == GS_OP_GRANT_ONCE ||
                             (bounded && (!ours || (change->by > 0 && change->kind != GS_OP_TRANSFER)));
     }

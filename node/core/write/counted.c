@@ -1,5 +1,6 @@
 #include "node/core/write/counted.h"
 #include "node/core/write/prepare.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/schema.h>
 
@@ -29,7 +30,7 @@ int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_a
     uint32_t first = 0; /* no op before it can still be matched */
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        if (change->kind != GS_OP_INCREMENT_ONCE && change->kind != GS_OP_GRANT_ONCE) {
+        if (!gs_op_has(change->kind, GS_OPS_COUNTS_ONCE)) {
             continue;
         }
         while (first < count && !skipped[first]) {

@@ -6,6 +6,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/private.h"
+#include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
 
@@ -180,7 +181,7 @@ struct preview {
 static bool needs_preview(const struct dropping *dropping) {
     for (uint32_t i = 0; i < dropping->index; i++) {
         const struct gs_op *op = &dropping->ops[i];
-        if ((op->kind == GS_OP_CREATE || op->kind == GS_OP_SET || op->kind == GS_OP_INCREMENT_ONCE) &&
+        if (gs_op_has(op->kind, GS_OPS_IMPLIES_RIGHTS) &&
             gs_spend_is_touched(op, 1, &dropping->ops[dropping->index].path)) {
             return true;
         }
@@ -310,7 +311,7 @@ static bool may_leave_rights(const struct gs_aggregate *aggregate, const struct 
         if ((change->kind == GS_OP_UNSET &&
              (change->path.depth == 0 ||
               gs_aggregate_visit_rights_below(aggregate, &change->path, is_there, NULL) != 0)) ||
-            change->kind == GS_OP_TRANSFER || change->kind == GS_OP_TAKEOVER) {
+            gs_op_has(change->kind, GS_OPS_MOVES_RIGHTS)) {
             return true;
         }
     }

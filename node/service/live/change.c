@@ -1,5 +1,6 @@
 #include "node/service/live/change.h"
 
+#include "node/model/op_properties.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/player.h"
 
@@ -152,8 +153,7 @@ static int write_ops_for_player(const struct gs_delta *delta, struct gs_buffer *
     shown.changes = changes;
     shown.count = 0;
     for (uint32_t i = 0; i < delta->count; i++) {
-        const enum gs_op_kind kind = delta->changes[i].kind;
-        if (kind != GS_OP_TRANSFER && kind != GS_OP_TAKEOVER && kind != GS_OP_DRAW) {
+        if (!gs_op_has(delta->changes[i].kind, GS_OPS_MOVES_RIGHTS | GS_OPS_DRAWS_POOL)) {
             changes[shown.count++] = delta->changes[i];
         }
     }
