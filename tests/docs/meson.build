@@ -9,6 +9,8 @@ test('answers', python3, args: files('test_answers.py'), suite: 'tidy')
 # What an operator can meet is explained.
 test('operations', python3, args: [files('operations.py'), meson.project_source_root()], suite: 'tidy')
 
+test('manual_links', python3, args: files('test_manual_links.py'), suite: 'tidy')
+
 test('threat_model_tests', python3, args: files('threat_model.py'), suite: 'tidy')
 
 # Tables that the program makes.

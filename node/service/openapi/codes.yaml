@@ -37,7 +37,7 @@ gone: [410, "Request a later point. `oldest` gives the start of the retained his
 erased: [410, "Do not retry. An operator has erased the aggregate permanently, and its id cannot be used again."]
 length_required: [411, "Send `Content-Length`, or use chunked encoding."]
 precondition_failed: [412, "Read the aggregate again and recompute the write. See `currentVersion` and `currentETag`."]
-unsupported_media_type: [415, "Send the body as `application/json`."]
+unsupported_media_type: [415, "Send the body as `application/json` or `application/msgpack`."]
 expectation_failed: [417, "Omit the `Expect` header, or send `100-continue`."]
 wrong_shard: [421, "Send the request to the shard whose number is in `shard`. The request was not applied."]
 upgrade_required: [426, "Open the WebSocket with version 13 of the protocol (RFC 6455)."]
