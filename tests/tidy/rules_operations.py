@@ -2,7 +2,7 @@
 import re
 from typing import Protocol
 
-# These switches have no default, so the compiler reports a kind that they omit.
+# The compiler reports a kind that these files omit.
 EXHAUSTIVE = ("node/model/op_properties.c", "node/core/forks/fork_import.c")
 KIND = r"GS_OP_(?!SIZE_|KIND_COUNT)\w+"
 COMPARISONS = rf"[=!]=\s*{KIND}(?:\s*(?:\|\||&&)\s*[\w.>\[\]-]+\s*[=!]=\s*{KIND}){{2}}"
