@@ -21,6 +21,15 @@ def admits(rules: list[str], schema: Schema, state: State, identifier: str, play
     return any(map(matches, rules))
 
 
+def named_players(schema: Schema, state: State) -> list[list[str]]:
+    """The players that each pointer rule names."""
+    rules = schema.document.get("access", {})
+    lists = [rules.get("read", []), *(grant["who"] for grant in rules.get("write", {}).values())]
+    values = [lookup(state.document, schema.stored(pointer(rule))) for who in lists for rule in who if rule[0] == "/"]
+    return [sorted(name for name in (value if isinstance(value, (list, dict)) else [value]) if isinstance(name, str))
+            for value in values]
+
+
 def may_read(schema: Schema, state: State, identifier: str, player: str) -> bool:
     default = ["*"] if "public" in schema.document else []
     return admits(schema.document.get("access", {}).get("read", default), schema, state, identifier, player)

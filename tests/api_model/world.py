@@ -5,7 +5,7 @@ from typing import Collection, Iterable, Iterator
 
 from editor import Editor
 from invariants import Intent
-from outcomes import Skip
+from outcomes import Skip, Undetermined
 from schemas import Schema
 from state import Entry, Interval, Path, State
 
@@ -35,6 +35,11 @@ class Event:
     drops_rights: bool = False  # each region then gives up its own rights, in an event of its own
     intents: dict[str, Intent] = field(default_factory=dict)  # of a write or delete, by aggregate
     schemas: dict[str, Schema] = field(default_factory=dict)  # that applied to them
+    # By volatile aggregate with a pointer rule: the clock of its creation or of a server's last change of its players.
+    access_clocks: dict[str, float] = field(default_factory=dict)
+
+    def rank(self, key: str) -> tuple[float, float]:
+        return self.access_clocks.get(key, self.clock), self.clock
 
     def concurrent_with(self, other: "Event") -> bool:
         return other is not self and other not in self.saw and self not in other.saw
@@ -64,7 +69,7 @@ class World:
         return self.schemas[type_of(key)]
 
     def history(self, key: str, among: Iterable[Event]) -> tuple[Event, ...]:
-        return tuple(sorted((event for event in among if key in event.changes), key=lambda event: event.clock))
+        return tuple(sorted((event for event in among if key in event.changes), key=lambda event: event.rank(key)))
 
     def state_of(self, key: str, among: Iterable[Event]) -> State:
         events = self.history(key, among)
@@ -133,7 +138,10 @@ class World:
         before = self.state(key, region)
         if self.schema(key).ttl:
             last = self.history(key, self.known[region])[-1]
-            self.add(Event("expiry", region, last.clock + 0.5, self.known[region], {key: []}))
+            if not self.is_linked and last.access_clocks.get(key) in (each.clock for each in self.since_separation()):
+                raise Undetermined("a change of the players expired before all regions had it")
+            self.add(Event("expiry", region, last.clock + 0.5, self.known[region], {key: []},
+                           access_clocks=last.access_clocks))
             return
         editor = self.editor(before, Schema(), region)
         editor.remove_all()

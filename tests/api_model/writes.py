@@ -305,6 +305,8 @@ class Write:
                 compare_ops(change["ops"], self.events[index][key], editor.counted_names)
             if editor.schema.has_homes:
                 self.check_single_home(key, event)
+            if editor.schema.ttl and self.session.regions.release >= (0, 4):
+                self.set_access_clock(key, event)
             self.session.took_effect(key, *self.features(key, prediction))
         self.session.commit(self.step, event, self.event_type(index))
         if "player" in self.step and not self.world.schema(self.keys[0]).ttl:
@@ -312,6 +314,17 @@ class Write:
             for item in answer.json["events"]:
                 if (item["actor"], item["eventType"]) == (self.actor, "state.patch"):
                     self.session.player_events.setdefault(item["eventId"], event)
+
+    def set_access_clock(self, key: str, event: Event) -> None:
+        """A server's change of the players of a volatile aggregate wins over concurrent writes (docs/players.md)."""
+        state, history = self.world.state(key, self.region), self.world.history(key, self.world.known[self.region])
+        old, new = (access.named_players(self.world.schema(key), each) for each in (state, State(event.changes[key])))
+        if not old:
+            return
+        inherits = history and ("player" in self.step or old == new)
+        if inherits and not state.exists and not self.world.is_linked:
+            raise Undetermined("a separated region created a volatile aggregate with a pointer rule again")
+        event.access_clocks[key] = history[-1].rank(key)[0] if inherits else event.clock
 
     def check_single_home(self, key: str, event: Event) -> None:
         rivals = [other for other in self.world.history(key, self.world.events) if other not in event.saw]
