@@ -92,7 +92,7 @@ static size_t count_content(struct measuring *measuring, const struct gs_change 
         return is_new ? count_json(measuring, change->value) + 1 : 0;
     }
     if ((kind->traits & GS_KIND_RUN) != 0 || change->kind == GS_OP_UPDATE) {
-        growth->removes = growth->removes || change->dot_count > 0;
+        growth->removes = growth->removes || change->dot_count > 0 || change->kind == GS_OP_UPDATE;
         return count_json(measuring, change->value);
     }
     if ((kind->parts & GS_PART_MEMBER) != 0) {

@@ -18,7 +18,7 @@ from support.players import listen, patch, player, put_schema, receive_until, su
 from support.websocket import PING, PONG, TEXT, Closed, WebSocket
 
 PROGRAM = sys.argv.pop(1)
-OPS = ["set", "unset", "increment", "add", "remove", "append", "score"]
+OPS = ["set", "unset", "increment", "add", "remove", "append", "update", "score"]
 ACCESS = {"read": ["*"], "write": {"": {"who": ["*"], "ops": OPS}}}
 FIELDS = {"/chat": {"type": "log", "keep": 2}, "/bans": {"type": "set_rw"}}
 WAITS = {"Causal-Token": base64.urlsafe_b64encode(b"\x01" + b"\x07" * 16 + b"\x09").decode(), "Causal-Wait": "10000"}
@@ -348,6 +348,12 @@ class AggregateBytes(Base):
                     [op("unset", "/name"), text(9, "/nick")],
                     [text(4000), op("set", "/many", value={f"k{key}": 1 for key in range(100)})]):
             succeed(self.write(*ops))
+
+    def test_an_entry_of_a_large_state_can_be_shortened(self):
+        patch(self.node, self.room, text(200000), op("append", "/chat", value="hello"))
+        entry, = self.node.call("GET", f"/state/{self.room}/entries?path=/chat").json["entries"]
+        for value, status in (("hello!", 422), ("hi", 200), ("ho", 200), ("hey", 422)):
+            self.assertEqual(self.write(op("update", "/chat", id=entry["id"], value=value)).status, status, value)
 
     def test_a_schema_overrides_the_setting(self):
         succeed(self.write(text(9000), to=self.declare(maxBytes=0)))
