@@ -8,6 +8,8 @@
 
 #include <globalstate/fields.h>
 
+enum { EARLIEST_CLOCK = 1 };
+
 static bool has_pointer_rule(const struct gs_access *access) {
     bool found = access->read.field_count > 0;
     for (uint32_t i = 0; i < access->write_count && !found; i++) {
@@ -49,10 +51,13 @@ static struct gs_buffer list_players(const struct gs_rules *rules, const struct 
 
 int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, struct gs_volatile_state *state) {
     const struct gs_rules *rules = gs_rules_find(core, state->type);
-    const struct gs_volatile_cell *cell =
-        rules != NULL && has_pointer_rule(&rules->access) ? gs_volatile_find(core, state->type, state->id) : NULL;
     state->access_clock = 0;
-    if (cell == NULL || has_older_member(core)) {
+    if (rules == NULL || !has_pointer_rule(&rules->access) || has_older_member(core)) {
+        return 0;
+    }
+    const struct gs_volatile_cell *cell = gs_volatile_find(core, state->type, state->id);
+    if (cell == NULL) {
+        state->access_clock = by_player ? EARLIEST_CLOCK : 0; /* a player's creation includes no write of a server */
         return 0;
     }
     state->access_clock = gs_volatile_access_clock(cell->access_clock, cell->clock);

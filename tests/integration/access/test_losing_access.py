@@ -152,6 +152,19 @@ class LosingAccess(unittest.TestCase):
         wait_for("the removals hold in both regions", lambda: statuses() == {403})
         self.assert_winner_then_end(*streams)
 
+    def test_a_player_who_creates_the_aggregate_does_not_undo_a_removal(self):
+        sub = next(NAMES)
+        name = "party/" + sub
+        access = {"read": ["id", "/players"], "write": {"/players": {"who": ["id"], "ops": ["add"]}}}
+        put_schema(self.eu, "party", {**SCHEMAS["lobby"], "access": access})
+        self.cluster.wait_converged()
+        with self.partition():
+            patch(self.eu, name, join("friend"), join("cheater"), bearer=player(sub))
+            patch(self.eu, name, leave("cheater"))
+            patch(self.us, name, join("cheater"), bearer=player(sub))
+        wait_for("equal states", lambda: self.eu.state(name) == self.us.state(name))
+        self.assertEqual(self.us.state(name), {"players": ["friend"]})
+
     def test_a_change_of_the_rules(self):
         for is_last in (False, True):
             type, sub = next(NAMES), next(NAMES)
