@@ -1,5 +1,6 @@
 #include "node/runtime/gateway/bans.h"
 #include "node/core/show/bans.h"
+#include "node/model/actor.h"
 
 #include <globalstate/error.h>
 
@@ -12,6 +13,7 @@
 struct entry {
     struct gs_slice id;
     struct gs_ban ban;
+    struct gs_actor_id actor; /* of the subject */
     uint8_t bytes[];
 };
 
@@ -65,6 +67,7 @@ static struct entry *new_entry(struct gs_slice id, const struct gs_ban *ban) {
     if (entry != NULL) {
         uint8_t *at = entry->bytes;
         entry->ban = *ban;
+        entry->actor = gs_actor_id_from_name(ban->subject);
         entry->id = put_bytes(&at, id);
         entry->ban.subject = put_bytes(&at, ban->subject);
         entry->ban.reason = put_bytes(&at, ban->reason);
@@ -254,6 +257,21 @@ int gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, ui
         *ret_count = count;
         *ret_more = more;
     }
+    return error;
+}
+
+int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
+                              struct gs_ban *ret_ban) {
+    const struct gs_actor_id actor = gs_actor_id_from_name(subject);
+    int error = GS_ENOTFOUND;
+    pthread_mutex_lock(&bans->lock);
+    for (uint32_t i = 0; i < bans->count && error == GS_ENOTFOUND; i++) {
+        const struct entry *entry = bans->entries[i];
+        if (memcmp(entry->actor.text, actor.text, sizeof actor.text) == 0 && entry->ban.until_ms > now_ms) {
+            error = copy_ban(arena, &entry->ban, ret_ban);
+        }
+    }
+    pthread_mutex_unlock(&bans->lock);
     return error;
 }
 

@@ -44,6 +44,9 @@ int gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, ui
 /* The subject's ban, if one is in force at `now_ms`. GS_ENOTFOUND, GS_ENOMEM. */
 int gs_bans_find(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                  struct gs_ban *ret_ban);
+/* The same for `player:PLAYER_ID`, but this also finds the ban of that player's `player:SUB`. It scans the table. */
+int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
+                              struct gs_ban *ret_ban);
 /* Are GS_BANS_MAX in force? */
 bool gs_bans_are_full(struct gs_bans *bans, uint64_t now_ms);
 

@@ -137,7 +137,9 @@ static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ba
     }
     struct gs_bans *bans = gs_gateway_bans(request->service->gateway);
     error = gs_bans_find(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
-    if (error == GS_ENOTFOUND && gs_actor_is_player(subject)) {
+    if (error == GS_ENOTFOUND && gs_actor_names_player_id(subject)) {
+        error = gs_bans_find_by_player_id(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
+    } else if (error == GS_ENOTFOUND && gs_actor_is_player(subject)) {
         char name[GS_ACTOR_NAME_BY_ID_LENGTH];
         const struct gs_actor_id id = gs_actor_id_from_name(subject);
         error =

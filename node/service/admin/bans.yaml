@@ -24,7 +24,7 @@
     x-scope: admin
     x-aggregates: unrestricted
     summary: Get a subject's ban
-    description: If `player:SUB` has no ban, this returns the ban of that player's `player:PLAYER_ID`.
+    description: If `player:SUB` has no ban, this returns the ban of that player's `player:PLAYER_ID`, and vice versa.
     responses:
       "200":
         description: The subject is banned. The body has the time and the reason of the ban.

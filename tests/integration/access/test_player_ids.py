@@ -199,7 +199,8 @@ class PlayerIds(unittest.TestCase):
         self.assertEqual(self.node.call("GET", f"/subjects/player:{quote(sub)}/ban").json["subject"], subject)
         for command, name, status in (("ban", "player:" + sub, 403), ("unban", subject, 403),
                                       ("unban", "player:" + sub, 200), ("ban", subject, 403),
-                                      ("unban", "player:" + sub, 200)):
+                                      ("unban", "player:" + sub, 200), ("ban", "player:" + sub, 403),
+                                      ("unban", subject, 200)):
             self.assertEqual(run(command, name, *flags).returncode, 0)
             self.assertEqual(self.get(sub, "/me").status, status)
 
