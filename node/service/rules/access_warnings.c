@@ -131,14 +131,13 @@ static bool is_declared_map(const struct gs_schema *schema, const struct gs_path
     return field != NULL ? field->type == GS_TYPE_MAP : path->depth == 0 || has_declared_members(schema, path);
 }
 
-/* A register or an undeclared field counts as one player. */
+/* A register counts as one player. An undeclared field can be a set or a map. */
 static bool admits_several(const struct gs_schema *schema, const struct gs_access_list *who) {
     if (who->anybody || who->field_count + (who->by_id ? 1 : 0) > 1) {
         return true;
     }
     const struct gs_schema_field *field = who->field_count > 0 ? gs_schema_find(schema, who->fields) : NULL;
-    return field != NULL ? field->type != GS_TYPE_REGISTER
-                         : who->field_count > 0 && has_declared_members(schema, who->fields);
+    return field != NULL ? field->type != GS_TYPE_REGISTER : who->field_count > 0;
 }
 
 /* A named field that is not declared can be a map, unless its parent cannot contain fields. */
@@ -149,8 +148,20 @@ static bool may_be_map(const struct gs_schema *schema, const struct gs_path *pat
            (parent == NULL || parent->type == GS_TYPE_MAP);
 }
 
+/* True if a `*` of the path stands for the name of a declared map. */
+static bool matches_declared_map(const struct gs_schema *schema, const struct gs_path *path) {
+    bool found = false;
+    for (uint32_t i = 0; i < schema->count && !found; i++) {
+        const struct gs_schema_field *field = &schema->fields[i];
+        found = field->path.depth + (field->type == GS_TYPE_MAP ? 1 : 0) > path->depth &&
+                reaches(schema, path, &field->path);
+    }
+    return found;
+}
+
 static void check_shared_map(const struct warnings *warnings, const struct gs_access_write *write) {
-    const bool is_map = is_declared_map(warnings->schema, &write->path);
+    const bool is_map =
+        is_declared_map(warnings->schema, &write->path) || matches_declared_map(warnings->schema, &write->path);
     if (!gs_access_has_op(write->ops, "set") || gs_access_path_has_me(&write->path) ||
         !admits_several(warnings->schema, &write->who) || !(is_map || may_be_map(warnings->schema, &write->path))) {
         return;

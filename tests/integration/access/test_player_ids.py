@@ -171,8 +171,8 @@ class PlayerIds(unittest.TestCase):
                                  motto="register", board="leaderboard", log="log")
             return {one["code"].removeprefix("access_rule_"): one["detail"] for one in found}
 
-        for path in ("/votes", "/seats", "/undeclared", ""):
-            for who in (["*"], ["/members"], ["/seats"], ["id", "/owner"]):
+        for path in ("/votes", "/seats", "/undeclared", "", "/*"):
+            for who in (["*"], ["/members"], ["/seats"], ["id", "/owner"], ["/unknown"]):
                 self.assertIn(f'"{path}/{{me}}"', warned(path, who=who)["shared_map"])
         for path in ("/votes/{me}", "/votes/*", "/motto", "/board/{me}", "/members/{me}"):
             self.assertEqual(warned(path), {})
