@@ -324,7 +324,8 @@ class Write:
         inherits = history and ("player" in self.step or old == new)
         if inherits and not state.exists and not self.world.is_linked:
             raise Undetermined("a separated region created a volatile aggregate with a pointer rule again")
-        event.access_clocks[key] = history[-1].rank(key)[0] if inherits else event.clock
+        own = -1 if "player" in self.step else event.clock  # a player's creation ranks below every write of a server
+        event.access_clocks[key] = history[-1].rank(key)[0] if inherits else own
 
     def check_single_home(self, key: str, event: Event) -> None:
         rivals = [other for other in self.world.history(key, self.world.events) if other not in event.saw]
