@@ -80,7 +80,7 @@ crdt_lib = static_library(
     'parts/walk.c',
     'schema/alias.c',
     'schema/growth.c',
-    'schema/judge.c',
+    'schema/validate.c',
     'schema/names.c',
     'schema/read.c',
     'schema/rename_check.c',

@@ -1,54 +1,55 @@
-/* What regions ask of each other for a client that waits (gossip/FORMAT.md, "Messages" 18, 19, 21 to 23): rights of a
- * bounded counter, word that events are on disk, the home of an aggregate. Decoded and encoded for gossip/message.h. */
+/* The requests that regions send each other for a waiting client: for rights of a bounded counter, for confirmation
+ * that events are on disk, and for the home of an aggregate. gossip/message.h uses these codecs. See gossip/FORMAT.md,
+ * "Messages" 18, 19 and 21 to 23. */
 #ifndef GS_GOSSIP_ASK_MESSAGE_H
 #define GS_GOSSIP_ASK_MESSAGE_H
 
 #include <globalstate/codec.h>
 #include <globalstate/delta.h>
 
-/* "I lack rights of this counter: transfer some to me." Asked again, it asks for no more: `given` says what of the
- * receiver's transfers has arrived, so that the receiver knows what is still on its way. */
+/* A request to transfer rights of a bounded counter. It is idempotent, because the receiver can compute from `given`
+ * which of its transfers are still in flight. */
 struct gs_rights_question {
-    gs_origin asker; /* who is to get them */
+    gs_origin asker; /* The origin that needs the rights. */
     struct gs_slice type, id;
     uint32_t depth;
-    struct gs_slice names[GS_PATH_DEPTH_MAX]; /* of the counter's path */
-    int64_t by;                               /* > 0: as many are missing */
-    int64_t given;                            /* ≥ 0: all that the asker ever got from the receiver, as it knows */
-    uint64_t since_ms; /* wall clock: when the client came; of two that lack the same rights the older one gets them */
+    struct gs_slice names[GS_PATH_DEPTH_MAX]; /* The segments of the counter's path. */
+    int64_t by;                               /* The missing amount, which is positive. */
+    int64_t given;     /* The total that the requester has received from this receiver; at least 0. */
+    uint64_t since_ms; /* The wall time of the client's request. The older of two competing requests wins. */
 };
 
-/* Of the origin's events up to `seq`: "tell me once you have them on disk", or "I have them". */
+/* A request to confirm that the origin's events up to `seq` are on disk, or that confirmation. */
 struct gs_stored_word {
     bool asks;
     gs_origin origin;
     uint64_t seq;
 };
 
-/* "I want to be the home of this aggregate." */
+/* A request to become the home of an aggregate. */
 struct gs_home_question {
     gs_origin asker;
-    uint64_t since_ms; /* wall clock: when the client came */
+    uint64_t since_ms; /* The wall time of the client's request. */
     struct gs_slice type, id;
 };
 
-/* "How far have you written, and are you the home of this aggregate?", or the answer. */
+/* A request for a region's last event and for whether it is an aggregate's home, or the response. */
 struct gs_head_word {
     bool asks;
-    uint64_t number; /* of the question */
+    uint64_t number; /* The number that identifies the request. */
     struct gs_slice type, id;
-    bool is_home; /* the answer: */
+    bool is_home; /* Only a response has this member and the following ones. */
     gs_origin origin;
     uint64_t seq; /* ≥ 1: the last event of the origin */
 };
 
-/* "Aggregates of this type have homes, whatever your log says so far." */
+/* Announces that aggregates of a type have homes, even if the receiver's log does not show that yet. */
 struct gs_owned_word {
     struct gs_slice type;
-    uint64_t round; /* ≥ 1: of the agreement on that */
+    uint64_t round; /* The round of the agreement that the type has homes; at least 1. */
 };
 
-/* Of all kinds; what a kind does not use is zero. Slices are borrowed from what was decoded. */
+/* A decoded message of any of these kinds. Unused members are zero, and slices borrow from the input. */
 struct gs_ask_message {
     struct gs_rights_question rights;
     struct gs_stored_word stored;

@@ -1,5 +1,5 @@
-/* States of volatile aggregates on their way to another region (gossip/FORMAT.md, "Messages" 20). Decoded and encoded
- * for gossip/message.h. */
+/* The message that replicates volatile aggregates (gossip/FORMAT.md, "Messages" 20). gossip/message.h uses this
+ * codec. */
 #ifndef GS_GOSSIP_VOLATILE_MESSAGE_H
 #define GS_GOSSIP_VOLATILE_MESSAGE_H
 
@@ -8,27 +8,27 @@
 #include <globalstate/hlc.h>
 
 enum {
-    GS_VOLATILE_ITEMS_MAX = 4096,                /* in one message */
+    GS_VOLATILE_ITEMS_MAX = 4096,                /* The limit for one message. */
     GS_VOLATILE_STATE_MAX = 128 * 1024,          /* bytes of one encoded state */
-    GS_VOLATILE_TTL_MAX_MS = 24 * 60 * 60 * 1000 /* what is to last longer is no volatile state */
+    GS_VOLATILE_TTL_MAX_MS = 24 * 60 * 60 * 1000 /* The longest time to live of a volatile state. */
 };
 
 /* The newest state of one aggregate. Slices are borrowed. */
 struct gs_volatile_item {
     struct gs_slice type, id;
-    gs_hlc clock;          /* the greatest one wins, … */
-    gs_origin origin;      /* … of two that are equal that of the greater writer */
-    gs_hlc access_clock;   /* compared before both; less than `clock`, or 0, which stands for `clock` */
+    gs_hlc clock;          /* The write's timestamp. The greatest one wins. */
+    gs_origin origin;      /* The writer. The greater origin wins if the clocks are equal. */
+    gs_hlc access_clock;   /* Takes precedence over `clock` and `origin`. It is less than `clock`; 0 means `clock`. */
     uint64_t version;      /* ≥ 1 */
-    uint32_t left_ms;      /* until it disappears, as the sender counts */
-    struct gs_slice state; /* GS_ENCODE_FULL; empty: it was deleted */
+    uint32_t left_ms;      /* The remaining time to live, as measured by the sender. */
+    struct gs_slice state; /* The state as GS_ENCODE_FULL, or empty if the aggregate was deleted. */
 };
 
 struct gs_volatile_message {
-    uint64_t number; /* of this message on its link, from 1 on; 0: it has no states, and nobody counts it */
-    uint64_t seen;   /* the greatest number that the sender has got, … */
-    uint64_t missed; /* … and how many below it did not come: a link whose queue is full loses messages */
-    bool relay;      /* the sender lacks a link to a region that lives: what others wrote is welcome, too */
+    uint64_t number; /* The 1-based sequence number on the link, or 0 for a message without states. */
+    uint64_t seen;   /* The greatest sequence number that the sender has received. */
+    uint64_t missed; /* The number of lost messages below `seen`. A link drops messages when its queue is full. */
+    bool relay;      /* The sender has no link to some live region, so it requests other regions' writes too. */
     uint32_t count;
     struct gs_volatile_item *items; /* owned */
 };

@@ -27,7 +27,7 @@ int main(int count, char **arguments) {
         printf("battle %d: %s ada has %lld gold\n", battle, error != 0 ? reply.detail : "won,",
                (long long)gs_json_find_integer(reply.json, "/state/gold", 0));
         fflush(stdout);
-        gs_live_listen(live, client, 100, show, &seen); /* what it misses comes at the next call */
+        gs_live_listen(live, client, 100, show, &seen); /* the next call delivers any missed events */
     }
     for (int seconds = 0; seconds < 60 && error == 0 && seen < 30; seconds++)
         gs_live_listen(live, client, 1000, show, &seen);

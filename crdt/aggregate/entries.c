@@ -22,10 +22,10 @@ enum {
     BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING
 };
 
-/* A collection: the entries of a field's type, or of what has no such type but shows one. */
+/* A source of entries: a collection field, the root map, or an array in a register. */
 struct collection {
     const struct gs_type_entries *entries;
-    const union gs_store *store; /* of a field */
+    const union gs_store *store; /* The store, if the collection is a field. */
     const struct gs_dot_map *board;
     uint32_t total;
     int type; /* 0: an array in a register, or nothing */
@@ -58,7 +58,7 @@ static int list_root(const struct gs_aggregate *aggregate, const struct gs_schem
     return 0;
 }
 
-/* What else shows an array: registers of both kinds. */
+/* Reads the array that a register or multi-value register shows. */
 static int read_array(const struct gs_field *field, struct gs_arena *arena, struct collection *collection) {
     struct gs_buffer value = {0};
     gs_field_ops(field)->write_value(&field->store, &value);
@@ -103,7 +103,7 @@ static int open_collection(const struct gs_aggregate *aggregate, const struct gs
     return 0;
 }
 
-/* `count` elements from `from` on, which are there. */
+/* Writes `count` elements, which must exist, starting at `from`. */
 static void write_array(struct gs_slice array, uint32_t from, uint32_t count, struct gs_buffer *out) {
     struct gs_reader reader;
     gs_reader_init(&reader, array.bytes, array.length);
@@ -147,7 +147,7 @@ static bool find_name(const struct collection *collection, struct gs_slice name,
     return found != NULL;
 }
 
-/* The place of what a client calls `text`: the text itself, or the number or word that it spells. */
+/* Finds the position of a member, matching `text` as a string or else as a number or literal. */
 static int find_member(const struct collection *collection, struct gs_slice text, uint32_t *ret_place) {
     struct gs_buffer value = {0};
     if (collection->names) {
@@ -166,7 +166,7 @@ static int find_member(const struct collection *collection, struct gs_slice text
     return error;
 }
 
-/* Places `first` up to `end`, without it, counted from 0. */
+/* The 0-based positions in [first, end). */
 struct range {
     uint32_t first, end;
 };
@@ -278,7 +278,7 @@ static int find_start(struct collection *collection, const struct gs_entries_wan
     return 0;
 }
 
-/* The part of `all` that is answered. */
+/* Selects the part of `all` that the response includes. */
 static int choose(const struct collection *collection, const struct gs_entries_wanted *wanted, struct range all,
                   uint64_t first, struct range *ret_some) {
     if (wanted->around) {
@@ -327,8 +327,8 @@ static int write_members(const struct collection *collection, const struct gs_en
     return places ? 0 : GS_ENOMEM;
 }
 
-/* Whether the collection can be asked this at all. */
-static const char *refusal(const struct collection *collection, const struct gs_entries_wanted *wanted) {
+/* Returns the reason why the collection does not support this request, or NULL. */
+static const char *rejection_reason(const struct collection *collection, const struct gs_entries_wanted *wanted) {
     bool has_members = collection->names || (collection->entries && collection->entries->find);
     if (wanted->since.bytes && collection->type != GS_TYPE_LOG && (collection->type != 0 || collection->total > 0)) {
         return "is not a log, so \"since\" does not apply";
@@ -407,7 +407,7 @@ int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struc
     uint64_t start = 0;
     int error = open_collection(aggregate, schema, path, wanted, &arena, &collection);
     const char *why = error == GS_ETYPE ? "is not a leaderboard, set, map, list or log, so it has no entries"
-                      : error == 0      ? refusal(&collection, wanted)
+                      : error == 0      ? rejection_reason(&collection, wanted)
                                         : NULL;
     if (why) {
         error = gs_problem_set(problem, GS_ETYPE, "path", "%s", why);

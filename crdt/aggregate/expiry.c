@@ -1,5 +1,4 @@
-/* `expire`: when the aggregate among whose ops it stands is to be gone. It makes no change of its own: it becomes a
- * `set` or an `unset` of the register that has the moment. */
+/* The op `expire` sets an aggregate's expiry time. It resolves to a `set` or `unset` of the reserved register. */
 #include "crdt/aggregate/impl.h"
 #include "crdt/aggregate/preparing.h"
 #include "crdt/dots/root.h"
@@ -45,7 +44,7 @@ bool gs_delta_changes_expiry(const struct gs_delta *delta) {
     return false;
 }
 
-/* The time that the text says, as far as a clock reaches. */
+/* Parses a time, which must be within the clock's range. */
 static bool read_time(struct gs_slice value, uint64_t *ret_ms) {
     struct gs_slice text;
     return gs_text_read(value, &text) && gs_time_parse(text, ret_ms) == 0 && *ret_ms <= GS_HLC_MS_MAX;
@@ -84,7 +83,7 @@ static void write_expire(const struct gs_op *op, struct gs_buffer *out) {
                   seconds.length > 0 ? seconds : gs_map_get(op->value, "at"));
 }
 
-/* No log has such a change. */
+/* This op never appears as a change in the log. */
 static bool is_never_valid(const struct gs_change *change) {
     (void)change;
     return false;

@@ -10,10 +10,10 @@ struct gs_preview {
     const struct gs_aggregate *aggregate;
     const struct gs_delta *delta;
     struct gs_memory memory;
-    struct gs_dot_map fields; /* of the root, with the delta applied */
-    struct gs_slice *names;   /* of those that are there, or would be */
+    struct gs_dot_map fields; /* The copied top-level fields, with the delta applied. */
+    struct gs_slice *names;   /* The names copied so far, including absent ones. */
     uint32_t count, capacity;
-    bool is_whole; /* all names were looked at */
+    bool is_whole; /* All names have been copied. */
     bool has_outline;
     struct gs_outline outline;
 };
@@ -198,7 +198,7 @@ static int apply(struct gs_preview *preview, const struct gs_change *change) {
     return gs_dot_map_apply(&preview->fields, &applying);
 }
 
-/* Changes of the whole aggregate are applied whenever another name is looked at: what they take away is there only
+/* Changes to the whole aggregate are reapplied for each new name, because the data that they remove is copied only
  * then. */
 static int bring(struct gs_preview *preview, struct gs_slice name) {
     if (preview->is_whole) {
@@ -260,7 +260,7 @@ int gs_preview_count_entries(struct gs_preview *preview, const struct gs_path *p
     return error;
 }
 
-/* Begins again, with all names at once: one by one they would be looked for among each other. */
+/* Starts over and copies all names at once, because adding them one by one would search the list each time. */
 static int bring_all(struct gs_preview *preview) {
     if (preview->is_whole) {
         return 0;

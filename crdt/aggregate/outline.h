@@ -1,7 +1,7 @@
-/* The types, single values and sizes that a delta leaves in an aggregate, at the cost of what the delta changes.
+/* Computes the types, scalars and sizes that an aggregate will have after a delta, in time proportional to the delta.
  *
- * For each name of the root that is asked for, it copies only the entries that the changes name (prepare_copy.c), and
- * applies the changes to the copy. Everything else is read from the aggregate. */
+ * For each requested top-level name, it copies only the affected entries (prepare_copy.c), and applies the changes to
+ * the copy. Everything else is read from the aggregate. */
 #ifndef GS_CRDT_OUTLINE_H
 #define GS_CRDT_OUTLINE_H
 
@@ -19,11 +19,11 @@ struct gs_outline {
     uint32_t count, capacity;
 };
 
-/* A field as the delta leaves it. */
+/* A field after the delta is applied. */
 struct gs_outlined {
     const struct gs_field *field; /* NULL: there is none */
-    bool is_complete;             /* false: it is a collection of which only the type is right */
-    uint32_t entries;             /* of a collection, if they were asked for */
+    bool is_complete;             /* If false, `field` is a collection and only its type is valid. */
+    uint32_t entries;             /* The size of a collection, if it was requested. */
 };
 
 /* `path` has at least one name, and its first name is borrowed until the outline is closed. 0 or GS_ENOMEM; after an

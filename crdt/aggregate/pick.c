@@ -1,4 +1,4 @@
-/* An aggregate of some fields of another: what is on the way to them is made anew, all else is the other's. */
+/* Builds a view of selected fields. The maps on their paths are rebuilt, and everything else is shared. */
 #include "crdt/aggregate/impl.h"
 #include "crdt/delta/path.h"
 
@@ -14,7 +14,7 @@ static int compare_paths(const void *a, const void *b) {
 static int pick_below(const struct gs_dot_map *map, const struct gs_path *const *paths, uint32_t count, uint32_t depth,
                       struct gs_arena *arena, struct gs_dot_map *ret_map);
 
-/* A map on the way, with what is picked in it. NULL: no memory. */
+/* Builds a map with only its selected members. Returns NULL when out of memory. */
 static struct gs_field *pick_map(const struct gs_field *field, const struct gs_path *const *paths, uint32_t count,
                                  uint32_t depth, struct gs_arena *arena) {
     struct gs_field *copy = gs_arena_alloc(arena, sizeof(*field) + field->name_length);

@@ -1,8 +1,9 @@
-/* The scratch on which ops see each other: a copy of what they may look at, and no more. Of maps on their way, and of
- * leaderboards and sets of which they name members, it has what is named, and one dot of presence that stands for all
- * the rest. No change names that dot: an op that looks at a collection as a whole gets all of it. A large one that is
- * emptied before anything else is done to it is lent instead, until its unset is made. Of a counter
- * that is only incremented it has an excerpt (excerpt.h), and the copy of a log borrows its entries (log_store.h). */
+/* The scratch state on which each op sees the effects of earlier ones. It copies only what the ops can read.
+ *
+ * For maps on their paths, and for leaderboards and sets whose members they name, it has the named members and one
+ * presence dot in place of the rest. No change names that dot, because an op that reads a whole collection gets a full
+ * copy. A large collection that is first unset is borrowed until that unset is prepared. A counter that is only
+ * incremented becomes an excerpt (excerpt.h), and the copy of a log borrows its entries (log_store.h). */
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
@@ -62,8 +63,8 @@ static struct gs_slice read_element(const struct gs_op *op, uint32_t depth) {
                : element;
 }
 
-/* True if each op is about one thing in the field. */
-static bool look_within(struct looking looking, int type) {
+/* True if each op addresses a single member of the field. */
+static bool address_members(struct looking looking, int type) {
     bool within = looking.is_sparing;
     for (uint32_t i = 0; i < looking.count && within; i++) {
         const struct gs_op *op = looking.ops[i];
@@ -167,7 +168,7 @@ static int copy_field(struct gs_dot_map *into, const struct gs_field *field, str
     if (only_count(looking, field)) {
         return copy_counter(copy, field, looking);
     }
-    if (!look_within(looking, field->type)) {
+    if (!address_members(looking, field->type)) {
         const struct gs_joining joining = copying(looking.memory);
         return gs_field_join_with(copy, field, &joining);
     }
@@ -177,7 +178,7 @@ static int copy_field(struct gs_dot_map *into, const struct gs_field *field, str
     return error;
 }
 
-/* The op that takes all of the field away before any other one looks at it, or NULL. */
+/* Returns the op that removes the whole field before any other op reads it, or NULL. */
 static const struct gs_op *find_emptying(const struct gs_field *field, struct looking looking) {
     const struct gs_op *first = looking.ops[0];
     if (!looking.is_sparing || (field->type != GS_TYPE_LEADERBOARD && field->type != GS_TYPE_SET)) {
@@ -212,7 +213,7 @@ static int copy_named(struct gs_dot_map *copy, const struct gs_dot_map *map, str
     return error;
 }
 
-/* Of all that its unset leaves, later ops see the season alone. */
+/* After the unset of a borrowed field, later ops need only its season. */
 static int end_loan(struct gs_preparing *preparing, uint32_t at) {
     const struct gs_loan loan = preparing->loans.list[at];
     preparing->loans.list[at] = preparing->loans.list[--preparing->loans.count];

@@ -1,6 +1,6 @@
-/* `require`: a condition that an event stands on. It is judged by the state that the ops before it leave, and makes no
- * change. A field that is not there holds nothing; for `min` and `max` it counts as 0, or as the schema's `initial`
- * value if the aggregate existed before the event. A path that cannot be judged (locate.h) fails. */
+/* The op `require` is a precondition. It is evaluated against the state after the preceding ops, and changes nothing.
+ * An absent field contains nothing; for `min` and `max` it counts as 0, or as the schema's `initial` value if the
+ * aggregate existed before the event. A path without a defined meaning (locate.h) fails. */
 #include "crdt/aggregate/locate.h"
 #include "crdt/aggregate/preparing.h"
 #include "crdt/delta/path.h"
@@ -72,7 +72,7 @@ struct gs_slice gs_op_reason(const struct gs_op *op) {
     return op->kind == GS_OP_REQUIRE ? op->member : (struct gs_slice){0};
 }
 
-/* No log has such a change. */
+/* This op never appears as a change in the log. */
 static bool is_never_valid(const struct gs_change *change) {
     (void)change;
     return false;
@@ -87,7 +87,7 @@ const struct gs_kind_info gs_kind_require = {
 /* What the path of a `require` names. */
 struct subject {
     struct gs_located at;
-    struct gs_buffer buffer;        /* that `at.value` may borrow from */
+    struct gs_buffer buffer;        /* The storage that `at.value` may borrow from. */
     const struct gs_dot_map *root;  /* if it is the aggregate itself; else NULL */
     const struct gs_schema *schema; /* may be NULL */
     struct gs_preparing *preparing;
@@ -260,8 +260,8 @@ static void describe(struct subject *subject, int condition, struct gs_buffer *o
     }
 }
 
-/* What was found is told, the beginning of it. */
-static int refuse(struct gs_preparing *preparing, const struct gs_op *op, struct subject *subject, int condition,
+/* The problem includes the beginning of the actual value. */
+static int reject(struct gs_preparing *preparing, const struct gs_op *op, struct subject *subject, int condition,
                   struct gs_slice wanted) {
     struct gs_buffer message = {0};
     describe(subject, condition, &message);
@@ -290,7 +290,7 @@ int gs_preparing_require(struct gs_preparing *preparing, const struct gs_op *op)
     for (int i = 0; i < CONDITIONS && error == 0; i++) {
         struct gs_slice wanted = gs_map_get(op->value, conditions[i]);
         if (wanted.length > 0 && !holds(&subject, i, wanted)) {
-            error = refuse(preparing, op, &subject, i, wanted);
+            error = reject(preparing, op, &subject, i, wanted);
         }
     }
     gs_buffer_close(&subject.buffer);

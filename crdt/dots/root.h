@@ -1,4 +1,4 @@
-/* The map that an aggregate is. One name in it is the aggregate's own and not shown: the moment at which it expires. */
+/* The root map of an aggregate. It has one reserved, hidden name, which holds the expiry time. */
 #ifndef GS_CRDT_ROOT_H
 #define GS_CRDT_ROOT_H
 
@@ -8,17 +8,17 @@
 
 /* True for GS_EXPIRY_NAME, which is reserved in the root. */
 bool gs_expiry_is_name(struct gs_slice name);
-/* True if the path leads there. */
+/* True if `path` leads to the expiry time. */
 bool gs_expiry_is_at(const struct gs_path *path);
-/* Why clients may not use the name, for a person. */
+/* The error message for a client that uses the reserved name. */
 extern const char gs_expiry_reserved[];
-/* The path itself. */
+/* The path of the expiry time. */
 extern const struct gs_path gs_expiry_path;
 
-/* As gs_dot_map_next_shown and gs_dot_map_is_alive, of a root. */
+/* Like gs_dot_map_next_shown and gs_dot_map_is_alive, but these ignore the expiry time. */
 struct gs_field *gs_root_next_shown(const struct gs_dot_map *root, const struct gs_field *field);
 bool gs_root_is_alive(const struct gs_dot_map *root);
-/* The first of the two for the map at `depth` names below the root, for who walks through all. */
+/* Returns the next visible field of a map that is `depth` levels below the root. */
 static inline struct gs_field *gs_level_next_shown(const struct gs_dot_map *map, const struct gs_field *field,
                                                    uint32_t depth) {
     return depth == 0 ? gs_root_next_shown(map, field) : gs_dot_map_next_shown(map, field);

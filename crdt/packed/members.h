@@ -16,7 +16,7 @@ struct gs_map_members {
     bool is_root; /* the expiry time is skipped */
 };
 
-/* Stands before the first member. */
+/* Returns an iterator that is positioned before the first member. */
 struct gs_map_members gs_map_members_begin(const struct gs_dot_map *map, bool is_root);
 /* False at the end. */
 bool gs_map_members_next(struct gs_map_members *members);

@@ -7,7 +7,7 @@
 
 enum {
     GS_PAGE_SLOTS_MAX = 32,
-    GS_SLOT_BYTES_MAX = 1024, /* in each format, before compression */
+    GS_SLOT_BYTES_MAX = 1024, /* The size limit of a slot in each format, before compression. */
     GS_SLOT_ROOM = GS_SLOT_BYTES_MAX + GS_TEMPLATE_PADDING
 };
 
@@ -21,27 +21,27 @@ enum gs_page_format {
  * GS_TEMPLATE_PADDING bytes end the page. */
 struct gs_page {
     uint32_t vacant; /* one bit for each slot whose field has been unpacked */
-    uint32_t count;  /* of slots; at least 1 */
+    uint32_t count;  /* The number of slots, at least 1. */
     uint16_t ends[][GS_PAGE_FORMATS];
 };
 
-/* What an aggregate has once it is in a packer. The aggregate owns it. */
+/* The packing state of an aggregate that was added to a packer. The aggregate owns it. */
 struct gs_packing {
     struct gs_aggregate *aggregate;
     struct gs_packer *packer;
     void *owner;
-    struct gs_packing *older, *newer; /* in the packer's queue */
+    struct gs_packing *older, *newer; /* The neighbors in the packer's queue. */
     struct gs_origins origins;        /* the numbering that all pages use */
-    size_t least_bytes;               /* of the aggregate since it was last packed; 0 before that */
-    uint32_t entries;                 /* in all pages, as globalstate/parts.h counts them */
+    size_t least_bytes;               /* The aggregate's smallest size since it was last packed; 0 if it never was. */
+    uint32_t entries;                 /* The number of entries (globalstate/parts.h) in all pages. */
     bool is_queued;
 };
 
-/* The map owns it. */
+/* The pages of one map, which owns them. */
 struct gs_pages {
     struct gs_packing *packing;
     uint32_t fields;         /* slots that are not vacant; at least 1 */
-    uint32_t entries;        /* in those fields */
+    uint32_t entries;        /* The number of entries in the packed fields. */
     struct gs_template base; /* never changes, so slots move between pages as they are */
     size_t count;
     struct gs_page *list[]; /* owned, in the order of their names */

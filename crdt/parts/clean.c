@@ -1,7 +1,7 @@
-/* Bookkeeping goes part by part. */
+/* Compacts an aggregate one part at a time. */
 #include "crdt/parts/parts.h"
 
-/* The keys of fields that may have some: nothing may change while it is walked. */
+/* Collects the keys of fields that may need compaction, because the aggregate must not change during the walk. */
 static int note_key(void *context, const struct gs_item *item) {
     struct gs_buffer *keys = context;
     if (item->kind == GS_ITEM_FIELD && gs_field_ops(item->field)->compact) {
@@ -33,7 +33,7 @@ static int clean_part(struct gs_aggregate *aggregate, struct gs_range *part, con
         struct gs_slice key = gs_read_bin(&reader, SIZE_MAX);
         size_t before = aggregate->memory.used;
         clean_field(&aggregate->root, key, compacting);
-        if (aggregate->memory.used != before) { /* else the part's bytes have a cancelled mark more, at most */
+        if (aggregate->memory.used != before) { /* Otherwise the cached bytes have at most an extra canceled mark. */
             gs_parts_touch_way(aggregate->parts, key);
         }
     }

@@ -1,6 +1,6 @@
-/* The fingerprint (crdt/FORMAT.md): a hash tree of three levels whose nodes begin where the entries' keys say, so that
- * its shape follows from the state alone and a change leaves all other nodes as they are (Auvolat & Taïani, "Merkle
- * Search Trees", SRDS 2019). Made of the parts, or without them in one walk. */
+/* The fingerprint (crdt/FORMAT.md) is a three-level hash tree. The entries' keys determine the node boundaries, so the
+ * shape depends only on the state, and a change affects no unrelated nodes (Auvolat & Taïani, "Merkle Search Trees",
+ * SRDS 2019). It is computed from the parts, or without them in one walk. */
 #include "crdt/aggregate/state_format.h"
 #include "crdt/packed/pages.h"
 #include "crdt/parts/parts.h"
@@ -75,8 +75,8 @@ static int add_item(void *context, const struct gs_item *item) {
     return add_entry(context, item);
 }
 
-/* The run that begins with `first`, behind which `cursor` stands. Parts without entries are not looked into: behind a
- * season's end lie as many scores that are cancelled and still remembered. */
+/* Hashes the run that starts with `first`; `cursor` is just after that part. Parts without entries are skipped, because
+ * an ended season leaves many canceled scores. */
 static int hash_run(const struct gs_aggregate *aggregate, struct gs_range *first, struct gs_ordered_cursor cursor,
                     struct levels *levels, size_t *spent) {
     struct gs_range *part = first;
@@ -130,7 +130,8 @@ int gs_parts_hash(struct gs_aggregate *aggregate, size_t most, size_t *spent) {
     return levels_close(&levels, error);
 }
 
-/* As gs_items_walk would meet them, but without keys, so that it cannot fail; no further than it matters. */
+/* Counts entries as gs_items_walk would, but builds no keys and so cannot fail. It stops once the threshold is
+ * passed. */
 static uint64_t count_entries(const struct gs_dot_map *map, uint64_t count) {
     struct gs_ordered_cursor cursor = {.ordered = &map->fields};
     const struct gs_field *field = NULL;

@@ -1,5 +1,5 @@
-/* Stale parts are made anew from the entries in their ranges: split where a run begins or they grow long, merged where
- * none begins any more. */
+/* Rebuilds stale parts from the entries in their ranges. A part is split where a run starts or when it grows too long,
+ * and merged when it no longer starts a run. */
 #include "crdt/aggregate/state_format.h"
 #include "crdt/parts/parts.h"
 
@@ -7,8 +7,8 @@
 #include <string.h>
 
 enum {
-    PART_BYTES = 2048, /* one item more may go past it */
-    PARTS_FEW = 128    /* an aggregate that has shrunk to these goes on without any */
+    PART_BYTES = 2048, /* A part may exceed this size by one item. */
+    PARTS_FEW = 128    /* An aggregate that shrinks to this many parts discards them. */
 };
 
 static void part_free(struct gs_range *part, struct gs_memory *memory) {
@@ -36,7 +36,7 @@ bool gs_aggregate_has_parts(const struct gs_aggregate *aggregate) {
     return aggregate->parts != NULL;
 }
 
-/* An empty one that begins nothing; NULL when out of memory. */
+/* Adds an empty part that starts no run. Returns NULL when out of memory. */
 static struct gs_range *add_part(struct gs_aggregate *aggregate, struct gs_slice key) {
     struct gs_range *part = gs_memory_zalloc(&aggregate->memory, sizeof(*part) + key.length);
     if (!part) {
@@ -53,7 +53,7 @@ static struct gs_range *add_part(struct gs_aggregate *aggregate, struct gs_slice
     return part;
 }
 
-/* Its bytes from `at` on become these. */
+/* Replaces the part's bytes from offset `at` on. */
 static int put_bytes(struct gs_range *part, struct gs_memory *memory, size_t at, const uint8_t *bytes, size_t length) {
     size_t size = at + length;
     if (size == 0) {
@@ -85,7 +85,7 @@ static void note_changed(const struct gs_parts *parts, struct gs_range *part) {
     group->has_changed = true;
 }
 
-/* The run before it ends elsewhere then. */
+/* Changing what a part starts also moves the end of the preceding run. */
 static int set_begins(struct gs_aggregate *aggregate, struct gs_range *part, enum gs_begins begins) {
     struct gs_parts *parts = aggregate->parts;
     struct gs_slice key = gs_range_key(part);
@@ -104,7 +104,7 @@ static int set_begins(struct gs_aggregate *aggregate, struct gs_range *part, enu
 /* A part in the making. */
 struct making {
     struct gs_aggregate *aggregate;
-    struct gs_range *part; /* NULL: the rest is for another time */
+    struct gs_range *part; /* The current part, or NULL if the rest is deferred. */
     struct gs_buffer bytes;
     enum gs_begins begins;
     uint32_t entries;
@@ -218,7 +218,7 @@ static int make_stale(struct gs_aggregate *aggregate, size_t most, size_t *spent
     return error;
 }
 
-/* One stale part with everything. */
+/* Starts with one stale part that covers the whole aggregate. */
 static int begin(struct gs_aggregate *aggregate) {
     aggregate->parts = gs_memory_zalloc(&aggregate->memory, sizeof(*aggregate->parts));
     struct gs_range *all = aggregate->parts ? add_part(aggregate, (struct gs_slice){0}) : NULL;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* A path, a member, and an end. Of a longer element the beginning stands for all that begin so. */
+/* A key holds a path, a member and an end marker. A longer element is truncated, and matches all with that prefix. */
 enum { KEY_MAX = (GS_PATH_DEPTH_MAX + 1) * (GS_NAME_BYTES_MAX + 3) + 1 };
 
 struct touch {
@@ -82,7 +82,7 @@ static void touch_end(struct touch *touch) {
     touch_here(touch);
 }
 
-/* All members of the leaderboard here go when a later season comes. */
+/* A later season removes all members of the leaderboard. */
 static void touch_season(struct touch *touch, uint32_t season) {
     const struct gs_dot_map *map = season > 0 ? touch->root : NULL;
     for (struct gs_slice key = gs_slice_make(touch->key, touch->length); map && key.length > 0;) {

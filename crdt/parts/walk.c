@@ -28,7 +28,7 @@ struct gs_slice gs_key_take(struct gs_slice *key, int *ret_type) {
     return name;
 }
 
-/* Here and below, `from` is what the first key has behind the walk's own. */
+/* Here and below, `from` is the rest of the start key after the walk's current key. */
 static int walk_elements(struct walk *walk, const struct gs_field *field, struct gs_slice from) {
     struct gs_slice first = from.length > 0 ? gs_slice_make(from.bytes + 1, from.length - 1) : from;
     struct gs_ordered_cursor cursor = gs_elements_seek(&field->store.elements, first);
@@ -129,7 +129,7 @@ static void encode_dots(const struct gs_dot_set *dots, const struct gs_encoding 
     gs_dots_encode(gs_dot_set_dots(dots), dots->count, encoding);
 }
 
-/* What it holds itself, without its name and without what lies below it. */
+/* Encodes the item's own data, without its name or children. */
 static void encode_own(const struct gs_item *item, const struct gs_encoding *encoding) {
     if (item->kind == GS_ITEM_HEAD) {
         gs_store_map_encode_own(item->map, encoding);

@@ -1,8 +1,9 @@
-/* An aggregate as one run of entries, in the order of its encoding, which is that of their keys' bytes.
+/* Iterates over an aggregate as a flat sequence of items in encoding order, which is the byte order of their keys. The
+ * root's key is empty, and the other keys are:
  *
- *     key of a field    that of its map ‖ 1 ‖ name ‖ 0 ‖ type      the root's is empty
- *     … of an element   that of its set ‖ 1 ‖ its value
- *     … of an end       that of its field ‖ 2 */
+ *     field      the map's key ‖ 1 ‖ name ‖ 0 ‖ type
+ *     element    the set's key ‖ 1 ‖ value
+ *     end        the field's key ‖ 2 */
 #ifndef GS_CRDT_PARTS_WALK_H
 #define GS_CRDT_PARTS_WALK_H
 
@@ -11,27 +12,27 @@
 enum { GS_KEY_BELOW = 1, GS_KEY_END = 2 };
 
 enum gs_item_kind {
-    GS_ITEM_HEAD,    /* of a map, a leaderboard or a set: what stands before its contents */
-    GS_ITEM_FIELD,   /* of another type, all of it */
-    GS_ITEM_ELEMENT, /* of a set */
+    GS_ITEM_HEAD,    /* The header of a map, leaderboard or set. */
+    GS_ITEM_FIELD,   /* A whole field of any other type. */
+    GS_ITEM_ELEMENT, /* An element of a set. */
     GS_ITEM_END      /* the presence of a leaderboard or set, if it has any */
 };
 
-/* Borrowed for the visit. */
+/* One item, which is valid only during the visitor's call. */
 struct gs_item {
     enum gs_item_kind kind;
     struct gs_slice key;
     const struct gs_field *field;     /* NULL: the root */
-    const struct gs_dot_map *map;     /* HEAD; NULL of a set */
-    const struct gs_element *element; /* ELEMENT */
+    const struct gs_dot_map *map;     /* The map of a GS_ITEM_HEAD; NULL for a set. */
+    const struct gs_element *element; /* The element of a GS_ITEM_ELEMENT. */
 };
 
 static inline bool gs_type_is_walked(int type) {
     return type == GS_TYPE_MAP || type == GS_TYPE_LEADERBOARD || type == GS_TYPE_SET;
 }
 
-/* Visits the items from the key `from` on and before `until` (empty: to the end); both are keys that items had. Stops
- * at the first result that is not 0, and returns it if it is an error. GS_ENOMEM. */
+/* Visits the items with keys in [from, until); an empty `until` means no limit. Both must be keys of current or former
+ * items. Stops at the first nonzero result, and returns it if it is an error. May return GS_ENOMEM. */
 typedef int (*gs_item_fn)(void *context, const struct gs_item *item);
 int gs_items_walk(const struct gs_aggregate *aggregate, struct gs_slice from, struct gs_slice until, gs_item_fn visit,
                   void *context);
@@ -39,9 +40,9 @@ int gs_items_walk(const struct gs_aggregate *aggregate, struct gs_slice from, st
 /* Takes the first field's name and type from a key that begins with one. */
 struct gs_slice gs_key_take(struct gs_slice *key, int *ret_type);
 
-/* True if it holds more than bookkeeping that may go: then it is an entry. */
+/* True if the item is an entry, which means that it holds more than removable metadata. */
 bool gs_item_is_entry(const struct gs_item *item);
-/* Appends its bytes of the full encoding. */
+/* Appends the item's part of the full encoding. */
 void gs_item_encode(const struct gs_item *item, const struct gs_encoding *encoding);
 /* Appends an entry as it is hashed. */
 void gs_item_write_entry(const struct gs_item *item, struct gs_buffer *out);

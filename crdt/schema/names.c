@@ -142,8 +142,8 @@ static int bind_field(const struct gs_schema *schema, struct gs_arena *arena, st
     return 0;
 }
 
-/* By name, "*" behind all others: the first that fits decides. Of two rules for one field, the one that uses the
- * stored name is first. */
+/* Sorts by name with "*" last, because the first match wins. Of two rules for one field, the one that uses the stored
+ * name is first. */
 static int compare_fields(const void *a, const void *b) {
     const struct gs_schema_field *x = a;
     const struct gs_schema_field *y = b;

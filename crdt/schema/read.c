@@ -1,4 +1,4 @@
-/* A schema's document: each member known, of the right kind, and in accord with the others. */
+/* Parses a schema document. Each member must be known, have the right type, and be consistent with the others. */
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
 #include "crdt/encoding/number.h"
@@ -14,12 +14,12 @@ struct reading {
     struct gs_arena *arena;
     struct gs_problem *problem;
     struct gs_slice pointer; /* "/gold": the field that is read, as the document names it */
-    struct gs_slice field;   /* what it says */
+    struct gs_slice field;   /* The field's declaration. */
     struct gs_schema_field *into;
 };
 
-/* `member` of the field that is read. */
-static int refuse(const struct reading *reading, int code, const char *member, const char *text) {
+/* Rejects `member` of the current field. */
+static int reject(const struct reading *reading, int code, const char *member, const char *text) {
     struct gs_buffer place = {0};
     gs_buffer_text(&place, "/fields/");
     for (size_t i = 0; i < reading->pointer.length; i++) {
@@ -38,7 +38,7 @@ static int refuse(const struct reading *reading, int code, const char *member, c
 }
 
 /* Rejects `member` with `text` and the names of all types that have one of `traits`: "… max, min and register". */
-static int refuse_type(const struct reading *reading, const char *member, const char *text, uint32_t traits,
+static int reject_type(const struct reading *reading, const char *member, const char *text, uint32_t traits,
                        const char *conjunction) {
     char message[GS_PROBLEM_DETAIL_MAX];
     const char *separator = " ";
@@ -54,7 +54,7 @@ static int refuse_type(const struct reading *reading, const char *member, const 
             separator = ", ";
         }
     }
-    return refuse(reading, GS_EINVAL, member, message);
+    return reject(reading, GS_EINVAL, member, message);
 }
 
 static const char *const value_names[] = {"", "string", "integer", "number", "boolean"};
@@ -62,7 +62,7 @@ static const char *const value_names[] = {"", "string", "integer", "number", "bo
 static int read_value(const struct reading *reading, struct gs_slice value) {
     struct gs_slice name = {0};
     if (!gs_type_has((int)reading->into->type, GS_TRAIT_VALUE_RULE)) {
-        return refuse_type(reading, "value", "applies only to", GS_TRAIT_VALUE_RULE, " and ");
+        return reject_type(reading, "value", "applies only to", GS_TRAIT_VALUE_RULE, " and ");
     }
     for (int i = GS_SCHEMA_STRING; gs_text_read(value, &name) && i <= GS_SCHEMA_BOOLEAN; i++) {
         if (gs_slice_is(name, value_names[i])) {
@@ -70,12 +70,12 @@ static int read_value(const struct reading *reading, struct gs_slice value) {
             return 0;
         }
     }
-    return refuse(reading, GS_EINVAL, "value", "must be \"string\", \"integer\", \"number\" or \"boolean\"");
+    return reject(reading, GS_EINVAL, "value", "must be \"string\", \"integer\", \"number\" or \"boolean\"");
 }
 
 static int read_flag(const struct reading *reading, struct gs_slice value, const char *member, bool *ret_flag) {
     if (gs_value_kind(value) != GS_KIND_BOOL) {
-        return refuse(reading, GS_ETYPE, member, "must be true or false");
+        return reject(reading, GS_ETYPE, member, "must be true or false");
     }
     *ret_flag = value.bytes[0] == 0xc3;
     return 0;
@@ -84,7 +84,7 @@ static int read_flag(const struct reading *reading, struct gs_slice value, const
 static int read_cap(const struct reading *reading, struct gs_slice value, const char *member, uint32_t *ret_cap) {
     int64_t cap = 0;
     if (!gs_whole_read(value, &cap) || cap < 1 || cap > UINT32_MAX) {
-        return refuse(reading, GS_ETYPE, member, "must be a positive integer");
+        return reject(reading, GS_ETYPE, member, "must be a positive integer");
     }
     *ret_cap = (uint32_t)cap;
     return 0;
@@ -93,14 +93,14 @@ static int read_cap(const struct reading *reading, struct gs_slice value, const 
 static int read_limit(const struct reading *reading, struct gs_slice value, const char *member,
                       struct gs_slice *ret_limit) {
     if (!gs_type_has((int)reading->into->type, GS_TRAIT_LIMIT_RULES)) {
-        return refuse(reading, GS_EINVAL, member, "applies only to fields that hold a single number");
+        return reject(reading, GS_EINVAL, member, "applies only to fields that hold a single number");
     }
     if (!gs_is_number(value)) {
-        return refuse(reading, GS_ETYPE, member, "must be a number");
+        return reject(reading, GS_ETYPE, member, "must be a number");
     }
     bool bound = reading->into->type == GS_TYPE_BOUNDED_COUNTER && ret_limit == &reading->into->min;
     if (bound && !gs_whole_read(value, &reading->into->bound)) {
-        return refuse(reading, GS_ETYPE, member, "must be a 64-bit integer");
+        return reject(reading, GS_ETYPE, member, "must be a 64-bit integer");
     }
     *ret_limit = value;
     return 0;
@@ -108,12 +108,12 @@ static int read_limit(const struct reading *reading, struct gs_slice value, cons
 
 static int read_initial(const struct reading *reading, struct gs_slice value) {
     if (reading->into->type != GS_TYPE_BOUNDED_COUNTER) {
-        return refuse(reading, GS_EINVAL, "initial", "applies only to bounded counters");
+        return reject(reading, GS_EINVAL, "initial", "applies only to bounded counters");
     }
     reading->into->has_initial = true;
     return gs_whole_read(value, &reading->into->initial)
                ? 0
-               : refuse(reading, GS_ETYPE, "initial", "must be a 64-bit integer");
+               : reject(reading, GS_ETYPE, "initial", "must be a 64-bit integer");
 }
 
 static int read_gain(const struct reading *reading, struct gs_slice value) {
@@ -121,7 +121,7 @@ static int read_gain(const struct reading *reading, struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (!gs_type_has((int)reading->into->type, GS_TRAIT_GAIN_RULE)) {
-        return refuse(reading, GS_EINVAL, "maxGain", "applies only to counters");
+        return reject(reading, GS_EINVAL, "maxGain", "applies only to counters");
     }
     bool fits = gs_value_kind(value) == GS_KIND_MAP && gs_read_map(&reader, UINT32_MAX) == 2 &&
                 gs_whole_read(gs_map_get(value, "by"), &reading->into->gain_by) && reading->into->gain_by >= 0 &&
@@ -129,7 +129,7 @@ static int read_gain(const struct reading *reading, struct gs_slice value) {
                 seconds <= GS_SCHEMA_GAIN_SECONDS_MAX;
     reading->into->gain_seconds = (uint32_t)seconds;
     return fits ? 0
-                : refuse(reading, GS_EINVAL, "maxGain",
+                : reject(reading, GS_EINVAL, "maxGain",
                          "must be {\"by\": 0 or more, \"perSeconds\": 1 to 86400}, both integers");
 }
 
@@ -147,12 +147,12 @@ static bool is_list_of_texts(struct gs_slice value) {
     return true;
 }
 
-/* {"":["open"],"open":["done"]}. A state that is led to and leads nowhere need not be listed. */
+/* Reads transitions such as {"":["open"],"open":["done"]}. A final state needs no entry. */
 static int read_transitions(const struct reading *reading, struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     if (reading->into->type != GS_TYPE_REGISTER) {
-        return refuse(reading, GS_EINVAL, "transitions", "applies only to registers");
+        return reject(reading, GS_EINVAL, "transitions", "applies only to registers");
     }
     bool fits = gs_value_kind(value) == GS_KIND_MAP;
     for (uint32_t left = fits ? gs_read_map(&reader, UINT32_MAX) : 0; left > 0 && fits; left--) {
@@ -161,7 +161,7 @@ static int read_transitions(const struct reading *reading, struct gs_slice value
     }
     reading->into->transitions = value;
     return fits ? 0
-                : refuse(reading, GS_EINVAL, "transitions",
+                : reject(reading, GS_EINVAL, "transitions",
                          "must be an object that maps each string to the array of strings that may follow it");
 }
 
@@ -178,7 +178,7 @@ static int read_was(const struct reading *reading, struct gs_slice value) {
                 !gs_slice_is(into->path.names[0], "*") && gs_slice_compare(old.names[0], into->path.names[0]) != 0 &&
                 !gs_expiry_is_at(&old);
     if (!fits) {
-        return refuse(reading, GS_EINVAL, "was", "must be the path of another top-level field, like \"/oldname\"");
+        return reject(reading, GS_EINVAL, "was", "must be the path of another top-level field, like \"/oldname\"");
     }
     into->was = old.names[0];
     into->path = old;
@@ -188,12 +188,12 @@ static int read_was(const struct reading *reading, struct gs_slice value) {
 static int read_ties(const struct reading *reading, struct gs_slice value) {
     struct gs_slice name = {0};
     if (reading->into->type != GS_TYPE_LEADERBOARD) {
-        return refuse(reading, GS_EINVAL, "ties", "applies only to leaderboards");
+        return reject(reading, GS_EINVAL, "ties", "applies only to leaderboards");
     }
     reading->into->first_wins_ties = gs_text_read(value, &name) && gs_slice_is(name, "first");
     return reading->into->first_wins_ties
                ? 0
-               : refuse(reading, GS_EINVAL, "ties", "must be \"first\"; omit it to rank ties by name");
+               : reject(reading, GS_EINVAL, "ties", "must be \"first\"; omit it to rank ties by name");
 }
 
 static int read_member(const struct reading *reading, struct gs_slice name, struct gs_slice value) {
@@ -216,17 +216,17 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     if (gs_slice_is(name, "maxBytes")) {
         return into->type == GS_TYPE_MAP || gs_type_has((int)into->type, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS)
                    ? read_cap(reading, value, "maxBytes", &into->max_bytes)
-                   : refuse(reading, GS_EINVAL, "maxBytes", "applies only to registers, sets, lists, logs and maps");
+                   : reject(reading, GS_EINVAL, "maxBytes", "applies only to registers, sets, lists, logs and maps");
     }
     if (gs_slice_is(name, "maxSize")) {
         return gs_type_has((int)into->type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE)
                    ? read_cap(reading, value, "maxSize", &into->max_size)
-                   : refuse(reading, GS_EINVAL, "maxSize", "applies only to sets, lists, logs, maps and leaderboards");
+                   : reject(reading, GS_EINVAL, "maxSize", "applies only to sets, lists, logs, maps and leaderboards");
     }
     if (gs_slice_is(name, "keep")) {
         return into->type == GS_TYPE_LOG
                    ? read_cap(reading, value, "keep", &into->keep)
-                   : refuse(reading, GS_EINVAL, "keep", "applies only to logs, as in {\"type\":\"log\",\"keep\":100}");
+                   : reject(reading, GS_EINVAL, "keep", "applies only to logs, as in {\"type\":\"log\",\"keep\":100}");
     }
     if (gs_slice_is(name, "ties")) {
         return read_ties(reading, value);
@@ -255,50 +255,50 @@ static int read_member(const struct reading *reading, struct gs_slice name, stru
     char member[GS_NAME_BYTES_MAX + 1];
     snprintf(member, sizeof member, "%.*s", (int)(name.length < 64 ? name.length : 64), (const char *)name.bytes);
     return gs_slice_is(name, "public")
-               ? refuse(reading, GS_EINVAL, member, "is not supported for individual fields")
-               : refuse(reading, GS_EINVAL, member,
+               ? reject(reading, GS_EINVAL, member, "is not supported for individual fields")
+               : reject(reading, GS_EINVAL, member,
                         "is unknown: a field may have type, value, required, immutable, maxLength, maxSize, min, max, "
                         "maxBytes, keep, ties, initial, maxGain, transitions, was and index");
 }
 
-/* Every bounded counter begins once, with its least value if there is no other. */
+/* Every bounded counter has an initial value, which defaults to its minimum. */
 static int settle_initial(const struct reading *reading) {
     struct gs_schema_field *into = reading->into;
     int64_t most = 0;
     into->initial = into->has_initial ? into->initial : into->bound;
     into->once = into->type == GS_TYPE_BOUNDED_COUNTER;
     if (into->initial < into->bound) {
-        return refuse(reading, GS_EINVAL, "initial", "is less than \"min\"");
+        return reject(reading, GS_EINVAL, "initial", "is less than \"min\"");
     }
     bool above = into->once && into->max.length > 0 && gs_whole_read(into->max, &most) && into->initial > most;
-    return above ? refuse(reading, GS_EINVAL, "initial", "is greater than \"max\"") : 0;
+    return above ? reject(reading, GS_EINVAL, "initial", "is greater than \"max\"") : 0;
 }
 
-/* What only several members together can get wrong. */
+/* Validates the constraints that involve several members. */
 static int check_field(const struct reading *reading) {
     const struct gs_schema_field *into = reading->into;
     bool text = gs_type_has((int)into->type, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS) &&
                 (into->value == GS_SCHEMA_ANY || into->value == GS_SCHEMA_STRING);
     bool number = into->value != GS_SCHEMA_STRING && into->value != GS_SCHEMA_BOOLEAN;
     if (into->max_length > 0 && !text) {
-        return refuse(reading, GS_EINVAL, "maxLength",
+        return reject(reading, GS_EINVAL, "maxLength",
                       "applies only to registers, sets, lists and logs that hold strings; for a map, use maxBytes");
     }
     if (into->transitions.length > 0 && !text) {
-        return refuse(reading, GS_EINVAL, "transitions", "applies only to registers that hold strings");
+        return reject(reading, GS_EINVAL, "transitions", "applies only to registers that hold strings");
     }
     if ((into->min.length > 0 || into->max.length > 0) && !number) {
-        return refuse(reading, GS_EINVAL, into->min.length > 0 ? "min" : "max",
+        return reject(reading, GS_EINVAL, into->min.length > 0 ? "min" : "max",
                       "applies only to numbers, but \"value\" does not allow numbers");
     }
     if (into->min.length > 0 && into->max.length > 0 && gs_number_compare(into->min, into->max) > 0) {
-        return refuse(reading, GS_EINVAL, "max", "is less than \"min\"");
+        return reject(reading, GS_EINVAL, "max", "is less than \"min\"");
     }
     if (into->immutable && into->transitions.length > 0) {
-        return refuse(reading, GS_EINVAL, "immutable", "contradicts \"transitions\"");
+        return reject(reading, GS_EINVAL, "immutable", "contradicts \"transitions\"");
     }
     if (into->index && !gs_schema_may_index(into)) {
-        return refuse(reading, GS_EINVAL, "index", "is not supported for paths with *, for maps or for leaderboards");
+        return reject(reading, GS_EINVAL, "index", "is not supported for paths with *, for maps or for leaderboards");
     }
     return settle_initial(reading);
 }
@@ -310,16 +310,16 @@ static int read_field(const struct reading *reading) {
     if (error != 0 || into->path.depth == 0) {
         return error == GS_ENOMEM
                    ? error
-                   : refuse(reading, GS_EPATH, "", "the name must be the path of a field, like \"/gold\"");
+                   : reject(reading, GS_EPATH, "", "the name must be the path of a field, like \"/gold\"");
     }
     into->declared = into->path.names[0];
     struct gs_slice type = {0};
     if (gs_value_kind(reading->field) != GS_KIND_MAP) {
-        return refuse(reading, GS_EINVAL, "", "must be an object, like {\"type\":\"counter\"}");
+        return reject(reading, GS_EINVAL, "", "must be an object, like {\"type\":\"counter\"}");
     }
     into->type = gs_text_read(gs_map_get(reading->field, "type"), &type) ? (enum gs_type)gs_type_named(type) : 0;
     if (into->type == 0) {
-        return refuse_type(reading, "type", "must be", UINT32_MAX, " or ");
+        return reject_type(reading, "type", "must be", UINT32_MAX, " or ");
     }
     struct gs_reader reader;
     gs_reader_init(&reader, reading->field.bytes, reading->field.length);
@@ -361,7 +361,7 @@ static int check_indexes(const struct gs_schema *schema, struct gs_problem *prob
 }
 
 /* Only maps have fields. Stored schemas of version 0.2 may break that below the new name of a field, and must stay
- * readable: the node refuses new ones when it admits them. */
+ * readable, so the node rejects only new ones. */
 static int check_parents(const struct gs_schema *schema, struct gs_problem *problem) {
     for (uint32_t i = 0; i < schema->count; i++) {
         struct gs_path above = schema->fields[i].path;

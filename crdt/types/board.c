@@ -116,7 +116,7 @@ gs_wide gs_board_score(const struct gs_member *member) {
     return write.score + (member->by ? gs_counter_sum(&member->by->store.counter) : 0);
 }
 
-/* A score is reached with the last of the write that counts and the increments. */
+/* A score's time is the latest among the winning write and the increments. */
 struct gs_standing gs_board_standing(const struct gs_member *member) {
     const struct gs_dot_fun *writes = member->to ? &member->to->store.fun : NULL;
     struct gs_score_write best = writes ? gs_board_write_of(gs_board_winner(writes)) : (struct gs_score_write){0};
@@ -167,10 +167,10 @@ static int compare_ranked(const void *a, const void *b) {
 }
 
 /* All members in order, as many as the board's fields have room for; NULL when out of memory. */
-static struct gs_ranked *sort_members(const struct gs_dot_map *board, struct gs_memory *memory, uint32_t room,
+static struct gs_ranked *sort_members(const struct gs_dot_map *board, struct gs_memory *memory, uint32_t capacity,
                                       uint32_t *ret_count) {
     struct gs_member_cursor cursor = {.fields = {.ordered = &board->fields}};
-    struct gs_ranked *entries = gs_memory_alloc(memory, ((size_t)room + 1) * sizeof(*entries));
+    struct gs_ranked *entries = gs_memory_alloc(memory, ((size_t)capacity + 1) * sizeof(*entries));
     struct gs_member member;
     uint32_t count = 0;
     while (entries && gs_board_next(&cursor, &member)) {
@@ -188,10 +188,10 @@ void gs_board_rank_all(struct gs_dot_map *board, struct gs_memory *memory) {
         return;
     }
     uint32_t count = 0;
-    uint32_t room = gs_ordered_count(&board->fields);
-    struct gs_ranked *entries = sort_members(board, memory, room, &count);
+    uint32_t capacity = gs_ordered_count(&board->fields);
+    struct gs_ranked *entries = sort_members(board, memory, capacity, &count);
     board->ranking = entries ? gs_ranking_new(memory, entries, count) : NULL;
-    gs_memory_free(memory, entries, ((size_t)room + 1) * sizeof(*entries));
+    gs_memory_free(memory, entries, ((size_t)capacity + 1) * sizeof(*entries));
 }
 
 uint32_t gs_board_count(const struct gs_dot_map *board) {
@@ -248,8 +248,8 @@ struct gs_leader *gs_board_read(const struct gs_dot_map *board, uint32_t from, u
         return leaders;
     }
     uint32_t all = 0;
-    uint32_t room = gs_ordered_count(&board->fields);
-    struct gs_ranked *entries = sort_members(board, memory, room, &all);
+    uint32_t capacity = gs_ordered_count(&board->fields);
+    struct gs_ranked *entries = sort_members(board, memory, capacity, &all);
     for (uint32_t i = 0; i < count && entries; i++) {
         leaders[i] = leader_of(&entries[from + i]);
     }
@@ -257,7 +257,7 @@ struct gs_leader *gs_board_read(const struct gs_dot_map *board, uint32_t from, u
         gs_memory_free(memory, leaders, count * sizeof(*leaders));
         leaders = NULL;
     }
-    gs_memory_free(memory, entries, ((size_t)room + 1) * sizeof(*entries));
+    gs_memory_free(memory, entries, ((size_t)capacity + 1) * sizeof(*entries));
     return leaders;
 }
 

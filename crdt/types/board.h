@@ -1,8 +1,8 @@
-/* The members of a leaderboard's store, their scores and their order: from the highest score down, equal scores by when
- * they were reached, and then by the bytes of the names.
+/* The members and scores of a leaderboard. Members are sorted by descending score, then by the time at which they
+ * reached it, and then by the bytes of their names.
  *
- * A board with more fields than fit into one chunk has a ranking, which every change of a member keeps up, so that
- * places are found in O(log n). Without one all members are looked at. */
+ * A board whose fields exceed one chunk has a ranking, which every change updates, so that finding a rank takes O(log
+ * n). Without a ranking, all members are scanned. */
 #ifndef GS_CRDT_BOARD_H
 #define GS_CRDT_BOARD_H
 
@@ -13,14 +13,14 @@
 
 struct gs_member {
     struct gs_slice name;
-    const struct gs_field *to; /* alive, or NULL */
-    const struct gs_field *by; /* alive, or NULL; one of the two is there */
+    const struct gs_field *to; /* The live field for absolute scores, or NULL. */
+    const struct gs_field *by; /* The live field for increments, or NULL if the member has only `to`. */
 };
 
-/* Walks over the members that are there, by name. Zero-initialise but for `fields.ordered`. */
+/* Iterates over the existing members by name. Set `fields.ordered` and zero the rest. */
 struct gs_member_cursor {
     struct gs_ordered_cursor fields;
-    const struct gs_field *ahead; /* read, and not yet given out */
+    const struct gs_field *ahead; /* The field that was read ahead but not yet returned. */
 };
 
 bool gs_board_next(struct gs_member_cursor *cursor, struct gs_member *ret_member);
@@ -36,19 +36,19 @@ struct gs_score_write {
     gs_hlc reached;
 };
 
-/* False if the entry holds anything else. */
+/* Decodes a register entry. Returns false if it is not a valid score write. */
 bool gs_board_read_write(const struct gs_entry *entry, struct gs_score_write *ret_write);
-/* The same for an entry of a board, which is valid. */
+/* Decodes an entry that is already in a board, and therefore valid. */
 struct gs_score_write gs_board_write_of(const struct gs_entry *entry);
 /* Appends the value of the entry that a score adds, unless it is a `to` without a time. */
 void gs_board_encode_write(const struct gs_change *change, struct gs_buffer *out);
-/* The write that counts, of a register that is not empty. If it has only times of increments, one of those. */
+/* Returns the winning write of a nonempty register. If the register has only increment times, returns one of those. */
 const struct gs_entry *gs_board_winner(const struct gs_dot_fun *writes);
 
 /* The leaderboard at a path, even if it is hidden or has nothing but its season; or NULL. */
 const struct gs_field *gs_board_at(const struct gs_dot_map *root, const struct gs_path *path);
 
-/* Begins the season if it is a later one. False if it is over. */
+/* Advances the board to `season` if that is later than its current one. Returns false if `season` has ended. */
 bool gs_board_enter_season(struct gs_dot_map *board, struct gs_memory *memory, uint32_t season);
 
 /* The entries from the highest score down, and from the lowest up (board_entries.c). */
@@ -56,19 +56,19 @@ extern const struct gs_type_entries gs_board_descending;
 extern const struct gs_type_entries gs_board_ascending;
 
 uint32_t gs_board_count(const struct gs_dot_map *board);
-/* How many stand before the member, whether it is in or not. */
+/* Returns the number of members ranked before `standing`, which need not be on the board. */
 uint32_t gs_board_place(const struct gs_dot_map *board, const struct gs_standing *standing);
-/* The same for a member without a time. */
+/* Like gs_board_place, for a score without a timestamp. */
 uint32_t gs_board_before(const struct gs_dot_map *board, int64_t score, struct gs_slice name);
-/* The members from place `from` on, counted from 0: `count` of them, which are there, in memory of `memory`. NULL when
- * out of memory, or for none. */
+/* Returns `count` members, which must exist, starting at the 0-based rank `from`. The array is allocated in `memory`.
+ * Returns NULL if `count` is 0 or memory runs out. */
 struct gs_leader *gs_board_read(const struct gs_dot_map *board, uint32_t from, uint32_t count,
                                 struct gs_memory *memory);
 
-/* Around every change of a member: it leaves its place, and finds the one that it has then. */
+/* Call these before and after each change to a member, to remove it from the ranking and reinsert it. */
 void gs_board_unrank(struct gs_dot_map *board, struct gs_memory *memory, struct gs_slice name);
 void gs_board_rank(struct gs_dot_map *board, struct gs_memory *memory, struct gs_slice name);
-/* Around a change of many, and at the end of the board. */
+/* Call these before and after a bulk change. Also call the first one before freeing the board. */
 void gs_board_unrank_all(struct gs_dot_map *board, struct gs_memory *memory);
 void gs_board_rank_all(struct gs_dot_map *board, struct gs_memory *memory);
 

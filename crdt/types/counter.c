@@ -161,7 +161,7 @@ static int join(union gs_store *store, const union gs_store *other, const struct
     return error != 0 ? error : join_once(mine, joining->memory, theirs->once);
 }
 
-/* True if nothing that the line takes back can count again. */
+/* True if no increment that the line reverts can count again. */
 static bool is_spent(const struct gs_counter *counter, const struct gs_line *line) {
     const struct gs_tally *tally = line->series ? NULL : find_tally(counter, &line->id);
     return !line->series && (!tally || gs_point_compare(line->steps[line->count - 1].to, tally->reset.at) <= 0);
@@ -183,8 +183,8 @@ static void compact_once(struct gs_counter *counter, struct gs_memory *memory) {
     }
 }
 
-/* Every member has applied what cancelled the marks, so that each origin's next increment begins a new frame. Names
- * stay: who writes one again must find it. */
+/* Every member has applied the event that canceled the marks, so each origin's next increment begins a new frame. Names
+ * remain, so that a repeated grant is recognized. */
 static void compact(union gs_store *store, const struct gs_compacting *compacting) {
     struct gs_counter *counter = &store->counter;
     uint32_t kept = 0;
@@ -229,7 +229,8 @@ static bool is_encoded(const struct gs_tally *tally, enum gs_encode_form form) {
     return form == GS_ENCODE_FULL || gs_tally_alive(tally);
 }
 
-/* What is encoded of a line: in the canonical form not what takes back what is cancelled. `count` 0: nothing. */
+/* Returns the part of a line to encode, which may have no steps. The canonical form omits reversals of canceled
+ * increments. */
 static struct gs_line encoded_line(const struct gs_counter *counter, const struct gs_line *line,
                                    enum gs_encode_form form) {
     struct gs_line shown = *line;
@@ -427,7 +428,7 @@ int gs_counter_continue(const struct gs_counter *counter, const gs_origin *write
     const struct gs_tally *tally = counter ? find_tally(counter, writer) : NULL;
     bool fresh = !tally || !gs_tally_alive(tally);
     int64_t before = fresh ? 0 : tally->last.total;
-    /* A sum that merging carried past int64 may still be led back. */
+    /* A sum that a merge carried beyond int64 may still move back toward the range. */
     if ((after > INT64_MAX && by > 0) || (after < INT64_MIN && by < 0) || __builtin_add_overflow(before, by, &total)) {
         return GS_EOVERFLOW;
     }
@@ -453,7 +454,7 @@ static int resolve_once(const struct gs_counter *counter, const struct gs_op *op
     return gs_once_make(&name, gs_turn_next(2 * uses), by, arena, &change->once) == 0 ? 1 : GS_ENOMEM;
 }
 
-/* How far the origin has counted here; at 0 if it has not. */
+/* Returns the origin's last mark, or a zero mark if it has no increments. */
 static struct gs_mark counted(const struct gs_counter *counter, const gs_origin *origin) {
     for (uint32_t i = 0; counter && i < counter->count; i++) {
         if (gs_origin_equal(&counter->tallies[i].origin, origin)) {
@@ -463,7 +464,7 @@ static struct gs_mark counted(const struct gs_counter *counter, const gs_origin 
     return (struct gs_mark){0};
 }
 
-/* A line of an origin, up to there; what lies behind it nobody here has seen. */
+/* Clips an origin's line to the increments that this replica has applied. */
 static int clip(const struct gs_counter *counter, const struct gs_line *line, struct gs_arena *arena,
                 struct gs_line *ret_line) {
     struct gs_mark end = counted(counter, &line->id);
@@ -489,8 +490,8 @@ static int clip(const struct gs_counter *counter, const struct gs_line *line, st
     return 0;
 }
 
-/* What an inverse has made, or what somebody had taken back and is written again: it may name increments that were cut
- * out of the log since. 1, 0 if nothing is left of it, or GS_ENOMEM. */
+/* Resolves lines from an inverse or from a rewritten reversal, which may name increments that were since removed from
+ * the log. Returns 1, 0 if nothing remains, or GS_ENOMEM. */
 static int resolve_lines(const struct gs_counter *counter, const struct gs_once *once, struct gs_arena *arena,
                          struct gs_change *change) {
     struct gs_once *known = gs_arena_alloc(arena, sizeof(*known));
@@ -582,7 +583,7 @@ static int read_increment(const struct gs_asked *asked, struct gs_op *op) {
 static const struct gs_op_form form = {.needs = {"by"}, .may = {"once"}, .read = read_increment};
 
 static void write_name(struct gs_slice name, struct gs_buffer *out) {
-    if (name.length > 0) { /* what a rollback takes back has none */
+    if (name.length > 0) { /* A rollback's reversal has no name. */
         gs_json_slice(out, "once", name);
     }
 }

@@ -1,16 +1,16 @@
-/* Leading a counter back to what it showed: what rollbacks do.
+/* Reverts a counter to a past value, for rollbacks.
  *
- * The way back names what it takes back (once.h): the increments that the past had not seen, by their origins' points,
- * and the names that counted since; what was taken back since counts again. So two regions that do it at once do it
- * once, and an increment that only one of them had seen is taken back by that one. What an unset has cancelled since
- * cannot be named any more: it comes again as one amount, in a series of its own. */
+ * The inverse identifies what it reverts (once.h): later increments by their origins' points, and later grants by their
+ * names. It also restores what was reverted since. Concurrent rollbacks therefore take effect once, and each reverts
+ * the increments that its region has applied. Increments that an unset has canceled can no longer be identified, so
+ * they are restored as one amount in a reserved series. */
 #include "crdt/types/type.h"
 
-/* Where a line that is being made learns of the places that matter. */
+/* The sources of the step boundaries for a new line. */
 struct ends {
     const struct gs_line *now;
     const struct gs_line *past;
-    struct gs_mark marks[4]; /* of an origin: the tallies' */
+    struct gs_mark marks[4]; /* The tallies' marks, for the line of an origin. */
     uint32_t mark_count;
 };
 
@@ -27,7 +27,7 @@ static void offer(const struct gs_mark *mark, gs_point after, struct gs_mark *ne
     }
 }
 
-/* The nearest end behind `after`, of a step or at a mark. */
+/* Finds the first step end or mark after `after`. */
 static bool next_end(const struct ends *ends, gs_point after, struct gs_mark *ret_end) {
     const struct gs_line *lines[] = {ends->now, ends->past};
     bool found = false;
@@ -43,7 +43,7 @@ static bool next_end(const struct ends *ends, gs_point after, struct gs_mark *re
     return found;
 }
 
-/* Adds a step of an origin's line: places alike are one step, whose end has the total. */
+/* Appends a step to an origin's line. Equal neighbors merge, and the total is stored at the end. */
 static int push_taken(struct gs_line *line, const struct gs_mark *end, uint32_t turn) {
     struct gs_step *last = line->count > 0 ? &line->steps[line->count - 1] : NULL;
     const struct gs_step step = {.to = end->at, .turn = turn, .amount = end->total};
@@ -73,10 +73,10 @@ static const struct gs_tally *find_tally(const struct gs_counter *counter, const
 /* True if the increments of an origin up to `at`, from the end before, did not count in the past. */
 static bool was_without(const struct gs_tally *past, const struct gs_line *line, gs_point at) {
     return !past || gs_point_compare(at, past->reset.at) <= 0 || gs_point_compare(at, past->last.at) > 0 ||
-           gs_step_is_on(gs_line_step(line, at));
+           gs_step_is_used(gs_line_step(line, at));
 }
 
-/* What is to be taken back of one origin's increments, and what is to count again. */
+/* Computes which of one origin's increments to revert, and which to restore. */
 static int lead_origin(const struct gs_counter *now, const struct gs_tally *tally, const struct gs_counter *past,
                        struct gs_once *made) {
     const struct gs_tally *before = find_tally(past, &tally->origin);
@@ -93,7 +93,7 @@ static int lead_origin(const struct gs_counter *now, const struct gs_tally *tall
     int error = push_taken(&line, &end, 0);
     while (error == 0 && next_end(&ends, end.at, &end) && gs_point_compare(end.at, tally->last.at) <= 0) {
         const struct gs_step *step = gs_line_step(ends.now, end.at);
-        bool same = gs_step_is_on(step) == was_without(before, ends.past, end.at);
+        bool same = gs_step_is_used(step) == was_without(before, ends.past, end.at);
         error = push_taken(&line, &end, same ? 0 : gs_turn_next(step ? step->turn : 0));
     }
     int added = add_line(made, &line);
@@ -110,9 +110,9 @@ static int lead_series(const struct gs_once *now, const struct gs_once *past, co
         const struct gs_step *step = gs_line_step(ends.now, end.at);
         const struct gs_step *wanted = gs_line_step(ends.past, end.at);
         struct gs_step next = {.to = end.at};
-        if (gs_step_is_on(step) != gs_step_is_on(wanted)) {
+        if (gs_step_is_used(step) != gs_step_is_used(wanted)) {
             next.turn = gs_turn_next(step ? step->turn : 0);
-            next.amount = gs_step_is_on(wanted) ? wanted->amount : step->amount;
+            next.amount = gs_step_is_used(wanted) ? wanted->amount : step->amount;
         }
         error = gs_line_push(&line, libc, &next);
     }
@@ -132,7 +132,7 @@ static int lead_all_series(const struct gs_once *now, const struct gs_once *past
     return error;
 }
 
-/* What cannot be named comes as an amount, at the first place that nobody has used. */
+/* Restores unidentifiable increments as one amount at the first unused position. */
 static int restore(const struct gs_once *after, gs_wide missing, struct gs_once *made) {
     const struct gs_line *line = gs_once_find(after, true, &gs_once_restored);
     uint64_t used = line ? line->steps[line->count - 1].to.seq : 0;
@@ -145,7 +145,7 @@ static int restore(const struct gs_once *after, gs_wide missing, struct gs_once 
     return gs_once_join_line(made, libc, &place);
 }
 
-/* `left`: what counts once, as it is when the way back begins. */
+/* `left` holds the counter's lines just before the inverse is applied. */
 static int lead(const struct gs_counter *now, bool alive, const struct gs_once *left, const struct gs_counter *past,
                 struct gs_once *made) {
     bool stays = false;
@@ -188,7 +188,7 @@ int gs_counter_invert(const union gs_store *now, bool alive, const union gs_stor
     struct gs_once left = {0};
     struct gs_once made = {0};
     int error = gs_once_join(&left, libc, counter->once);
-    if (error == 0 && !alive) { /* it is gone, or an unset goes before */
+    if (error == 0 && !alive) { /* The counter is absent, or an unset precedes this op. */
         const struct gs_once *taken = gs_once_collect(counter->once, list->arena, &error);
         error = error != 0 ? error : gs_once_join(&left, libc, taken);
     }

@@ -265,7 +265,7 @@ const struct gs_type_ops gs_type_hyperloglog = {
     .invert = invert,
 };
 
-/* An array is what only an inverse writes. */
+/* Only an inverse may write an array. */
 static int read_observe(const struct gs_asked *asked, struct gs_op *op) {
     op->value = gs_asked_member(asked, "value");
     return gs_is_scalar(op->value) ? 0

@@ -32,14 +32,14 @@ enum gs_log_role { GS_LOG_APPENDED, GS_LOG_RESTORED, GS_LOG_UPDATED };
 
 /* A record. Of the appended and restored records of an entry, the one with the greatest dot stands for the entry. */
 struct gs_log_entry {
-    struct gs_log_place place; /* of an update: its own clock, and the dot of the record that it is attached to */
+    struct gs_log_place place; /* For an update, this holds the update's clock and the dot of the updated record. */
     uint32_t keep;             /* 0: no limit */
     uint32_t length : 30;
     uint32_t role : 2;
     gs_dot rest[]; /* the record's dot, unless it is an append; then the canonical value */
 };
 
-/* What a record is made from. */
+/* The input for creating a record. */
 struct gs_log_record {
     enum gs_log_role role;
     uint32_t keep;
@@ -72,7 +72,7 @@ uint32_t gs_log_store_hidden(const struct gs_log_store *log);
 uint32_t gs_log_store_before(const struct gs_log_store *log, const struct gs_log_place *place);
 /* The visible entry with this id and its index among the visible ones, or NULL. */
 const struct gs_log_entry *gs_log_store_find(const struct gs_log_store *log, const gs_dot *id, uint32_t *ret_index);
-/* The record that has the entry's value: its latest update, or the entry itself. And that value. */
+/* These return the record that holds an entry's value (its latest update, or the entry itself), and that value. */
 const struct gs_log_entry *gs_log_store_shown(const struct gs_log_store *log, const struct gs_log_entry *entry);
 struct gs_slice gs_log_store_value(const struct gs_log_store *log, const struct gs_log_entry *entry);
 /* True, with the index, if the record has the value of a visible entry. */
@@ -104,7 +104,7 @@ int gs_log_store_add(struct gs_log_store *log, struct gs_memory *memory, const s
 /* Removes the records with these dots, which are sorted, and their updates. 0, or GS_ENOMEM for a log that borrows. */
 int gs_log_store_remove(struct gs_log_store *log, struct gs_memory *memory, const gs_dot *dots, uint32_t count);
 void gs_log_store_remove_hidden(struct gs_log_store *log, struct gs_memory *memory);
-/* As for a DotFun. Neither log may borrow. */
+/* These behave like their counterparts in dots/dot_fun.h. Neither log may come from gs_log_store_borrow. */
 int gs_log_store_join(struct gs_log_store *log, const struct gs_log_store *other, const struct gs_joining *joining);
 void gs_log_store_retain(struct gs_log_store *log, struct gs_memory *memory, const struct gs_context *seen);
 

@@ -9,7 +9,7 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
-/* The field that is shown behind `field`, the first if that is NULL. */
+/* Returns the visible field after `field`, or the first one for NULL. */
 typedef struct gs_field *(*next_fn)(const struct gs_dot_map *map, const struct gs_field *field);
 
 static void write_fields(const struct gs_dot_map *map, next_fn next, struct gs_buffer *out) {

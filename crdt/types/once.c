@@ -4,7 +4,7 @@
 
 #include <sodium.h>
 
-enum { DIGITS_MAX = 9 /* all numbers of so many digits, plus one, are places */ };
+enum { DIGITS_MAX = 9 /* Every number with this many digits, plus one, is a valid position. */ };
 
 const gs_origin gs_once_restored = {{0}};
 
@@ -73,7 +73,7 @@ int gs_line_push(struct gs_line *line, struct gs_memory *memory, const struct gs
     return 0;
 }
 
-/* What two lines say of the places up to the nearer of two steps' ends; one of the steps may be NULL. */
+/* Joins two steps up to the nearer of their ends. One of them may be NULL. */
 static struct gs_step meet(bool series, const struct gs_step *a, const struct gs_step *b) {
     static const struct gs_step nothing;
     int order = !a ? 1 : !b ? -1 : gs_point_compare(a->to, b->to);
@@ -105,7 +105,7 @@ static int join_steps(struct gs_line *line, struct gs_memory *memory, const stru
     return error;
 }
 
-/* What the places of a series from behind `before` to the end of the step add. */
+/* Returns the sum of a series' positions after `before` through the end of the step. */
 static gs_wide step_sum(const struct gs_step *step, gs_point before) {
     return (gs_wide)(step->to.seq - before.seq) * step->amount;
 }
@@ -114,7 +114,7 @@ static gs_wide step_sum(const struct gs_step *step, gs_point before) {
 static void sum_steps(struct gs_once *totals, const struct gs_line *line, gs_point before, int sign) {
     for (uint32_t i = 0; line->series && i < line->count; i++) {
         const struct gs_step *step = &line->steps[i];
-        if (gs_step_is_on(step)) {
+        if (gs_step_is_used(step)) {
             totals->added += sign * step_sum(step, before);
             totals->places_on += (uint64_t)sign * (step->to.seq - before.seq);
         }
@@ -235,7 +235,7 @@ gs_wide gs_line_taken(const struct gs_line *line, const struct gs_mark *reset, c
         }
         const struct gs_mark to =
             gs_point_compare(step->to, last->at) > 0 ? *last : (struct gs_mark){step->to, step->amount};
-        taken += gs_step_is_on(step) ? (gs_wide)to.total - from.total : 0;
+        taken += gs_step_is_used(step) ? (gs_wide)to.total - from.total : 0;
         from = to;
     }
     return taken;
@@ -249,7 +249,7 @@ gs_wide gs_once_effect(const struct gs_once *once) {
         for (uint32_t j = 0; j < line->count; j++) {
             const struct gs_step *step = &line->steps[j];
             gs_wide sum = line->series ? step_sum(step, before.to) : (gs_wide)before.amount - step->amount;
-            effect += step->turn == 0 ? 0 : gs_step_is_on(step) ? sum : -sum;
+            effect += step->turn == 0 ? 0 : gs_step_is_used(step) ? sum : -sum;
             before = *step;
         }
     }
@@ -263,7 +263,7 @@ const struct gs_once *gs_once_collect(const struct gs_once *once, struct gs_aren
         struct gs_line line = {.id = once->lines[i].id, .series = true};
         for (uint32_t j = 0; j < once->lines[i].count && *ret_error == 0; j++) {
             struct gs_step step = once->lines[i].steps[j];
-            bool on = gs_step_is_on(&step);
+            bool on = gs_step_is_used(&step);
             step.turn = on ? gs_turn_next(step.turn) : 0;
             step.amount = on ? step.amount : 0;
             *ret_error = gs_line_push(&line, libc, &step);
@@ -335,7 +335,7 @@ uint32_t gs_line_read_count(struct gs_reader *reader, bool series) {
     return reader->error == 0 ? count / members : 0;
 }
 
-/* Only what a join would leave: one way to say the same. */
+/* Accepts only the canonical form that a join produces. */
 static bool step_valid(const struct gs_line *line, uint32_t index) {
     const struct gs_step *step = &line->steps[index];
     const struct gs_step *before = index > 0 ? &line->steps[index - 1] : NULL;

@@ -1,19 +1,19 @@
-/* What counts once, however often and wherever it is written: the named part of a counter.
+/* The idempotent part of a counter: changes that count once, however often and in whichever region they are written.
  *
- * A *line* is a row of places, each with a *turn*: 0, nobody was there; odd, it is on; even, it was taken away again.
- * A join takes the greater turn at each place (causal lengths: Yu, Rostad, "A low-cost set CRDT based on causal
- * lengths", 2020). So two regions that do the same without seeing each other raise one place to one turn, and it counts
- * once; who does it again after seeing it taken away raises the next. There are two kinds of lines:
+ * A *line* is a sequence of positions ("places"), each with a causal length (`turn`): 0 means never used, odd means
+ * used, and even means removed. A join takes the greater length at each position (Yu, Rostad, "A low-cost set CRDT
+ * based on causal lengths", 2020). Concurrent identical changes write the same length and count once. A change after an
+ * observed removal writes the next length. There are two kinds of lines:
  *
- * - A *series* holds changes that clients name SERIES-NUMBER: its id is a hash of the series, a place is the number,
- * and each place that is on adds its amount. Neighbours that are alike are one step, so 31 daily rewards cost what one
- *   does. Of two amounts under one name the greater counts.
- * - The line of an *origin* takes increments of it back: its places are that origin's points, and those that are on do
- *   not count. Each step ends with what the origin's increments sum to up to there, as marks do (counter.h), so that
- * any two replicas can tell what lies between two steps: rollbacks that overlap take back once what both name. What an
- *   unset has cancelled is cancelled, whatever its line says.
+ * - A *series* holds the grants that clients name SERIES-NUMBER. Its id is a hash of SERIES, the position is NUMBER,
+ *   and each used position adds its amount. Equal neighbors are stored as one *step*, so 31 daily rewards take the
+ *   space of one. If a name has two amounts, the greater one counts.
+ * - The line of an *origin* reverts that origin's increments. Its positions are the origin's points, and increments at
+ *   used positions do not count. Like a mark (counter.h), each step stores the origin's running total, so any replica
+ *   can compute the amount between two steps, and overlapping rollbacks revert an increment once. An increment that an
+ *   unset canceled stays canceled, regardless of the line.
  *
- * Nothing here is in a causal context: a join needs only the lines. */
+ * A join needs only the lines, and no causal context. */
 #ifndef GS_CRDT_ONCE_H
 #define GS_CRDT_ONCE_H
 
@@ -31,11 +31,11 @@ struct gs_mark {
     int64_t total;
 };
 
-/* From behind the step before up to `to`. */
+/* A range of positions with equal state, from the end of the previous step through `to`. */
 struct gs_step {
     gs_point to;
-    uint32_t turn;  /* at most GS_TURN_MAX */
-    int64_t amount; /* series: of each place; origin: the total up to `to` */
+    uint32_t turn;  /* The causal length, at most GS_TURN_MAX. */
+    int64_t amount; /* The amount per position in a series, or an origin's running total up to `to`. */
 };
 
 struct gs_line {
@@ -46,7 +46,7 @@ struct gs_line {
     struct gs_step *steps; /* owned, unless the line is in an arena */
 };
 
-/* Zero-initialise. Series first, then by id. */
+/* The lines of a counter, sorted with series first and then by id. Zero-initialize it. */
 struct gs_once {
     struct gs_line *lines; /* owned, unless it is in an arena */
     uint32_t count;
@@ -59,9 +59,10 @@ struct gs_once {
 };
 
 void gs_once_close(struct gs_once *once, struct gs_memory *memory);
-/* once := once ⊔ other; `other` NULL: nothing. 0 or GS_ENOMEM (then partly joined: joining again completes it). */
+/* Joins `other`, which may be NULL, into `once`. Returns 0, or GS_ENOMEM after a partial join that a retry
+ * completes. */
 int gs_once_join(struct gs_once *once, struct gs_memory *memory, const struct gs_once *other);
-/* The same for one line. */
+/* Like gs_once_join, for one line. */
 int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const struct gs_line *line);
 /* A copy that lives in the arena, or NULL. */
 const struct gs_once *gs_once_copy(const struct gs_once *once, struct gs_arena *arena);
@@ -73,49 +74,48 @@ const struct gs_line *gs_once_find(const struct gs_once *once, bool series, cons
 /* The step that `at` is in, or NULL; `line` may be NULL. */
 const struct gs_step *gs_line_step(const struct gs_line *line, gs_point at);
 
-/* What all series add, and whether any place in them is on. O(1) if `once->is_summed`. */
+/* Returns the sum of all series, and sets `*ret_on` if any position is used. Takes O(1) if `once->is_summed`. */
 gs_wide gs_once_added(const struct gs_once *once, bool *ret_on);
-/* What the line of an origin takes back of the increments from `reset` to `last`; `line` may be NULL. */
+/* Returns the amount that an origin's line reverts of the increments from `reset` to `last`. `line` may be NULL. */
 gs_wide gs_line_taken(const struct gs_line *line, const struct gs_mark *reset, const struct gs_mark *last);
-/* What lines add to a counter in which each of their places has the turn before: what such a change did. */
+/* Returns the amount that a change with these lines adds, assuming that it raises each causal length by one. */
 gs_wide gs_once_effect(const struct gs_once *once);
-/* The places of all series that are on, each raised to its next turn: what an unset takes away, in the arena. NULL if
- * there are none (`*ret_error` 0) or when out of memory. */
+/* Returns the lines for an unset, in the arena: all used positions of all series, each with its next causal length.
+ * Returns NULL if there are none (`*ret_error` is 0) or when out of memory. */
 const struct gs_once *gs_once_collect(const struct gs_once *once, struct gs_arena *arena, int *ret_error);
 
-/* The place that a client's name stands for: 1 to 256 bytes. */
+/* The series and position for a client's `once` name, which has 1 to 256 bytes. */
 struct gs_once_name {
     gs_origin series;
     uint64_t place;
 };
 struct gs_once_name gs_once_name_read(struct gs_slice name);
-/* A series that clients cannot name: what a rollback brings back where an unset has cancelled it. */
+/* A reserved series for the amounts that a rollback restores after an unset canceled them. */
 extern const gs_origin gs_once_restored;
-/* One place at `turn`, in `*ret_once`, whose memory is in the arena. 0 or GS_ENOMEM. */
+/* Creates a gs_once, in the arena, with one position whose causal length is `turn`. Returns 0 or GS_ENOMEM. */
 int gs_once_make(const struct gs_once_name *name, uint32_t turn, int64_t amount, struct gs_arena *arena,
                  const struct gs_once **ret_once);
 
-static inline bool gs_step_is_on(const struct gs_step *step) {
+static inline bool gs_step_is_used(const struct gs_step *step) {
     return step && step->turn % 2 == 1;
 }
 
-/* Adds a step behind the others, or lengthens the last one if it says the same. 0 or GS_ENOMEM. */
+/* Appends a step, or extends the last step if it has the same state. Returns 0 or GS_ENOMEM. */
 int gs_line_push(struct gs_line *line, struct gs_memory *memory, const struct gs_step *step);
 void gs_line_close(struct gs_line *line, struct gs_memory *memory);
-/* What lies behind the last place where anybody was says nothing. */
+/* Removes trailing positions that were never used, because they carry no information. */
 void gs_line_trim(struct gs_line *line);
-/* The turn after this one. */
+/* Returns the next causal length, saturating at GS_TURN_MAX. */
 static inline uint32_t gs_turn_next(uint32_t turn) {
     return turn < GS_TURN_MAX ? turn + 1 : turn;
 }
 
-/* Steps, as crdt/FORMAT.md has them. The id before them is the caller's business: a series' is a bin, an origin's a
- * number. */
+/* Encodes the steps (crdt/FORMAT.md). The caller first writes the id: a bin for a series, or a number for an origin. */
 void gs_line_write_steps(const struct gs_line *line, struct gs_buffer *out);
-/* How many steps follow, and then as many as `line->count` says, into `line->steps`; errors stay in the reader. */
+/* These read the number of steps, and then `line->count` steps into `line->steps`. The reader records errors. */
 uint32_t gs_line_read_count(struct gs_reader *reader, bool series);
 void gs_line_read_steps(struct gs_reader *reader, struct gs_line *line);
-/* The same into memory that the line owns, also after an error: gs_line_close. */
+/* Reads the count and the steps into memory that the line owns. Call gs_line_close even after an error. */
 void gs_line_read(struct gs_reader *reader, struct gs_memory *memory, struct gs_line *line);
 
 #endif

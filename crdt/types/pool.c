@@ -22,23 +22,23 @@ int64_t gs_pool_drawn(const struct gs_pool *pool, const gs_origin *origin) {
 
 bool gs_pool_has(const struct gs_pool *pool, const struct gs_once_name *name) {
     const struct gs_line *line = pool ? gs_once_find(&pool->granted, true, &name->series) : NULL;
-    return gs_step_is_on(gs_line_step(line, (gs_point){.seq = name->place}));
+    return gs_step_is_used(gs_line_step(line, (gs_point){.seq = name->place}));
 }
 
 enum { NAME_SIZE = 32 };
 
-/* The name of a field's first grant in its life of that number. */
-static struct gs_slice name_life(uint64_t number, char ret_name[NAME_SIZE]) {
+/* Returns the name of the initial grant for the field's creation with this number. */
+static struct gs_slice name_initial_grant(uint64_t number, char ret_name[NAME_SIZE]) {
     int length = number == 1 ? snprintf(ret_name, NAME_SIZE, "initial")
                              : snprintf(ret_name, NAME_SIZE, "initial/%llu", (unsigned long long)number);
     return gs_slice_make(ret_name, (size_t)length);
 }
 
-/* The last life that was given a number with as many digits as `first`, which is the least of them; else the one before
- * `first`. Numbers are given one after the other. */
+/* Returns the last used creation number with as many digits as `first`, the smallest such number, or first - 1 if there
+ * is none. Numbers are assigned consecutively. */
 static uint64_t find_last(const struct gs_pool *pool, uint64_t first) {
     char name[NAME_SIZE];
-    const struct gs_once_name read = gs_once_name_read(name_life(first, name));
+    const struct gs_once_name read = gs_once_name_read(name_initial_grant(first, name));
     const struct gs_line *line = gs_once_find(&pool->granted, true, &read.series);
     uint64_t last = line ? line->steps[line->count - 1].to.seq - 1 : 0;
     return last >= first ? last : first - 1;
@@ -47,13 +47,13 @@ static uint64_t find_last(const struct gs_pool *pool, uint64_t first) {
 struct gs_slice gs_pool_name_first(const struct gs_pool *pool, struct gs_arena *arena) {
     char text[NAME_SIZE];
     uint64_t number = 1;
-    const struct gs_once_name plain = gs_once_name_read(name_life(number, text));
+    const struct gs_once_name plain = gs_once_name_read(name_initial_grant(number, text));
     bool used = gs_pool_has(pool, &plain);
     for (uint64_t first = 2, end = 10; used && end <= GS_PLACE_MAX; first = end, end *= 10) {
         number = find_last(pool, first) + 1;
         used = number >= end;
     }
-    struct gs_slice name = name_life(number, text);
+    struct gs_slice name = name_initial_grant(number, text);
     name.bytes = used ? NULL : gs_arena_copy(arena, name.bytes, name.length);
     return name.bytes ? name : (struct gs_slice){0};
 }
@@ -84,7 +84,7 @@ static struct gs_pool *obtain(struct gs_pool **pool, struct gs_memory *memory) {
     return *pool;
 }
 
-/* One that says nothing is none: also where what was to be put there has failed. */
+/* Frees an empty pool, including one left by a failed update. */
 static int settle(struct gs_pool **pool, struct gs_memory *memory, int error) {
     if (*pool && (*pool)->granted.count == 0 && (*pool)->drawn.count == 0) {
         gs_pool_close(pool, memory);
@@ -154,6 +154,6 @@ void gs_pool_decode(struct gs_pool **pool, struct gs_decoding *decoding) {
     }
     gs_rights_cells_decode(&there->drawn, true, decoding);
     if (there->granted.count == 0 && there->drawn.count == 0) {
-        gs_reader_fail(reader, GS_EFORMAT); /* one that says nothing is not written */
+        gs_reader_fail(reader, GS_EFORMAT); /* An empty pool is never encoded. */
     }
 }

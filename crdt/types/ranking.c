@@ -5,12 +5,12 @@
 #include <string.h>
 
 enum {
-    ROOM = 64,      /* entries of a leaf, children of an inner node */
-    PACKED = 48,    /* … in a new tree: the next insertions split nothing */
+    FANOUT = 64,    /* entries of a leaf, children of an inner node */
+    PACKED = 48,    /* The fill of a new tree's nodes, which leaves space for insertions. */
     LEVELS_MAX = 12 /* each takes 32 times as many insertions as the one below */
 };
 
-/* What an inner node knows of a child. */
+/* An inner node's summary of one child. */
 struct branch {
     struct gs_ranked last;
     uint32_t size; /* entries below */
@@ -20,19 +20,19 @@ struct branch {
 struct node {
     uint32_t count;
     union {
-        struct gs_ranked entries[ROOM]; /* on level 0 */
-        struct branch branches[ROOM];
+        struct gs_ranked entries[FANOUT]; /* on level 0 */
+        struct branch branches[FANOUT];
     } of;
 };
 
 struct gs_ranking {
     struct branch root;
-    uint32_t level; /* of the root */
+    uint32_t level; /* The level of the root. */
 };
 
 /* Leaves are smaller than what the union takes. */
 static size_t node_bytes(uint32_t level) {
-    return offsetof(struct node, of) + ROOM * (level > 0 ? sizeof(struct branch) : sizeof(struct gs_ranked));
+    return offsetof(struct node, of) + FANOUT * (level > 0 ? sizeof(struct branch) : sizeof(struct gs_ranked));
 }
 
 int gs_ranked_compare(const struct gs_ranked *a, const struct gs_standing *member) {
@@ -45,7 +45,7 @@ int gs_ranked_compare(const struct gs_ranked *a, const struct gs_standing *membe
     return gs_slice_compare(gs_field_name(a->field), member->name);
 }
 
-/* What its parent is to know of a node that is not empty. */
+/* Returns the summary of a nonempty node for its parent. */
 static struct branch describe(struct node *node, uint32_t level) {
     struct branch branch = {.size = node->count, .node = node};
     if (level == 0) {
@@ -74,8 +74,8 @@ void gs_ranking_free(struct gs_ranking *ranking, struct gs_memory *memory) {
     }
 }
 
-/* Nodes of one level over `count` items of `size` bytes, which they take over, one branch each. Returns how many, or 0
- * when out of memory: then those that were made are gone, and the items are the caller's still. */
+/* Builds one level of nodes, each with a branch, that take ownership of `count` items of `size` bytes. Returns the
+ * number of nodes. When out of memory, it frees the new nodes, leaves the items to the caller, and returns 0. */
 static uint32_t pack(struct gs_memory *memory, uint32_t level, const void *items, uint32_t count, size_t size,
                      struct branch *ret_branches) {
     uint32_t made = 0;
@@ -97,9 +97,9 @@ static uint32_t pack(struct gs_memory *memory, uint32_t level, const void *items
 /* Levels over the leaves, until one node holds all. */
 static int build(struct gs_ranking *ranking, struct gs_memory *memory, struct branch *branches, uint32_t count) {
     while (count > 1) {
-        struct branch above[ROOM];
+        struct branch above[FANOUT];
         struct branch *next =
-            count <= (uint32_t)ROOM * PACKED ? above : gs_memory_alloc(memory, (count / PACKED + 1) * sizeof(*next));
+            count <= (uint32_t)FANOUT * PACKED ? above : gs_memory_alloc(memory, (count / PACKED + 1) * sizeof(*next));
         uint32_t made = next ? pack(memory, ranking->level + 1, branches, count, sizeof(*branches), next) : 0;
         for (uint32_t i = 0; i < (made > 0 ? made : count); i++) {
             if (made == 0) {
@@ -144,8 +144,8 @@ uint32_t gs_ranking_count(const struct gs_ranking *ranking) {
     return ranking->root.size;
 }
 
-/* The first entry that does not stand before the member; in an inner node the child that has it, the last one at
- * least. */
+/* Returns the first entry that does not rank before the member. For an inner node, returns the child that has it, or
+ * else the last child. */
 static uint32_t find(const struct node *node, uint32_t level, const struct gs_standing *member) {
     uint32_t low = 0;
     uint32_t high = level > 0 ? node->count - 1 : node->count;
@@ -199,7 +199,7 @@ static int split(struct node *parent, uint32_t at, uint32_t level, struct gs_mem
         return GS_ENOMEM;
     }
     right->count = 0;
-    move(left, ROOM / 2, right, level);
+    move(left, FANOUT / 2, right, level);
     open_gap(parent, level + 1, at + 1);
     parent->of.branches[at] = describe(left, level);
     parent->of.branches[at + 1] = describe(right, level);
@@ -228,12 +228,12 @@ int gs_ranking_insert(struct gs_ranking *ranking, struct gs_memory *memory, cons
     struct branch *way[LEVELS_MAX];
     const struct gs_standing member = gs_ranked_standing(entry);
     struct branch *branch = &ranking->root;
-    if (branch->node->count == ROOM && grow(ranking, memory) != 0) {
+    if (branch->node->count == FANOUT && grow(ranking, memory) != 0) {
         return GS_ENOMEM;
     }
     for (uint32_t level = ranking->level; level > 0; level--) {
         uint32_t at = find(branch->node, level, &member);
-        if (branch->node->of.branches[at].node->count == ROOM) {
+        if (branch->node->of.branches[at].node->count == FANOUT) {
             if (split(branch->node, at, level - 1, memory) != 0) {
                 return GS_ENOMEM;
             }
@@ -269,7 +269,7 @@ static void tidy(struct node *parent, uint32_t at, uint32_t level, struct gs_mem
         return;
     }
     uint32_t left = at + 1 < parent->count ? at : at - 1;
-    if (parent->count > 1 && branches[left].node->count + branches[left + 1].node->count <= ROOM / 2) {
+    if (parent->count > 1 && branches[left].node->count + branches[left + 1].node->count <= FANOUT / 2) {
         move(branches[left + 1].node, 0, branches[left].node, level);
         gs_memory_free(memory, branches[left + 1].node, node_bytes(level));
         close_gap(parent, level + 1, left + 1);
@@ -277,7 +277,7 @@ static void tidy(struct node *parent, uint32_t at, uint32_t level, struct gs_mem
     }
 }
 
-/* Below `branch`, on `level`; true if it was in. */
+/* Removes the member from the subtree, and returns true if it was present. */
 static bool take(struct branch *branch, uint32_t level, struct gs_memory *memory, const struct gs_standing *member) {
     struct node *node = branch->node;
     uint32_t at = find(node, level, member);
@@ -323,7 +323,7 @@ uint32_t gs_ranking_before(const struct gs_ranking *ranking, const struct gs_sta
     return before + find(node, 0, member);
 }
 
-/* Below `node`; `*from` is counted down to what is to be left out still. */
+/* Reads entries from the subtree. `*from` counts down the entries that remain to be skipped. */
 static uint32_t read_below(const struct node *node, uint32_t level, uint32_t *from, uint32_t count,
                            struct gs_ranked *ret_entries) {
     uint32_t got = 0;

@@ -1,9 +1,9 @@
-/* Who stands where on a leaderboard: an order-statistic B+-tree over its members, from the highest score down, equal
- * scores by when they were reached, and then by the bytes of the names.
+/* The rank index of a leaderboard: an order-statistic B+-tree, sorted by descending score, then by the time at which
+ * the score was reached, and then by the bytes of the name.
  *
- * It is made of the board's fields and holds nothing of its own: it is not encoded, and a board that has none (a small
- * one, or after an allocation that failed) answers the same by looking at all of its members. Everything O(log n);
- * some 30 bytes a member. */
+ * It is derived from the board's fields and is not encoded. A board without one (a small board, or after a failed
+ * allocation) gets the same results by scanning its members. Operations take O(log n), and a member takes about 30
+ * bytes. */
 #ifndef GS_CRDT_RANKING_H
 #define GS_CRDT_RANKING_H
 
@@ -12,10 +12,10 @@
 struct gs_ranked {
     int64_t score;
     gs_hlc reached;
-    const struct gs_field *field; /* that the member is named by: alive, and owned by the board */
+    const struct gs_field *field; /* The live field that has the member's name. The board owns it. */
 };
 
-/* What decides a member's place. */
+/* The sort key of a member. */
 struct gs_standing {
     int64_t score;
     gs_hlc reached;
@@ -28,23 +28,23 @@ static inline struct gs_standing gs_ranked_standing(const struct gs_ranked *entr
 
 struct gs_ranking;
 
-/* Of entries in their order. NULL when out of memory. */
+/* Builds a ranking from sorted entries. Returns NULL when out of memory. */
 struct gs_ranking *gs_ranking_new(struct gs_memory *memory, const struct gs_ranked *entries, uint32_t count);
 /* NULL is allowed. */
 void gs_ranking_free(struct gs_ranking *ranking, struct gs_memory *memory);
 
-/* <0, 0, >0: `a` stands before, is, stands behind `member`. */
+/* Returns <0, 0 or >0 if `a` ranks before, equal to or after `member`. */
 int gs_ranked_compare(const struct gs_ranked *a, const struct gs_standing *member);
 
 uint32_t gs_ranking_count(const struct gs_ranking *ranking);
-/* Does nothing if it is in. 0 or GS_ENOMEM (then unchanged). */
+/* Inserts the entry unless it is present. Returns 0, or GS_ENOMEM with the ranking unchanged. */
 int gs_ranking_insert(struct gs_ranking *ranking, struct gs_memory *memory, const struct gs_ranked *entry);
-/* Does nothing if it is not in. Cannot fail. */
+/* Removes the member if it is present. Cannot fail. */
 void gs_ranking_remove(struct gs_ranking *ranking, struct gs_memory *memory, const struct gs_standing *member);
 
-/* How many stand before `member`, whether that is in or not. */
+/* Returns the number of entries before `member`, which need not be present. */
 uint32_t gs_ranking_before(const struct gs_ranking *ranking, const struct gs_standing *member);
-/* The entries from place `from` on, counted from 0, at most `count`; returns how many there were. */
+/* Copies at most `count` entries, starting at the 0-based rank `from`, and returns their number. */
 uint32_t gs_ranking_read(const struct gs_ranking *ranking, uint32_t from, uint32_t count,
                          struct gs_ranked *ret_entries);
 

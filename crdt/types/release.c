@@ -53,7 +53,7 @@ static bool are_markers(const struct gs_once *once, bool only_releases) {
         const struct gs_line *line = &once->lines[i];
         all = only_releases ? is_marker(line, MARKER_RELEASES) || is_change_marker(line) : is_any_marker(line);
         for (uint32_t j = 0; all && j < line->count; j++) { /* a peer must not hide an amount in a marker */
-            all = !gs_step_is_on(&line->steps[j]) && line->steps[j].amount == 0;
+            all = !gs_step_is_used(&line->steps[j]) && line->steps[j].amount == 0;
         }
     }
     return all;
@@ -109,7 +109,7 @@ static struct usage read_usage(const struct gs_names *names, const struct gs_onc
     struct gs_step step = read_step(names->uses, &name->series, name->place, &usage);
     if (!names->bounded) {
         usage.uses = (step.turn + 1) / 2;
-        usage.on = gs_step_is_on(&step);
+        usage.on = gs_step_is_used(&step);
     }
     while (names->bounded && step.turn > 0) {
         const struct gs_once_name next = gs_name_generation(name, ++usage.uses);

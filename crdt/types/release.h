@@ -2,17 +2,17 @@
  *
  * A name has three numbers, each of which only grows:
  *
- * - *uses*: how often it has counted. In a counter that follows from the turn of its place (once.h). In a bounded
- *   counter each use is a grant of its own (pool.h), in the series of the next *generation*.
+ * - *uses*: how often it has counted. In a counter that follows from its causal length (once.h). In a bounded counter
+ *   each use is a separate grant (pool.h), in the series of the next *generation*.
  * - *reservations*: how often a rollback or an import has made it used without an amount.
  * - *releases*: the sum of the other two, as the last rollback that released the name saw it.
  *
  * A name is used while uses + reservations > releases. Replicas that release it concurrently write the same number, and
- * replicas that use it again concurrently write the same turn or generation, so each of these happens once.
+ * replicas that use it again concurrently write the same causal length or generation, so each of these happens once.
  *
- * Releases and reservations are *markers*: series of the plain counter at the same path, whose places have twice the
- * number as their turn. An even turn adds nothing and does not make the counter visible, so markers need no encoding of
- * their own. The ids of a name's series, generations and markers share a prefix (crdt/FORMAT.md).
+ * Releases and reservations are *markers*: series of the plain counter at the same path, whose causal lengths are twice
+ * the number. An even length adds nothing and does not make the counter visible, so markers need no encoding of their
+ * own. The ids of a name's series, generations and markers share a prefix (crdt/FORMAT.md).
  *
  * The name of a whole change (include/globalstate/once.h) has no amount, and therefore a single marker. Its number is
  * odd while the name is used. */
@@ -44,7 +44,7 @@ bool gs_series_are_related(const gs_origin *a, const gs_origin *b);
 
 /* True if a whole change has used the name. `markers` may be NULL. */
 bool gs_change_name_is_used(const struct gs_once *markers, const struct gs_once_name *name);
-/* The marker that makes such a name used, which it must not be yet, in the arena. 0 or GS_ENOMEM. */
+/* Creates the marker, in the arena, that marks the unused name of a change as used. Returns 0 or GS_ENOMEM. */
 int gs_change_name_use(const struct gs_once *markers, const struct gs_once_name *name, struct gs_arena *arena,
                        const struct gs_once **ret_marker);
 
@@ -61,14 +61,16 @@ struct gs_names_change {
     int64_t budget;        /* in: how much the rollback adds to a bounded counter; out: what `grants` leave of it */
 };
 
-/* Finds what makes each name of `now` used or unused as it is in `past`. A name that is on in a plain counter of the
- * past needs nothing here: the counter's inverse turns it on. 0 or GS_ENOMEM; close `change` in both cases. */
+/* Computes the change that restores each name in `now` to its used or unused state in `past`. It skips names that count
+ * in a plain counter in `past`, because the counter's inverse restores them. Returns 0 or GS_ENOMEM; close `change` in
+ * both cases. */
 int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change);
 void gs_names_change_close(struct gs_names_change *change);
 
 enum { GS_SERIES_PREFIX_SIZE = 10 }; /* the bytes that related ids share */
 
-/* A *name set* is a gs_once in libc's memory. Its ids have zeros after the prefix, and its names are at turn 1. */
+/* A *name set* is a gs_once allocated with malloc. Its ids have zeros after the prefix, and its names have causal
+ * length 1. */
 
 /* Adds the used names of grants to a name set; or, with `of_changes`, those of whole changes. 0 or GS_ENOMEM. */
 int gs_names_collect(const struct gs_names *names, bool of_changes, struct gs_once *set);

@@ -1,5 +1,5 @@
-/* Totals that origins keep of each other in a bounded counter. Only `from` writes a cell, and it only grows: a join
- * takes the greater of each, whatever the order. */
+/* A bounded counter's totals for pairs of origins. Only `from` writes a cell, and the total only grows, so a join takes
+ * the maximum of each cell. */
 #ifndef GS_CRDT_RIGHTS_CELLS_H
 #define GS_CRDT_RIGHTS_CELLS_H
 
@@ -10,9 +10,9 @@ struct gs_decoding;
 struct gs_encoding;
 
 struct gs_rights_cell {
-    gs_origin from; /* who writes it */
+    gs_origin from; /* The origin that writes the cell. */
     gs_origin to;
-    int64_t total; /* > 0: a cell at 0 is not there */
+    int64_t total; /* The total is positive, because cells at 0 are not stored. */
 };
 
 /* Zero-initialise. Sorted by (from, to). */
@@ -26,11 +26,11 @@ struct gs_rights_cells {
 int64_t gs_rights_cells_find(const struct gs_rights_cells *cells, const gs_origin *from, const gs_origin *to);
 /* Raises the cell to at least `cell->total`. 0 or GS_ENOMEM (then unchanged). */
 int gs_rights_cells_raise(struct gs_rights_cells *cells, struct gs_memory *memory, const struct gs_rights_cell *cell);
-/* 0 or GS_ENOMEM (then partly joined). */
+/* Returns 0, or GS_ENOMEM after a partial join. */
 int gs_rights_cells_join(struct gs_rights_cells *cells, const struct gs_rights_cells *other, struct gs_memory *memory);
 void gs_rights_cells_close(struct gs_rights_cells *cells, struct gs_memory *memory);
 
-/* Flat: from, to, total, …; or from, total, … of cells that an origin keeps of itself (`own`: from = to). */
+/* The encoding is a flat sequence of (from, to, total). With `own`, `to` equals `from` and is omitted. */
 void gs_rights_cells_encode(const struct gs_rights_cells *cells, bool own, const struct gs_encoding *encoding);
 void gs_rights_cells_decode(struct gs_rights_cells *cells, bool own, struct gs_decoding *decoding);
 int gs_rights_cells_visit(const struct gs_rights_cells *cells, int (*visit)(void *context, const gs_origin *origin),

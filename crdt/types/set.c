@@ -76,7 +76,7 @@ static int collect(const union gs_store *store, struct gs_collecting *collecting
     return gs_elements_collect(&store->elements, NULL, collecting, ret_cleared);
 }
 
-/* The dots do not say which element they belong to, but the field is not larger than what the writer saw, or little. */
+/* The dots do not identify their elements, but the set is rarely much larger than the one that the writer saw. */
 static int clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory) {
     gs_elements_subtract_all(&store->elements, memory, cleared->dots, cleared->dot_count);
     return 0;
@@ -94,7 +94,7 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     if (!dots || !bytes) {
         return GS_ENOMEM;
     }
-    change->value = gs_slice_make(bytes, element->length); /* as it is spelled there */
+    change->value = gs_slice_make(bytes, element->length); /* Use the stored encoding. */
     change->dots = dots;
     change->dot_count = element->dots.count;
     return 1;

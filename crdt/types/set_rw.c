@@ -114,7 +114,7 @@ static void write_json(const union gs_store *store, struct gs_buffer *out) {
     gs_elements_write_json(&set->adds, &set->removes, out);
 }
 
-/* Canonical: what is in, with its dots. Full: all adds, all removes. */
+/* The canonical form has the present elements and their dots. The full form has all adds and removes. */
 static void encode(const union gs_store *store, const struct gs_encoding *encoding) {
     const struct gs_set_rw *set = read_store(store);
     struct gs_buffer *out = encoding->out;
@@ -179,7 +179,8 @@ static int clear(union gs_store *store, const struct gs_cleared *cleared, struct
     return 0;
 }
 
-/* What of the element the writer sees, adds and removes, sorted. A remove of what is not in says "and it stays out". */
+/* Supersedes the element's observed adds and removes, in sorted order. Removing an absent element still defeats
+ * concurrent adds. */
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
                    struct gs_change *change) {
     (void)writer;
@@ -191,7 +192,7 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
         sides[1] = gs_elements_find_same(&set->removes, op->value);
     }
     const struct gs_element *there = sides[0] ? sides[0] : sides[1];
-    if (there) { /* as it is spelled there */
+    if (there) { /* Use the stored encoding. */
         change->value = gs_slice_make(gs_arena_copy(arena, there->bytes, there->length), there->length);
     }
     struct gs_dot_set seen = {0};

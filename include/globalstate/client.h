@@ -10,21 +10,19 @@
  *         printf("%lld gold\n", (long long)gs_json_find_integer(reply.json, "/state/gold", 0));
  *     gs_client_free(client);
  *
- * Documents are JSON texts, with the names that /openapi.json has. Bring the JSON library that you like, or use
- * gs_json_find below.
+ * Documents are JSON texts, as /openapi.json describes them. Use any JSON library, or gs_json_find below.
  *
- * What a call promises:
- *   - It is repeated until a region answers, or `timeout_ms` are over. A write counts once, however often it was sent.
- *   - The nearest region is asked first; the others while it does not answer. A write whose answer was lost stays with
- *     the region that may have it, unless it is the same in however many regions it is done: of `add`, `remove`, `max`,
- *     `min`, `unset`, `increment` with `once`, and the like.
- *   - Each region shows what this client has read and written in another one before.
+ * Each call has these guarantees:
+ *   - The client retries until a region responds or `timeout_ms` has passed. A retried write is applied only once.
+ *   - The client tries the nearest region first, and fails over to the others. If the response to a write is lost, it
+ *     retries only in the same region, unless the write is idempotent across regions, as `add`, `remove`, `max`,
+ *     `min`, `unset` and `increment` with `once` are.
+ *   - Every region's response reflects this client's earlier reads and writes in other regions.
  *
- * Threads: a client, and what follows with it, belong to one thread at a time. Make one for each thread. There are no
- * globals but curl's: call curl_global_init before you start threads.
+ * Only one thread at a time may use a client and its listeners, so create one client for each thread. The only global
+ * state is libcurl's: call curl_global_init before you start threads.
  *
- * Errors are 0 or a negative code: those of error.h, where a refusal has one of these names, else one of
- * gs_client_error. */
+ * Functions return 0 or a negative code. The code is from error.h if one matches, and otherwise a gs_client_error. */
 #ifndef GLOBALSTATE_CLIENT_H
 #define GLOBALSTATE_CLIENT_H
 
@@ -41,24 +39,25 @@ extern "C" {
 struct gs_client;
 
 enum gs_client_error {
-    GS_EREFUSED = -1000,  /* for a reason that error.h has no name for: reply.code says which */
+    GS_EREFUSED = -1000,  /* A rejection for which error.h has no code; see reply.code. */
     GS_ECANCELED = -1002, /* gs_async_cancel ended the task */
-    GS_ENOANSWER = -1001  /* no region answered in time; nothing was written. GS_EUNCERTAIN: it may have been */
+    GS_ENOANSWER = -1001  /* No region responded in time, and nothing was written (unlike GS_EUNCERTAIN). */
 };
 
 /* Returns a static one-line description of any error code. */
 const char *gs_client_strerror(int error);
 
 struct gs_client_options {
-    const char *const *regions; /* addresses, the nearest first, and NULL at the end; copied */
-    const char *token;          /* NULL: none; copied */
-    uint32_t timeout_ms;        /* of a call with all retries, plus any wait that it requests; 0: 30,000 */
+    const char *const *regions; /* The URLs, nearest first and ending with NULL. They are copied. */
+    const char *token;          /* The bearer token, which is copied, or NULL. */
+    /* The timeout for a call with all retries; 0 means 30,000. Any wait that the call requests is added. */
+    uint32_t timeout_ms;
 };
 
-/* NULL when out of memory, or without a region. */
+/* Returns NULL if memory runs out or `options` has no region. */
 struct gs_client *gs_client_new(const struct gs_client_options *options);
 void gs_client_free(struct gs_client *client); /* NULL is allowed */
-/* From now on. GS_ENOMEM: the one before stays. */
+/* Replaces the token for later calls. On GS_ENOMEM, the previous token remains. */
 int gs_client_set_token(struct gs_client *client, const char *token);
 
 /* --- Shards (clients/SPECIFICATION.md, section 10) --- */
@@ -76,26 +75,26 @@ struct gs_client *gs_client_shard(struct gs_client *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_client_shard_of(const struct gs_client *client, const char *id);
 
-/* What was answered. It belongs to the client, and is good until its next call. No member is NULL. */
+/* A response. The client owns the strings, which are never NULL and are valid until its next call. */
 struct gs_reply {
-    long status;        /* of HTTP; 0: no answer */
+    long status;        /* The HTTP status, or 0 if no response arrived. */
     const char *json;   /* the document; "" if there is none */
-    const char *etag;   /* of a state: for `Base-Version` and `If-Match` */
-    const char *code;   /* of a refusal: "version_conflict"; "" if all is well */
-    const char *detail; /* … and what is wrong, for a person */
-    const char *key;    /* the Idempotency-Key of a write. After GS_EUNCERTAIN, send it again under this one */
+    const char *etag;   /* The state's ETag, for `Base-Version` and `If-Match`. */
+    const char *code;   /* The problem code of a rejection, such as "version_conflict"; "" on success. */
+    const char *detail; /* A human-readable description of the problem. */
+    const char *key;    /* The Idempotency-Key of a write. After GS_EUNCERTAIN, retry with this key. */
 };
 
-/* GET /state/TYPE/ID. GS_ENOTFOUND: there is none. */
+/* Sends GET /state/TYPE/ID. Returns GS_ENOTFOUND if the aggregate does not exist. */
 int gs_client_get_state(struct gs_client *client, const char *type, const char *id, struct gs_reply *ret_reply);
-/* PATCH: `patch` is {"ops":[…]}, with `eventType`, `data` and `expectedVersion` if you like. */
+/* Sends a PATCH. `patch` is {"ops":[…]}, optionally with `eventType`, `data` and `expectedVersion`. */
 int gs_client_patch_state(struct gs_client *client, const char *type, const char *id, const char *patch,
                           struct gs_reply *ret_reply);
-/* PUT: the whole state. */
+/* Sends a PUT, which replaces the whole state. */
 int gs_client_put_state(struct gs_client *client, const char *type, const char *id, const char *state,
                         struct gs_reply *ret_reply);
 int gs_client_delete_state(struct gs_client *client, const char *type, const char *id, struct gs_reply *ret_reply);
-/* POST /events: an event, one over several aggregates, or a batch. */
+/* Sends POST /events. The body is a batch, or one event for one or more aggregates. */
 int gs_client_post_events(struct gs_client *client, const char *events, struct gs_reply *ret_reply);
 /* GET /me: the token's `subject`, and its `playerId` if it is a player token. */
 int gs_client_get_me(struct gs_client *client, struct gs_reply *ret_reply);
@@ -104,24 +103,26 @@ enum { GS_CLIENT_PLAYER_ID_SIZE = 36 }; /* including the NUL */
 /* Computes the player id for the `sub` claim of a player token, given in UTF-8. Errors: GS_EINVAL, GS_ENOMEM. */
 int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZE]);
 
-/* Any request of the API. All is borrowed until the call returns; of the last reply only `key` may be given back. */
+/* Any request of the API. All members are borrowed until the call returns. `key` is the only string of the previous
+ * reply that may be passed in. */
 struct gs_request {
-    const char *method; /* "GET" */
+    const char *method; /* The HTTP method, such as "GET". */
     const char *path;   /* "/state/player?limit=100", percent-encoded where it has to be */
     const char *body;   /* JSON; NULL: none */
     /* NULL generates a key for PUT, PATCH, DELETE, POST /events and POST /state/TYPE. "" sends none; a PATCH or POST
      * whose response is lost is then not retried. */
     const char *key;
-    const char *const *headers; /* more of them, "Stored-In: 2", and NULL at the end; NULL: none */
+    const char *const *headers; /* Additional headers such as "Stored-In: 2", ending with NULL. May be NULL. */
 };
 int gs_client_send(struct gs_client *client, const struct gs_request *request, struct gs_reply *ret_reply);
 
-/* Stands for all that this client has read and written; "" at first. Given to another client, in another thread or
- * program, that one sees it, too. The text is the client's, until its next call. With shards, it lists a
- * token for each shard that the client has used. */
+/* Returns the causal token that covers this client's reads and writes, initially "". Pass it to a client in another
+ * thread or program to make that client see them. The text is valid until this client's next call. With shards, it
+ * lists a token for each shard that the client has used. */
 const char *gs_client_causal_token(const struct gs_client *client);
-/* Copied. NULL: what was seen need not be seen again, if a region was lost with what only it had. With shards,
- * the list replaces the tokens of the shards that it names, and any other text is GS_EINVAL. */
+/* Sets the causal token to a copy of `token`. NULL clears it, which is needed after a region was lost with unreplicated
+ * events. With shards, the list replaces the tokens of the shards that it names, and any other text returns
+ * GS_EINVAL. */
 int gs_client_set_causal_token(struct gs_client *client, const char *token);
 
 /* --- Live changes ---
@@ -130,36 +131,36 @@ int gs_client_set_causal_token(struct gs_client *client, const char *token);
  *     while (running)
  *         gs_live_listen(live, client, 1000, heard, context);
  *
- * Each event comes once, in the order of the region, over lost connections, restarts of the node and changes of region.
- */
+ * Each event is delivered once, in the region's order, even across reconnects, node restarts and failovers. */
 struct gs_live;
 
-/* Of the aggregates of a type, or of one of them; NULL: of all. `since` is where an earlier one has stopped
- * (gs_live_cursor); NULL: from now on. All are copied. NULL when out of memory. */
+/* Creates a listener for one aggregate, for a type (`id` is NULL), or for all aggregates (`type` is NULL too). `since`
+ * is a cursor from gs_live_cursor, or NULL to start now. The arguments are copied. Returns NULL when out of memory. */
 struct gs_live *gs_live_new(const char *type, const char *id, const char *since);
 void gs_live_free(struct gs_live *live); /* NULL is allowed */
 
-/* Gives `heard` what has happened, and waits up to `wait_ms` if nothing has. `event` is a document as GET /events has
- * them, good until `heard` returns; `heard` may use the client. If it returns something else than 0, that is returned,
- * and the event comes again at the next call.
+/* Calls `heard` for each new event, and waits up to `wait_ms` if there is none. `event` has the format of GET /events
+ * and is valid during the callback, which may use the client. If the callback returns nonzero, this function returns
+ * that value, and the next call delivers the event again.
  *
- * GS_EGONE: what came next is no longer kept. It goes on from now; read the states that you need again.
- * GS_ENOANSWER: no region answers; call it again, nothing will be missed.
+ * GS_EGONE means that the next events are no longer retained. The listener continues from now, so read the states that
+ * you need again. GS_ENOANSWER means that no region responded; call again, and no event is missed.
  *
  * With shards, `client` must be a shard client unless `live` follows one aggregate. A cursor belongs to one shard. */
 int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait_ms,
                    int (*heard)(void *context, const char *event), void *context);
-/* All before it was heard. Keep it to go on there after a restart of your program. "" before the first call. It is good
- * until the next one. */
+/* Returns the cursor after the delivered events, or "" before the first gs_live_listen. Save it to resume after your
+ * program restarts. The text is valid until the next gs_live_listen. */
 const char *gs_live_cursor(const struct gs_live *live);
 
-/* --- Looking into a document --- */
+/* --- Reading JSON documents --- */
 
-/* The value at a JSON Pointer ("/state/gold", "/items/0"), as it stands in the text; NULL: there is none. */
+/* Returns the raw text of the value at a JSON Pointer ("/state/gold", "/items/0"), or NULL if there is none. */
 const char *gs_json_find(const char *json, const char *pointer, size_t *ret_length);
-/* An integer, or `otherwise` where there is none. */
+/* Returns the integer at `pointer`, or `otherwise` if there is none. */
 int64_t gs_json_find_integer(const char *json, const char *pointer, int64_t otherwise);
-/* A text, decoded, with a NUL at the end. False: there is none, or it does not fit; then `ret_text` is "". */
+/* Decodes the string at `pointer` into `ret_text`, with a terminating NUL. If there is no string or it does not fit,
+ * returns false and sets `ret_text` to "". */
 bool gs_json_find_text(const char *json, const char *pointer, char *ret_text, size_t size);
 
 #ifdef __cplusplus

@@ -36,8 +36,8 @@ struct gs_async_options {
     /* Called shortly before the token expires, and after a 401. Call gs_async_set_token, now or later. Return true if
      * you will do so later: rejected requests then wait for the token until their timeout. */
     bool (*renew_token)(void *context, struct gs_async *client);
-    void *context;           /* for renew_token */
-    uint32_t timeout_ms;     /* for a request with all its retries; 0 means 30,000 */
+    void *context;           /* The first argument of renew_token. */
+    uint32_t timeout_ms;     /* The timeout for a request with all its retries; 0 means 30,000. */
     uint32_t poll_budget_us; /* gs_async_poll starts no more work after this time; 0 means 250 */
     bool http_only;          /* sends no requests over the WebSocket; live queries still use it */
     uint32_t shards;         /* the deployment's number of shards, or 0; `regions` are then the routers' URLs */
@@ -119,7 +119,7 @@ enum gs_update_kind {
 struct gs_update {
     enum gs_update_kind kind;
     int64_t query;
-    const char *type, *id; /* of the changed aggregate; otherwise "" */
+    const char *type, *id; /* The changed aggregate, or "" for other kinds of update. */
     bool deleted;
     const char *json;   /* the content of the `change` or `reset` message; "" for a snapshot */
     const char *cursor; /* pass it as `since` to resume after this update; "" for a reset */

@@ -1,9 +1,8 @@
-/* The moment from which an aggregate is to be gone.
+/* The expiry time of an aggregate.
  *
- * It is a register of the aggregate's root under a name of its own, so that it merges, travels and is kept as every
- * field is, and earlier versions read it. It is no part of what the aggregate shows: documents, rules and fields.h pass
- * it over, and a document that replaces the state leaves it. The op `expire` sets it. Who deletes what is due is the
- * caller's business. */
+ * It is a register with a reserved name in the aggregate's root, so it is merged, replicated and stored like any field,
+ * and earlier versions can read it. It is hidden: documents, rules and fields.h skip it, and replacing the state
+ * preserves it. The op `expire` sets it. The caller is responsible for deleting expired aggregates. */
 #ifndef GLOBALSTATE_EXPIRY_H
 #define GLOBALSTATE_EXPIRY_H
 
@@ -11,15 +10,15 @@
 
 #define GS_EXPIRY_NAME "gs.expiresAt"
 
-#define GS_EXPIRY_SECONDS_MAX INT64_C(3153600000) /* that an op may name: a hundred years */
+#define GS_EXPIRY_SECONDS_MAX INT64_C(3153600000) /* The limit for an `expire` op: 100 years. */
 
 struct gs_expiry {
-    uint64_t at_ms; /* since 1970 */
+    uint64_t at_ms; /* The expiry time, in milliseconds since 1970. */
     gs_dot set;     /* the change that has set it */
-    bool is_left;   /* all else has gone: the aggregate does not exist, and the moment is to go, too */
+    bool is_left;   /* The aggregate no longer exists. Only its expiry time remains, and should be removed. */
 };
 
-/* False if the aggregate has none. */
+/* Returns false if the aggregate has no expiry time. */
 bool gs_aggregate_expiry(const struct gs_aggregate *aggregate, struct gs_expiry *ret_expiry);
 /* True if the aggregate exists only because bounded counters that were unset still have rights. */
 bool gs_aggregate_has_only_rights(const struct gs_aggregate *aggregate);

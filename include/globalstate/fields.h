@@ -1,14 +1,14 @@
-/* Single fields of an aggregate, and of the one that a delta is about to make of it: for rules that judge a write
- * before it is carried out. Where a name holds two types, what is said is about the one shown. */
+/* Reads single fields of an aggregate, before or after a delta, so that rules can validate a write before it is
+ * applied. If a name has fields of two types, these functions use the visible one. */
 #ifndef GLOBALSTATE_FIELDS_H
 #define GLOBALSTATE_FIELDS_H
 
 #include <globalstate/aggregate.h>
 
-/* The type of the field at `path`, 0 if there is none; appends its canonical value to `out`, if that is not NULL.
- * Costs the field's size; without `out`, the path's. */
+/* Returns the type of the field at `path`, or 0 if there is none. Appends its canonical value to `out`, which may be
+ * NULL. The cost is proportional to the field's size, or without `out` to the path's length. */
 int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
-/* The same, except that only the last `limit` entries of a log are appended, at their cost. */
+/* Like gs_aggregate_field, but reads and appends only the last `limit` entries of a log. */
 int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
                               struct gs_buffer *out);
 
@@ -19,14 +19,15 @@ uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const 
 /* The texts of a field are the keys of a map, the strings in a set, and the string or the strings in the array that a
  * register holds. Other fields have none. Appends them as canonical values, one after the other. */
 void gs_aggregate_texts(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
-/* True if `text`, a canonical string, is one of them. A set or a map is not scanned. False when out of memory. */
+/* True if gs_aggregate_texts would include `text`, a canonical string. Does not scan a set or map. Returns false when
+ * out of memory. */
 bool gs_aggregate_holds_text(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice text);
 
-/* These need an add-wins set at `path`. The element at `index`, which is less than their number, in the order in which
- * the set is shown; borrowed until the next change. */
+/* Returns the element at `index`, in display order, of the add-wins set that must be at `path`. `index` must be in
+ * range. The result is borrowed until the next change. */
 struct gs_slice gs_aggregate_set_element(const struct gs_aggregate *aggregate, const struct gs_path *path,
                                          uint32_t index);
-/* True if one of its first `limit` elements is the value; 1 and 1.0 are the same. */
+/* True if `value` is among the first `limit` elements of the add-wins set that must be at `path`. 1 equals 1.0. */
 bool gs_aggregate_set_begins_with(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
                                   struct gs_slice value);
 
@@ -40,24 +41,24 @@ int gs_aggregate_visit_fields(const struct gs_aggregate *aggregate, const struct
  * an empty one if no map is there. */
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
 
-/* An aggregate that has the fields at these paths alone, with what lies below them, for who shows some of a large one:
- * a picture in `arena`, made of what the aggregate has. It is read until that changes, never changed, and not freed.
- * Its context is the aggregate's. Costs what the paths name, not what lies beside them. NULL when out of memory. */
+/* Returns a read-only view, in `arena`, of only the fields at and below `paths`, or NULL when out of memory. The view
+ * shares the aggregate's data and causal context, is valid until the aggregate changes, and must not be freed. The cost
+ * depends only on the selected fields. */
 const struct gs_aggregate *gs_aggregate_pick(const struct gs_aggregate *aggregate, const struct gs_path *paths,
                                              uint32_t count, struct gs_arena *arena);
 
-/* The aggregate as the delta will leave it. Types, single values and numbers of entries cost what the delta changes.
- * The value or the names of a changed collection cost a copy of the field of the root that the path begins with. */
+/* A view of an aggregate as it will be after a delta. Reading a type, scalar or entry count takes time proportional to
+ * the delta. Reading the value or names of a changed collection copies the top-level field that contains it. */
 struct gs_preview;
 
-/* Borrows both. NULL when out of memory. */
+/* Borrows both arguments. Returns NULL when out of memory. */
 struct gs_preview *gs_preview_new(const struct gs_aggregate *aggregate, const struct gs_delta *delta);
 void gs_preview_free(struct gs_preview *preview);
-/* As gs_aggregate_field; GS_ENOMEM. */
+/* Like gs_aggregate_field, but may return GS_ENOMEM. */
 int gs_preview_field(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out);
 /* As gs_aggregate_count_entries. 0 or GS_ENOMEM. */
 int gs_preview_count_entries(struct gs_preview *preview, const struct gs_path *path, uint32_t *ret_count);
-/* As gs_aggregate_names; GS_ENOMEM. The empty path copies the whole aggregate, once. */
+/* Like gs_aggregate_names, but may return GS_ENOMEM. The empty path copies the whole aggregate, once. */
 int gs_preview_names(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out);
 
 #endif

@@ -12,7 +12,7 @@ struct gs_growth {
     bool is_permanent; /* it stores a value in a remove-wins set, where a removal frees nothing */
 };
 
-/* Costs the size of the delta, and of the registers that it replaces. */
+/* Estimates the growth, in time proportional to the delta and the registers that it replaces. */
 int gs_growth_estimate(const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                        struct gs_growth *ret_growth);
 /* The difference in size, which may be negative. Costs a copy of the changed collections, or for a delta with many

@@ -19,7 +19,7 @@
  * when they are freed. */
 struct gs_packer {
     struct gs_packing *oldest, *newest;
-    uint32_t count; /* of the queue */
+    uint32_t count; /* The length of the queue. */
     /* Not 0: a field could not be unpacked. The aggregates may only be freed, and recent results are invalid. */
     int error;
     bool is_eager; /* for tests: pack aggregates and maps of any size, after every use */

@@ -9,8 +9,8 @@
 
 #include <stdint.h>
 
-/* `counts[r]`: how many of the `registers` have the rank r, from 0 (nothing has reached them) to `rank_max` (full).
- * The standard error is 1.04 / sqrt(registers). INT64_MAX when every register is full. */
+/* Estimates the number of distinct values. `counts[r]` is the number of registers with rank r, from 0 (empty) to
+ * `rank_max` (full). The standard error is 1.04 / sqrt(registers). Returns INT64_MAX if every register is full. */
 int64_t gs_ranks_estimate(const uint32_t *counts, uint32_t registers, uint32_t rank_max);
 
 #endif

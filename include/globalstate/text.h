@@ -23,8 +23,8 @@ struct gs_slice gs_text_skip_mark(struct gs_slice text);
  * `subject`, such as "the text" or a file name. Constant time. */
 int gs_text_refuse_wide(struct gs_slice text, const char *subject, struct gs_problem *problem);
 
-/* For a text that a parser has refused: if it is not valid UTF-8, appends the first invalid byte and the likely
- * encoding to the problem's detail. `problem` may be NULL. */
+/* If a text that a parser rejected is not valid UTF-8, appends the first invalid byte and the likely encoding to the
+ * problem's detail. `problem` may be NULL. */
 void gs_text_explain(struct gs_slice text, struct gs_problem *problem);
 
 /* gs_json_parse (json.h) for such text. It skips a UTF-8 byte-order mark (RFC 8259 section 8.1), and its errors name

@@ -33,7 +33,7 @@ enum gs_token_flaw {
 const char *gs_token_flaw_name(enum gs_token_flaw flaw);
 const char *gs_token_flaw_text(enum gs_token_flaw flaw);
 
-/* Whether the client may learn this reason. */
+/* Returns whether the client may learn this reason. */
 static inline bool gs_token_flaw_is_public(enum gs_token_flaw flaw) {
     return flaw >= GS_FLAW_CLAIMS;
 }

@@ -10,13 +10,13 @@
 
 enum {
     GS_JWKS_BYTES_MAX = 256 * 1024,
-    GS_JWKS_KEYS_MAX = 100, /* including those that are skipped */
+    GS_JWKS_KEYS_MAX = 100, /* skipped keys count toward this limit */
     GS_JWK_FINGERPRINT_SIZE = 32
 };
 
 struct gs_jwk {
     enum gs_jwt_algorithm algorithm;
-    struct gs_slice kid;                          /* empty: it has none */
+    struct gs_slice kid;                          /* the key's id, or empty */
     uint8_t fingerprint[GS_JWK_FINGERPRINT_SIZE]; /* a hash of the algorithm, the id and the key */
     struct gs_verifier *verifier;
 };
@@ -26,8 +26,8 @@ struct gs_jwks {
     uint32_t count;            /* may be 0 */
     struct gs_jwk keys[GS_JWKS_KEYS_MAX];
     uint32_t skipped;
-    uint32_t first_skipped;  /* the position of that key in the document */
-    const char *skip_reason; /* of that key, in static storage; NULL if none was skipped */
+    uint32_t first_skipped;  /* the position of the first skipped key in the document */
+    const char *skip_reason; /* why that key was skipped, in static storage; NULL if none was */
 };
 
 /* Returns 0 and a set that the caller owns, or GS_EINVAL, GS_ETOOBIG or GS_ENOMEM with a line in `problem`. */
@@ -35,7 +35,7 @@ int gs_jwks_parse(struct gs_slice text, struct gs_jwks **ret_set, struct gs_prob
 /* NULL is allowed. */
 void gs_jwks_free(struct gs_jwks *set);
 
-/* Whether `set` has every key of `other`. NULL is an empty set. */
+/* Returns whether `set` has every key of `other`. NULL is an empty set. */
 bool gs_jwks_includes(const struct gs_jwks *set, const struct gs_jwks *other);
 
 #endif

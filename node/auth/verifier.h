@@ -12,7 +12,7 @@ enum {
     GS_RSA_BITS_MAX = 8192, /* bounds the time that a forged token costs, as does the size of the exponent */
     GS_RSA_EXPONENT_BITS_MAX = 64,
     GS_SIGNATURE_BYTES_MAX = GS_RSA_BITS_MAX / 8,
-    GS_CURVE_BYTES = 32 /* of a P-256 coordinate, and of an Ed25519 key */
+    GS_CURVE_BYTES = 32 /* the size of a P-256 coordinate, and of an Ed25519 key */
 };
 
 struct gs_verifier;
@@ -28,7 +28,7 @@ void gs_verifier_free(struct gs_verifier *verifier);
 /* `signature` has the format of RFC 7518. Returns 0, GS_ESIGNATURE or GS_ENOMEM. */
 int gs_verifier_check(const struct gs_verifier *verifier, struct gs_slice message, struct gs_slice signature);
 
-/* Reads a PEM block "PUBLIC KEY". False unless it contains an Ed25519 key. */
+/* Reads a PEM block "PUBLIC KEY". Returns false unless it contains an Ed25519 key. */
 bool gs_ed25519_read_pem(struct gs_slice text, uint8_t ret_key[GS_CURVE_BYTES]);
 
 #endif

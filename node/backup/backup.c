@@ -1,7 +1,7 @@
 #include "node/backup/backup.h"
 
 #include "node/backup/manifest.h"
-#include "node/backup/moment.h"
+#include "node/backup/point_in_time.h"
 #include "node/backup/timeline.h"
 #include "node/core/closing/confirm.h"
 #include "node/history/verify_checkpoint.h"
@@ -19,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static const char self_note[] = "self"; /* of a life that a copy never goes on with */
+static const char self_note[] = "self"; /* This note identifies the incarnation, which a copy must never continue. */
 
 void gs_backup_close(struct gs_backup *backup) {
     gs_buffer_close(&backup->named);
@@ -32,7 +32,7 @@ static int join(const char *folder, const char *name, char ret_path[PATH_MAX], s
                : gs_problem_set(problem, GS_EINVAL, NULL, "%s: the path is too long", folder);
 }
 
-/* A folder with files and folders of files, as a backup is. */
+/* Removes a folder with at most one level of subfolders, as a backup has. */
 static void remove_folder(const char *path) {
     DIR *files = opendir(path);
     struct dirent *entry;
@@ -122,7 +122,7 @@ static int copy_audit(const struct gs_store_engine *engine, const char *data_dir
 }
 
 /* The dump of a server cannot be opened as a store, so the original is verified in its place. */
-static int copy_store(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
+static int copy_store(const struct gs_backup_location *from, const char *folder, const struct gs_trust *trust,
                       struct gs_backup *backup, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(from->store, NULL);
     char to[PATH_MAX];
@@ -141,7 +141,7 @@ static int copy_store(const struct gs_backup_place *from, const char *folder, co
     return error == 0 && engine->audit_file != NULL ? copy_audit(engine, from->data_dir, folder, problem) : error;
 }
 
-static int fill(const struct gs_backup_place *from, const char *folder, const struct gs_trust *trust,
+static int fill(const struct gs_backup_location *from, const char *folder, const struct gs_trust *trust,
                 struct gs_backup *backup, struct gs_problem *problem) {
     char notes[PATH_MAX], to[PATH_MAX];
     struct timespec now;
@@ -156,7 +156,7 @@ static int fill(const struct gs_backup_place *from, const char *folder, const st
     return error != 0 ? error : gs_manifest_write(folder, backup, problem);
 }
 
-int gs_backup_make(const struct gs_backup_place *from, const char *path, const char *region,
+int gs_backup_make(const struct gs_backup_location *from, const char *path, const char *region,
                    const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem) {
     char part[PATH_MAX];
     const char *file = gs_store_file(from->store);
@@ -208,12 +208,12 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
     error = join(path, engine->dump_file, file, problem);
     struct gs_problem obstacle = {0};
     if (error == 0 && engine->is_server && engine->check_dump(file, &obstacle) != 0) {
-        gs_backup_find(ret_backup, "%s", obstacle.detail);
+        gs_backup_add_finding(ret_backup, "%s", obstacle.detail);
     }
     return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, ret_backup, problem);
 }
 
-/* A new file, on the disk. */
+/* Copies to a new file, and syncs it to disk. */
 static int copy_file(const char *from, const char *to, struct gs_problem *problem) {
     static uint8_t chunk[1 << 20];
     int in = open(from, O_RDONLY | O_CLOEXEC);
@@ -251,10 +251,10 @@ static int remove_note(void *context, const char *name, struct gs_slice bytes) {
     return gs_notes_remove(context, name);
 }
 
-/* What the node is to remember: nothing of what was there; what the backup has, if it is this region's and the time
- * since is wanted; and the timeline. */
-static int return_notes(const char *path, const char *notes, const struct gs_backup *backup,
-                        struct gs_backup_return *back, struct gs_problem *problem) {
+/* Replaces the existing notes with the timeline and, if this is the same region and not a point-in-time recovery, the
+ * backup's notes. */
+static int restore_notes(const char *path, const char *notes, const struct gs_backup *backup,
+                         struct gs_restore_options *back, struct gs_problem *problem) {
     char from[PATH_MAX];
     bool same = !back->has_at && back->region[0] != '\0' && strcmp(back->region, backup->region) == 0;
     int error = join(path, "notes", from, problem);
@@ -272,7 +272,7 @@ static int return_notes(const char *path, const char *notes, const struct gs_bac
 
 /* The dump of a region with standbys has the original's notes. Any process may start first, so the restored notes
  * replace them in the database. A region with standbys also needs them there if the original had no standbys. */
-static int replace_shared_notes(const struct gs_backup_place *to, struct gs_problem *problem) {
+static int replace_shared_notes(const struct gs_backup_location *to, struct gs_problem *problem) {
     struct gs_note_place place = {0};
     struct gs_shared_state state = {0};
     char notes[PATH_MAX];
@@ -291,13 +291,13 @@ static int replace_shared_notes(const struct gs_backup_place *to, struct gs_prob
     return error;
 }
 
-/* The store as it was made from the backup, brought up to date and back to the moment. */
-static int settle(const struct gs_backup_place *to, struct gs_backup_return *back, struct gs_problem *problem) {
+/* Migrates the restored store, and truncates it to the requested time. */
+static int settle(const struct gs_backup_location *to, struct gs_restore_options *back, struct gs_problem *problem) {
     struct gs_store *store = NULL;
     int error = gs_store_open(to->store, &store, problem);
     error = error != 0 ? error : replace_shared_notes(to, problem);
     if (error == 0 && back->has_at) {
-        error = gs_moment_return(store, back->at_ms, &back->ret_dropped, problem);
+        error = gs_point_in_time_restore(store, back->at_ms, &back->ret_dropped, problem);
     }
     if (store != NULL) {
         store->methods->close(store);
@@ -312,8 +312,8 @@ static int return_audit(const char *name, const char *path, const char *data_dir
     return error == 0 && access(from, F_OK) == 0 && access(to, F_OK) != 0 ? copy_file(from, to, problem) : error;
 }
 
-static int return_store(const struct gs_store_engine *engine, const char *path, const struct gs_backup_place *to,
-                        struct gs_backup_return *back, struct gs_problem *problem) {
+static int return_store(const struct gs_store_engine *engine, const char *path, const struct gs_backup_location *to,
+                        struct gs_restore_options *back, struct gs_problem *problem) {
     char from[PATH_MAX];
     const char *location = gs_store_location(engine, to->store);
     int error = join(path, engine->dump_file, from, problem);
@@ -330,7 +330,7 @@ static int return_store(const struct gs_store_engine *engine, const char *path, 
 }
 
 /* Nothing is replaced: what is there may be the only copy of something. */
-static int check_free(const struct gs_store_engine *engine, const struct gs_backup_place *to,
+static int check_free(const struct gs_store_engine *engine, const struct gs_backup_location *to,
                       struct gs_problem *problem) {
     struct gs_history_reader *reader = NULL;
     uint64_t last, indexed;
@@ -351,7 +351,7 @@ static int check_free(const struct gs_store_engine *engine, const struct gs_back
     return there ? gs_problem_set(problem, GS_EBUSY, NULL, "%s", engine->occupied) : 0;
 }
 
-int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct gs_backup_return *back,
+int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
                       struct gs_problem *problem) {
     struct gs_backup backup = {0};
     char notes[PATH_MAX];
@@ -377,14 +377,15 @@ int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct
         error = gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", to->data_dir, strerror(errno));
     }
     if (back->has_at && back->timeline == NULL) {
-        gs_timeline_draw(back->ret_timeline);
+        gs_timeline_generate(back->ret_timeline);
     } else if (back->has_at) {
         (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", back->timeline);
     }
     error = error != 0 ? error : check_free(engine, to, problem);
     error = error != 0 ? error : join(to->data_dir, "notes", notes, problem);
-    /* The timeline first: a store without it would link with regions that bring the unwanted time back. */
-    error = error != 0 ? error : return_notes(path, notes, &backup, back, problem);
+    /* The timeline is written first. Without it, the store could connect to regions that reintroduce the discarded
+     * events. */
+    error = error != 0 ? error : restore_notes(path, notes, &backup, back, problem);
     error = error != 0 ? error : return_store(engine, path, to, back, problem);
     gs_backup_close(&backup);
     return error;

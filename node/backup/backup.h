@@ -1,37 +1,35 @@
-/* Backups of a region, and the way back.
+/* Backup and restore of a region.
  *
- * A backup is a folder. It is made beside a running node, of one unchanging cut of its store, and holds all that is in
- * there: the log, where it begins, kept states, the index, the audit log, and what the node remembers beside it. It
- * exists under its name only when it is whole and was looked through:
+ * A backup is a folder, made from a consistent view of the store while the node runs. It contains the log and its base,
+ * checkpoints, the index, the audit log and the node's notes (metadata outside the log). The folder gets its final name
+ * only after it is complete and verified:
  *
- *     manifest.json   what it is, and a hash for every 4 MiB of every other file; covered by a checksum itself
+ *     manifest.json   a description, a hash for every 4 MiB of every other file, and its own checksum
  *     store.db        SQLite: the database            store.dump   PostgreSQL: the schema global_state, by pg_dump
  *     audit.db        SQLite: the audit log
- *     notes/          what the node remembers beside its log
+ *     notes/          the node's notes
  *
- * No secret is in it: the region's key, the secrets of tokens and the trust file are files of their own, and a backup
- * of them belongs elsewhere. Events are in it, and so is what players wrote into them.
+ * It contains events, including players' data, but no secrets. Back up the region's key, the token secrets and the
+ * trust file separately.
  *
- * Back in one region
- * A restored region always begins a new life (it has no note of the old one), so that no number is given out twice, and
- * takes from the others what is newer than the backup. Any region can be restored from any region's backup.
+ * Restoring one region
+ * A restored region has no note of its old incarnation and starts a new one, so no sequence number is reused. It
+ * fetches newer events from its peers. Any region can be restored from any region's backup.
  *
- * Back in all regions, to a moment T
- * The unwanted time must not come back, from a region that was forgotten, that was away, or whose operator is asleep.
- * No region can know what the others will bring, so nobody is asked: *going back begins another timeline*. It has a
- * name, drawn at random by the first region that goes back; the name changes the cluster's id in the handshake (gossip/
- * HANDSHAKE.md), nothing else. Regions of different timelines are to each other what different clusters are: they do
- * not link, whatever version they run. So the order to go back is given once, and each region confirms it by carrying
- * it out:
+ * Restoring all regions to a time T
+ * A region that was overlooked or unreachable must not reintroduce the discarded events. A point-in-time recovery
+ * therefore starts a new *timeline*, whose random name the first restored region generates. The name changes only the
+ * cluster id in the handshake (gossip/HANDSHAKE.md), so regions on different timelines cannot connect, whatever version
+ * they run:
  *
- *     first region      restore BACKUP --at T                   says the timeline's name
+ *     first region      restore BACKUP --at T                   prints the timeline's name
  *     every other one   restore BACKUP --at T --timeline NAME
  *
- * A region that was not taken back goes on alone, and its refused links say why; it cannot bring anything back.
+ * A region that was not restored continues in isolation, and its rejected links report the reason.
  *
- * What is left of a log at T is the same in all regions: the batches whose clock is not past T and that depend on none
- * that is. A log cannot be cut where its oldest records are gone (GS_RETENTION, or a region that began with a
- * snapshot); a backup that has nothing past T needs no cut, and one of another region will do. */
+ * All regions retain the same batches: those that are not later than T and depend on no later batch. A log cannot be
+ * truncated where its oldest records are missing (because of GS_RETENTION or a snapshot). A backup with nothing after T
+ * needs no truncation, and another region's backup can be used too. */
 #ifndef GS_NODE_BACKUP_BACKUP_H
 #define GS_NODE_BACKUP_BACKUP_H
 
@@ -41,49 +39,49 @@
 
 #include <stdbool.h>
 
-enum { GS_BACKUP_NAMED_MAX = 100 /* findings that are named; all are counted */ };
+enum { GS_BACKUP_NAMED_MAX = 100 /* Further findings are counted, but not listed. */ };
 
-/* Where a region keeps what it has. Borrowed. */
-struct gs_backup_place {
-    const char *store;    /* as DATABASE_URL has it */
+/* The location of a region's data. The strings are borrowed. */
+struct gs_backup_location {
+    const char *store;    /* The value of DATABASE_URL. */
     const char *data_dir; /* GS_DATA_DIR */
     bool has_standbys;    /* GS_STANDBY */
 };
 
 struct gs_backup {
-    uint64_t records;       /* of the log */
-    uint64_t bytes;         /* of all files */
+    uint64_t records;       /* The number of log records. */
+    uint64_t bytes;         /* The total size of all files. */
     char engine[16];        /* "sqlite", "postgres" */
-    char region[72];        /* "" if nobody said */
+    char region[72];        /* The region's name, or "" if none was given. */
     char made_at[32];       /* RFC 3339 */
-    char timeline[40];      /* "" for the first one */
-    uint64_t findings;      /* things that are wrong */
-    struct gs_buffer named; /* a line each */
+    char timeline[40];      /* The timeline's name, or "" for the original timeline. */
+    uint64_t findings;      /* The number of defects found. */
+    struct gs_buffer named; /* One line of text for each listed defect. */
 };
 void gs_backup_close(struct gs_backup *backup);
 
-/* Makes the folder `path`, which does not exist. With `trust` every signature is checked, too. GS_EINVAL (there is
- * something at `path`), GS_EIO, GS_ESTORE, GS_ECORRUPT (the store is damaged: `ret_backup` names it, and there is no
- * backup), with a line in `problem`. */
-int gs_backup_make(const struct gs_backup_place *from, const char *path, const char *region,
+/* Creates a backup in the new folder `path`. With `trust`, it also verifies every signature. Returns GS_EINVAL if
+ * `path` exists, GS_EIO, GS_ESTORE, or GS_ECORRUPT if the store is damaged, in which case `ret_backup` lists the
+ * defects and no backup is created. `problem` describes the error. */
+int gs_backup_make(const struct gs_backup_location *from, const char *path, const char *region,
                    const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem);
 
 /* Compares all files with the manifest. Then verifies the log and the checkpoint of an embedded store, or checks that
  * this machine can load the dump of a server. Returns 0 if the check could run; the findings are in `ret_backup`. */
 int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem);
 
-struct gs_backup_return {
-    const char *region; /* that is restored; "" if nobody said: then it takes no notes over */
+struct gs_restore_options {
+    const char *region; /* The region to restore. If it is "", no notes are restored. */
     bool has_at;
     uint64_t at_ms;
-    const char *timeline; /* with has_at: the one that others have begun; NULL: a new one */
+    const char *timeline; /* With `has_at`, the timeline to join, or NULL to start a new one. */
     char ret_timeline[40];
-    uint64_t ret_dropped; /* records past the moment */
+    uint64_t ret_dropped; /* The number of records discarded as later than `at_ms`. */
 };
-/* Checks it, then puts it where nothing is yet. After an error nothing is there (PostgreSQL: the schema may be).
- * GS_EBUSY (there is a store), GS_ECORRUPT (the backup is damaged: `problem` names the first place), GS_EINVAL (it is
- * of another engine, or its log cannot be cut there), GS_EIO, GS_ESTORE. */
-int gs_backup_restore(const char *path, const struct gs_backup_place *to, struct gs_backup_return *back,
+/* Verifies a backup and restores it to an empty location. An error leaves nothing behind, except possibly a PostgreSQL
+ * schema. Returns GS_EBUSY if a store exists, GS_ECORRUPT if the backup is damaged (`problem` names the first defect),
+ * GS_EINVAL if the engine differs or the log cannot be truncated at that time, GS_EIO or GS_ESTORE. */
+int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
                       struct gs_problem *problem);
 
 #endif

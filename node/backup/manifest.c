@@ -21,7 +21,7 @@ enum { FORMAT = 1, HASH_SIZE = 16, DEPTH_MAX = 8, MANIFEST_BYTES_MAX = 256 * 102
 
 static const char manifest_name[] = "manifest.json";
 
-void gs_backup_find(struct gs_backup *backup, const char *format, ...) {
+void gs_backup_add_finding(struct gs_backup *backup, const char *format, ...) {
     char line[400];
     va_list arguments;
     va_start(arguments, format);
@@ -236,14 +236,14 @@ static int check_block(void *context, uint64_t number, const uint8_t hash[HASH_S
     struct checking *checking = context;
     char text[2 * HASH_SIZE + 1];
     if (checking->left == 0) {
-        return 0; /* the size says it */
+        return 0; /* The size check reports this. */
     }
     checking->left--;
     struct gs_slice expected = gs_read_str(&checking->blocks, 2 * HASH_SIZE);
     (void)sodium_bin2hex(text, sizeof text, hash, HASH_SIZE);
     if (expected.length != 2 * HASH_SIZE || memcmp(expected.bytes, text, 2 * HASH_SIZE) != 0) {
-        gs_backup_find(checking->backup, "%s is damaged between byte %" PRIu64 " and %" PRIu64, checking->name,
-                       number * GS_MANIFEST_BLOCK, (number + 1) * GS_MANIFEST_BLOCK - 1);
+        gs_backup_add_finding(checking->backup, "%s is damaged between byte %" PRIu64 " and %" PRIu64, checking->name,
+                              number * GS_MANIFEST_BLOCK, (number + 1) * GS_MANIFEST_BLOCK - 1);
     }
     return 0;
 }
@@ -263,14 +263,14 @@ static int check_file(const char *folder, struct gs_slice entry, uint8_t *block,
     checking.left = gs_value_kind(blocks) == GS_KIND_ARRAY ? gs_read_array(&checking.blocks, UINT32_MAX) : 0;
     int file = is_plain(name) && join(folder, name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (file < 0) {
-        gs_backup_find(backup, "%s cannot be read: %s", name, strerror(errno));
+        gs_backup_add_finding(backup, "%s cannot be read: %s", name, strerror(errno));
         return 0;
     }
     if (hash_file(file, block, check_block, &checking, &bytes) != 0) {
-        gs_backup_find(backup, "%s cannot be read after byte %" PRIu64 ": %s", name, bytes, strerror(errno));
+        gs_backup_add_finding(backup, "%s cannot be read after byte %" PRIu64 ": %s", name, bytes, strerror(errno));
     } else if (bytes != read_number(entry, "bytes")) {
-        gs_backup_find(backup, "%s has %" PRIu64 " bytes, but the manifest lists %" PRIu64, name, bytes,
-                       read_number(entry, "bytes"));
+        gs_backup_add_finding(backup, "%s has %" PRIu64 " bytes, but the manifest lists %" PRIu64, name, bytes,
+                              read_number(entry, "bytes"));
     }
     close(file);
     backup->bytes += bytes;
@@ -316,7 +316,7 @@ int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct g
     checksum_of(manifest, checksum);
     read_text(whole, "checksum", expected, sizeof expected);
     if (manifest.length == 0 || strcmp(checksum, expected) != 0) {
-        gs_backup_find(ret_backup, "%s is damaged", manifest_name);
+        gs_backup_add_finding(ret_backup, "%s is damaged", manifest_name);
         gs_buffer_close(&value);
         return 0;
     }

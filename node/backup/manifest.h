@@ -1,5 +1,5 @@
-/* What is in a backup's folder: its files, each with a hash for every GS_MANIFEST_BLOCK bytes, so that a damaged place
- * can be named; and who made it. The text is JSON; a checksum over its values covers all of it. */
+/* A backup's manifest records its source and lists its files, with a hash for every GS_MANIFEST_BLOCK bytes so that
+ * damage can be located. It is JSON, with a checksum over all its values. */
 #ifndef GS_NODE_BACKUP_MANIFEST_H
 #define GS_NODE_BACKUP_MANIFEST_H
 
@@ -7,13 +7,13 @@
 
 enum { GS_MANIFEST_BLOCK = 4 * 1024 * 1024 };
 
-/* Writes manifest.json over everything that is in the folder, and one folder below; all of it is on the disk then.
- * `backup->bytes` is set. GS_EIO, GS_ENOMEM. */
+/* Writes manifest.json for the files in the folder and its direct subfolders, syncs them to disk, and sets
+ * `backup->bytes`. Errors: GS_EIO, GS_ENOMEM. */
 int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_problem *problem);
-/* Reads the manifest and every file; what does not match is a finding. GS_EIO (there is no manifest, or no folder),
- * GS_EVERSION (made by a newer program), GS_ENOMEM. */
+/* Compares every file with the manifest, and records each mismatch as a finding. Errors: GS_EIO (the manifest or folder
+ * is missing), GS_EVERSION (a newer version wrote it), GS_ENOMEM. */
 int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem);
 
-void gs_backup_find(struct gs_backup *backup, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void gs_backup_add_finding(struct gs_backup *backup, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

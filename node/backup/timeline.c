@@ -11,7 +11,7 @@ bool gs_timeline_valid(const char *name) {
     return length >= 1 && length <= GS_TIMELINE_MAX && gs_notes_name_valid(name);
 }
 
-void gs_timeline_draw(char ret_name[GS_TIMELINE_MAX + 1]) {
+void gs_timeline_generate(char ret_name[GS_TIMELINE_MAX + 1]) {
     uint8_t bytes[8];
     randombytes_buf(bytes, sizeof bytes);
     (void)sodium_bin2hex(ret_name, GS_TIMELINE_MAX + 1, bytes, sizeof bytes);

@@ -1,10 +1,9 @@
-/* The two clocks of a machine, kept apart.
+/* The monotonic clock and the wall clock.
  *
- * Monotonic time counts from an arbitrary moment and never jumps: durations, deadlines, ages. It means nothing to
- * another process. Wall time is what people and other machines read; it may be set back or forth at any moment: stamps,
- * expiry of tokens, and nothing that is waited for.
+ * Monotonic time has an arbitrary origin and never jumps. Use it for durations, deadlines and ages within one process.
+ * Wall time can jump in either direction. Use it for timestamps and token expiry, but never for waiting.
  *
- * The core and everything below it call neither: time is an argument there. */
+ * The core and the layers below it read neither clock; they receive the time as an argument. */
 #ifndef GS_NODE_BASE_CLOCK_H
 #define GS_NODE_BASE_CLOCK_H
 
@@ -29,14 +28,14 @@ static inline uint64_t gs_busy_us(void) {
     return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
 }
 
-/* Since 1970. */
+/* Returns the milliseconds since 1970. */
 static inline uint64_t gs_wall_ms(void) {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-/* A condition whose waits end by monotonic time, and the time `ms` from now for pthread_cond_timedwait on it. */
+/* Initializes a condition variable that uses the monotonic clock. gs_mono_after computes its deadlines. */
 static inline void gs_mono_cond_init(pthread_cond_t *condition) {
     pthread_condattr_t attributes;
     pthread_condattr_init(&attributes);

@@ -1,7 +1,7 @@
-/* How long things took, counted by classes, as a histogram of Prometheus has them.
+/* A Prometheus-style histogram of durations.
  *
- * Any thread adds, at the cost of two atomic additions: no lock, no memory. Any thread reads; what is being added
- * meanwhile may be missing in part. */
+ * Any thread may add a sample, which takes two atomic additions and no lock or allocation. Any thread may read, but may
+ * see only part of a concurrent addition. */
 #ifndef GS_NODE_BASE_DURATIONS_H
 #define GS_NODE_BASE_DURATIONS_H
 
@@ -11,7 +11,7 @@
 
 enum { GS_DURATION_BOUNDS = 12 };
 
-/* The longest of each class, in microseconds; a last class has what took longer. */
+/* The upper bound of each bucket, in microseconds. A final bucket counts longer durations. */
 static const uint32_t gs_duration_bounds_us[GS_DURATION_BOUNDS] = {100,   250,   500,    1000,   2500,    5000,
                                                                    10000, 25000, 100000, 500000, 2500000, 10000000};
 
@@ -20,7 +20,7 @@ struct gs_durations {
     atomic_ullong sum_us;
 };
 
-/* As they were at one moment. */
+/* A non-atomic copy of the histogram. */
 struct gs_duration_counts {
     uint64_t counts[GS_DURATION_BOUNDS + 1];
     uint64_t all; /* the sum of `counts` */
@@ -37,7 +37,7 @@ static inline void gs_durations_add(struct gs_durations *durations, uint64_t too
 }
 
 static inline struct gs_duration_counts gs_durations_read(const struct gs_durations *durations) {
-    struct gs_durations *from = (struct gs_durations *)(uintptr_t)durations; /* atomic_load wants no const */
+    struct gs_durations *from = (struct gs_durations *)(uintptr_t)durations; /* atomic_load rejects const */
     struct gs_duration_counts counts = {.sum_us = atomic_load_explicit(&from->sum_us, memory_order_relaxed)};
     for (size_t i = 0; i <= GS_DURATION_BOUNDS; i++) {
         counts.counts[i] = atomic_load_explicit(&from->counts[i], memory_order_relaxed);

@@ -30,7 +30,7 @@ void gs_evict_close(struct gs_evict *recent) {
     *recent = (struct gs_evict){0};
 }
 
-/* A place holds the upper half of a hash, and the number of the leaving. */
+/* A ghost slot holds the upper half of a hash and the eviction's sequence number. */
 static uint64_t *place_of(const struct gs_evict *recent, uint64_t hash) {
     return &recent->left[hash & (recent->left_size - 1)];
 }
@@ -40,7 +40,7 @@ static bool came_back(const struct gs_evict *recent, uint64_t hash) {
         return false;
     }
     uint64_t place = *place_of(recent, hash);
-    return place != 0 && place >> 32 == hash >> 32 && recent->leavings - (uint32_t)place <= recent->main.count;
+    return place != 0 && place >> 32 == hash >> 32 && recent->evictions - (uint32_t)place <= recent->main.count;
 }
 
 static void note_leaving(struct gs_evict *recent, uint64_t hash) {
@@ -48,7 +48,7 @@ static void note_leaving(struct gs_evict *recent, uint64_t hash) {
     while (wanted < 2 * recent->main.count) {
         wanted *= 2;
     }
-    if (wanted > recent->left_size) { /* what was remembered is forgotten: this happens as often as the cache doubles */
+    if (wanted > recent->left_size) { /* This discards the ghost entries, but happens only when the cache doubles. */
         uint64_t *left = calloc(wanted, sizeof *left);
         if (left == NULL) {
             return;
@@ -57,8 +57,8 @@ static void note_leaving(struct gs_evict *recent, uint64_t hash) {
         recent->left = left;
         recent->left_size = wanted;
     }
-    recent->leavings++;
-    *place_of(recent, hash) = (hash >> 32) << 32 | recent->leavings;
+    recent->evictions++;
+    *place_of(recent, hash) = (hash >> 32) << 32 | recent->evictions;
 }
 
 void gs_evict_add(struct gs_evict *recent, struct gs_evict_entry *entry, uint64_t hash, size_t bytes) {
@@ -85,10 +85,10 @@ static void move_to_main(struct gs_evict *recent, struct gs_evict_entry *entry, 
     link_newest(&recent->main, entry);
 }
 
-struct gs_evict_entry *gs_evict_next(struct gs_evict *recent, size_t room) {
+struct gs_evict_entry *gs_evict_next(struct gs_evict *recent, size_t capacity) {
     for (;;) {
         struct gs_evict_entry *entry = recent->small.oldest;
-        if (entry != NULL && (recent->small.bytes > room / SMALL_SHARE || recent->main.oldest == NULL)) {
+        if (entry != NULL && (recent->small.bytes > capacity / SMALL_SHARE || recent->main.oldest == NULL)) {
             if (entry->uses < USES_TO_STAY) {
                 return entry;
             }

@@ -78,8 +78,8 @@ static struct gs_order_block *new_block(struct gs_order *order, uint32_t at) {
     return block;
 }
 
-/* Gives half of a full block to a new one behind it; of the last one nothing, when `place` is at its end: names that
- * come in order leave full blocks. Moves `place` along. */
+/* Moves half of a full block into a new one, and updates `place`. An append to the last block moves nothing, so
+ * ascending keys leave full blocks. */
 static int split(struct gs_order *order, struct gs_order_place *place) {
     struct gs_order_block *full = order->blocks[place->block];
     bool appends = place->block + 1 == order->block_count && place->index == full->count;
@@ -204,7 +204,7 @@ struct gs_table_entry *gs_order_until(const struct gs_order *order, struct gs_sl
     return gs_order_previous(order, ret_place);
 }
 
-size_t gs_order_guess(const struct gs_order *order, struct gs_slice after, struct gs_slice last) {
+size_t gs_order_estimate(const struct gs_order *order, struct gs_slice after, struct gs_slice last) {
     struct gs_order_place from = place_after(order, after);
     struct gs_order_place to = place_after(order, last);
     if (to.block <= from.block + 1) {

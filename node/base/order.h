@@ -1,8 +1,8 @@
-/* Names in their order: what a list is read from, so that a page costs what it shows and not what there is.
+/* A sorted index of keys, so that listing a page takes time proportional to the page.
  *
- * A sorted sequence of table entries (node/base/table.h) in blocks of up to GS_ORDER_BLOCK. Finding a place takes
- * O(log n) comparisons, putting in and taking out moves a block's pointers at most; names that come in ascending order,
- * as a store hands them over at a start, are appended. 8 to 16 bytes a name. Zero-initialise. */
+ * It holds table entries (node/base/table.h) in blocks of up to GS_ORDER_BLOCK. A lookup takes O(log n) comparisons,
+ * and an insertion or removal moves at most one block's pointers. Keys in ascending order, as a store supplies them at
+ * startup, are appended. Each key takes 8 to 16 bytes. Zero-initialize the struct. */
 #ifndef GS_NODE_BASE_ORDER_H
 #define GS_NODE_BASE_ORDER_H
 
@@ -18,13 +18,13 @@ struct gs_order {
     size_t count;
 };
 
-/* Where a walk is. Valid until the order changes. */
+/* An iterator's position, which is valid until the index changes. */
 struct gs_order_place {
     uint32_t block;
     uint32_t index;
 };
 
-/* Forgets all names; entries belong to their owner. */
+/* Frees the index, but not the entries, which it only borrows. */
 void gs_order_close(struct gs_order *order);
 /* Adds an entry, which is borrowed as long as it is in the order. Nothing happens if its key is there already.
  * 0 or GS_ENOMEM. */
@@ -35,7 +35,7 @@ void gs_order_remove(struct gs_order *order, struct gs_slice key);
 struct gs_table_entry *gs_order_after(const struct gs_order *order, struct gs_slice key,
                                       struct gs_order_place *ret_place);
 struct gs_table_entry *gs_order_next(const struct gs_order *order, struct gs_order_place *place);
-/* The same from the first entry whose key is not less than `key`. */
+/* Returns the first entry whose key is not less than `key`, or NULL. */
 struct gs_table_entry *gs_order_from(const struct gs_order *order, struct gs_slice key,
                                      struct gs_order_place *ret_place);
 /* Backwards: the last entry whose key is not greater than `key`, or NULL; then the one before it, and so on. */
@@ -44,7 +44,7 @@ struct gs_table_entry *gs_order_until(const struct gs_order *order, struct gs_sl
 struct gs_table_entry *gs_order_previous(const struct gs_order *order, struct gs_order_place *place);
 /* How many keys are greater than `after` and not greater than `last`; O(blocks between them). */
 size_t gs_order_count(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
-/* About as many, in O(log n): for who compares costs. Exact where they are few. */
-size_t gs_order_guess(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
+/* Estimates gs_order_count in O(log n), for comparing costs. Small counts are exact. */
+size_t gs_order_estimate(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
 
 #endif

@@ -9,8 +9,8 @@
 
 enum {
     GS_TIME_SLICE_US = 2000,
-    GS_TIME_SLICE_CHEAP_US = 200, /* while two readings of the clock are closer than this, ... */
-    GS_TIME_SLICE_STRIDE = 8      /* ... it is read only once for so many items, because reading it is a system call */
+    GS_TIME_SLICE_CHEAP_US = 200, /* Items count as cheap while two clock readings are closer than this. */
+    GS_TIME_SLICE_STRIDE = 8      /* The number of cheap items per clock reading, which is a system call. */
 };
 
 /* Set `clock_us` and zero the rest. */

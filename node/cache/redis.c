@@ -1,11 +1,11 @@
-/* The state of the connection, and what is under way on it.
+/* The connection's state machine and its commands in flight.
  *
  *     WAITING ──back-off over, breaker allows──▶ CONNECTING ──▶ GREETING ──GET───▶ UP
  *        ▲                                           │             │               │
  *        └───────────────── lose() ──────────────────┴─────────────┴───────────────┘
  *
- * Only UP serves. The breaker's one attempt is a connection and its greeting, never somebody's read.
- * The greeting reads one of the node's own keys, because a server that answers PING may still refuse reads. */
+ * Only UP serves requests. The breaker's probe is a connection and its greeting, never a client's read. The greeting
+ * reads one of the node's own keys, because a server that responds to PING may still reject reads. */
 #include "node/cache/redis.h"
 
 #include "gossip/batch.h"
@@ -19,13 +19,13 @@
 #include <string.h>
 
 enum {
-    CONNECT_US = 1000000,      /* nobody waits for it */
-    BACKOFF_FIRST_US = 50000,  /* then doubled … */
-    BACKOFF_LAST_US = 2000000, /* … up to this */
-    LOOK_US = 10000000,        /* between questions how Redis is; they also notice one that is gone while idle */
-    PUT_PAUSE_US = 1000000,    /* after Redis refused a put */
-    REFUSAL_US = 60000000,     /* a refused put is reported for this long, unless a later put succeeds */
-    PUT_WINDOW = 1024 * 1024,  /* bytes of puts sent and not answered: a read never waits behind more */
+    CONNECT_US = 1000000,      /* No request waits for a connection. */
+    BACKOFF_FIRST_US = 50000,  /* The initial backoff, which then doubles. */
+    BACKOFF_LAST_US = 2000000, /* The maximum backoff. */
+    POLL_US = 10000000,        /* The interval of status polls, which also detect a dead idle connection. */
+    PUT_PAUSE_US = 1000000,    /* The pause after Redis rejects a put. */
+    REJECTION_US = 60000000,   /* A rejected put is reported for this long, unless a later put succeeds. */
+    PUT_WINDOW = 1024 * 1024,  /* The bytes of puts in flight, which bounds the delay for a read. */
     PREFIX_BYTES_MAX = 2 * GS_CLUSTER_SIZE + GS_REGION_NAME_MAX + 8,
     KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1
 };
@@ -35,9 +35,9 @@ enum state { WAITING, CONNECTING, GREETING, UP, CLOSING };
 /* What was sent, in the order in which the replies come. */
 struct command {
     enum { HELLO, PROBE, GET, SET, LOOK } kind;
-    struct gs_redis_read *read; /* GET; NULL: nobody waits any more */
-    size_t bytes;               /* SET: of the command */
-    size_t value_bytes;         /* SET: of the entry */
+    struct gs_redis_read *read; /* The read of a GET, or NULL if it no longer waits. */
+    size_t bytes;               /* The size of a SET command. */
+    size_t value_bytes;         /* The size of a SET's value. */
     uint64_t sent_us;
 };
 
@@ -64,9 +64,9 @@ struct gs_redis {
     void (*closed)(void *context);
     void *closed_context;
 
-    char prefix[PREFIX_BYTES_MAX]; /* of the name of each entry */
+    char prefix[PREFIX_BYTES_MAX]; /* The prefix of every key. */
     size_t prefix_length;
-    /* The key that the greeting reads: the last one that Redis refused, since it may refuse only some keys. */
+    /* The key that the greeting reads: the last one that Redis rejected, since it may reject only some keys. */
     struct entry_name probe;
     size_t probe_length;
     char expiry[16]; /* "": none */
@@ -74,22 +74,22 @@ struct gs_redis {
 
     enum state state;
     struct gs_redis_link *link; /* NULL: WAITING, CLOSING */
-    uint64_t next_us;           /* WAITING: when to try; UP: when to look; before: when to give up */
+    uint64_t next_us; /* The time of the next attempt (WAITING) or status poll (UP); otherwise the deadline. */
     uint64_t backoff_us;
     uint32_t attempt;
 
     struct command commands[GS_REDIS_COMMANDS_MAX]; /* a ring */
     uint32_t first, count;
-    uint32_t late;      /* of them, the first so many have not been answered in time */
-    uint64_t silent_us; /* some are late: since when nothing has come, or that was last counted as a failure */
+    uint32_t late;      /* The number of commands at the ring's front that have timed out. */
+    uint64_t silent_us; /* While commands are late, the time of the last reply or counted failure. */
     bool second_look;   /* time is up, and the loop is reading what has come meanwhile */
 
-    struct reads answers; /* reads that ended without a reply; told from the timer */
+    struct reads answers; /* The reads that ended without a reply. The timer calls their callbacks. */
     struct put *puts, **puts_end;
     uint32_t put_count; /* waiting or sent */
     size_t put_bytes;
     size_t window;       /* bytes of puts that are sent */
-    uint64_t refused_us; /* when Redis last refused a put; 0: it has not */
+    uint64_t refused_us; /* The time of the last rejected put, or 0. */
     struct gs_redis_stats stats;
 };
 
@@ -118,7 +118,7 @@ static void arm(struct gs_redis *redis) {
     (void)uv_timer_start(&redis->timer, on_timer, delay_ms, 0);
 }
 
-static void answer_later(struct gs_redis *redis, struct gs_redis_read *read, enum gs_redis_outcome outcome) {
+static void defer_completion(struct gs_redis *redis, struct gs_redis_read *read, enum gs_redis_outcome outcome) {
     read->outcome = outcome;
     read->next = NULL;
     *redis->answers.end = read;
@@ -149,7 +149,7 @@ static void drop_all(struct gs_redis *redis) {
         if (command->kind == SET) {
             drop_put(redis, command->bytes);
         } else if (command->read != NULL) {
-            answer_later(redis, command->read, GS_REDIS_AWAY);
+            defer_completion(redis, command->read, GS_REDIS_UNAVAILABLE);
         }
     }
     redis->first = redis->count = redis->late = 0;
@@ -239,13 +239,13 @@ static void send_puts(struct gs_redis *redis) {
     }
 }
 
-/* How full Redis is, for metrics. It may not let us ask; then nobody knows. */
-static void look(struct gs_redis *redis) {
+/* Polls Redis's memory use for metrics. The server may forbid that command. */
+static void poll_status(struct gs_redis *redis) {
     struct gs_slice stats[] = {word("INFO"), word("stats")};
     struct gs_slice memory[] = {word("INFO"), word("memory")};
     (void)send_words(redis, (struct command){.kind = LOOK}, stats, 2);
     (void)send_words(redis, (struct command){.kind = LOOK}, memory, 2);
-    redis->next_us = gs_mono_us() + LOOK_US;
+    redis->next_us = gs_mono_us() + POLL_US;
 }
 
 static void on_connected(void *context) {
@@ -287,12 +287,12 @@ static bool find_number(struct gs_slice text, const char *name, uint64_t *ret_nu
     return false;
 }
 
-/* The last thing that its caller does: `done` may call anything. */
-static void tell(struct gs_redis *redis, struct gs_redis_read *read, enum gs_redis_outcome outcome,
-                 struct gs_slice bytes) {
+/* This must be the caller's last action, because `done` may call any function. */
+static void complete_read(struct gs_redis *redis, struct gs_redis_read *read, enum gs_redis_outcome outcome,
+                          struct gs_slice bytes) {
     redis->stats.hits += outcome == GS_REDIS_HIT;
     redis->stats.misses += outcome == GS_REDIS_MISS;
-    redis->stats.away += outcome == GS_REDIS_AWAY;
+    redis->stats.away += outcome == GS_REDIS_UNAVAILABLE;
     redis->stats.timed_out += outcome == GS_REDIS_TIMED_OUT;
     redis->stats.read_bytes += bytes.length;
     read->done(read, outcome, bytes);
@@ -336,7 +336,7 @@ static void on_greeted(struct gs_redis *redis, const struct command *command, co
     } else if (command->kind == PROBE) {
         redis->state = UP;
         gs_breaker_succeeded(&redis->stats.breaker);
-        look(redis);
+        poll_status(redis);
     }
 }
 
@@ -346,18 +346,18 @@ static void on_got(struct gs_redis *redis, struct gs_redis_read *read, const str
         outcome = read->is_wanted(read, reply->bytes) ? GS_REDIS_HIT : GS_REDIS_MISS;
         redis->stats.stale += outcome == GS_REDIS_MISS;
     } else if (!answers_read(reply)) {
-        outcome = GS_REDIS_AWAY;
+        outcome = GS_REDIS_UNAVAILABLE;
         if (reply->kind == GS_REDIS_ERROR) {
             redis->probe_length = name_entry(redis, read->key, &redis->probe).length;
         }
         lose_to_reply(redis, reply);
     }
     arm(redis);
-    tell(redis, read, outcome, outcome == GS_REDIS_HIT ? reply->bytes : gs_slice_make(NULL, 0));
+    complete_read(redis, read, outcome, outcome == GS_REDIS_HIT ? reply->bytes : gs_slice_make(NULL, 0));
 }
 
 /* Redis can still be read. A full Redis is no fault; a replica may be the former primary of a failover. */
-static void on_put_refused(struct gs_redis *redis, const struct gs_redis_reply *reply) {
+static void on_put_rejected(struct gs_redis *redis, const struct gs_redis_reply *reply) {
     redis->stats.refused++;
     redis->refused_us = gs_mono_us();
     drop_waiting_puts(redis);
@@ -381,7 +381,7 @@ static void on_put(struct gs_redis *redis, const struct command *command, const 
         redis->stats.put_bytes += command->value_bytes;
         send_puts(redis);
     } else if (reply->kind == GS_REDIS_ERROR) {
-        on_put_refused(redis, reply);
+        on_put_rejected(redis, reply);
     } else {
         lose_to_reply(redis, reply);
     }
@@ -389,7 +389,7 @@ static void on_put(struct gs_redis *redis, const struct command *command, const 
 
 static void on_replied(void *context, const struct gs_redis_reply *reply) {
     struct gs_redis *redis = context;
-    if (redis->count == 0) { /* nobody asked: it has too many clients, or is no Redis */
+    if (redis->count == 0) { /* An unsolicited reply means that the server has too many clients, or is not Redis. */
         lose_to_reply(redis, reply);
         return;
     }
@@ -445,7 +445,7 @@ static void connect_now(struct gs_redis *redis) {
     const struct gs_redis_link_events events = {
         .context = redis, .connected = on_connected, .replied = on_replied, .lost = on_lost, .closed = part_closed};
     uint64_t now_ms = gs_mono_ms();
-    if (redis->parts > 1) { /* the last one still waits for its name: look-ups must not pile up */
+    if (redis->parts > 1) { /* The previous DNS lookup is pending, and lookups must not accumulate. */
         redis->next_us = gs_mono_us() + BACKOFF_FIRST_US;
         return;
     }
@@ -462,8 +462,8 @@ static void connect_now(struct gs_redis *redis) {
     }
 }
 
-/* Commands are late in the order in which they were sent. When the loop itself was busy, replies may be there and not
- * read yet: so time is up only when the loop has looked once more. */
+/* Commands time out in the order in which they were sent. A busy loop may not have read their replies yet, so it polls
+ * the socket once more first. */
 static void expire(struct gs_redis *redis, uint64_t now_us) {
     if (next_failure_us(redis) > now_us || !redis->second_look) {
         redis->second_look = next_failure_us(redis) <= now_us;
@@ -476,7 +476,7 @@ static void expire(struct gs_redis *redis, uint64_t now_us) {
         gs_breaker_failed(&redis->stats.breaker, now_us / 1000);
         redis->late += is_late;
         if (is_late && command->read != NULL) {
-            answer_later(redis, command->read, GS_REDIS_TIMED_OUT);
+            defer_completion(redis, command->read, GS_REDIS_TIMED_OUT);
             command->read = NULL;
         }
     }
@@ -485,12 +485,12 @@ static void expire(struct gs_redis *redis, uint64_t now_us) {
     }
 }
 
-static void tell_answers(struct gs_redis *redis) {
+static void complete_deferred(struct gs_redis *redis) {
     struct gs_redis_read *read = redis->answers.first;
     redis->answers = (struct reads){.end = &redis->answers.first};
     while (read != NULL) {
         struct gs_redis_read *next = read->next;
-        tell(redis, read, read->outcome, gs_slice_make(NULL, 0));
+        complete_read(redis, read, read->outcome, gs_slice_make(NULL, 0));
         read = next;
     }
 }
@@ -512,12 +512,12 @@ static void on_timer(uv_timer_t *timer) {
         if (redis->state == WAITING) {
             connect_now(redis);
         } else if (redis->state == UP) {
-            look(redis);
+            poll_status(redis);
         } else if (redis->state != CLOSING) {
             lose(redis, "cannot connect to Redis: timed out");
         }
     }
-    tell_answers(redis);
+    complete_deferred(redis);
     arm(redis);
     redis->in_timer = false;
 }
@@ -529,7 +529,7 @@ void gs_redis_get(struct gs_redis *redis, struct gs_redis_read *read) {
     struct gs_slice words[] = {word("GET"), name_entry(redis, read->key, &name)};
     struct command command = {.kind = GET, .read = read};
     if (redis->state != UP || words[1].length == 0 || !send_words(redis, command, words, 2)) {
-        answer_later(redis, read, GS_REDIS_AWAY);
+        defer_completion(redis, read, GS_REDIS_UNAVAILABLE);
     }
     arm(redis);
 }
@@ -567,7 +567,7 @@ void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice b
 void gs_redis_get_stats(const struct gs_redis *redis, struct gs_redis_stats *ret_stats) {
     *ret_stats = redis->stats;
     ret_stats->connected = redis->state == UP;
-    if (gs_mono_us() > redis->refused_us + REFUSAL_US) {
+    if (gs_mono_us() > redis->refused_us + REJECTION_US) {
         ret_stats->refusal[0] = '\0';
     }
 }

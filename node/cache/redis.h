@@ -1,12 +1,11 @@
-/* The second cache level: encoded aggregates in a Redis beside the region.
+/* The second-level cache, which holds encoded aggregates in Redis.
  *
- * Redis may be away, slow, full, empty or wrong at any moment, and nothing but speed depends on it: an entry counts
- * only if its reader says that it is what was kept, and nobody waits longer than one time-out. After a few
- * failures in a row a breaker (node/store/breaker.h) opens: reads are then answered at once, until a new connection has
- * found Redis well again.
+ * Redis may be unavailable, slow, full, empty or wrong at any time, and only speed depends on it. The caller validates
+ * each entry, and no read waits longer than one timeout. After several consecutive failures a circuit breaker
+ * (node/store/breaker.h) opens, and reads fail immediately until a new connection finds Redis healthy.
  *
- * Entries are named gs/CLUSTER/REGION/TYPE/ID, so regions and clusters may share one Redis. Everything here is called
- * on the loop's thread, and calls back on it; memory is bounded by the constants below in every state of Redis. */
+ * Keys are gs/CLUSTER/REGION/TYPE/ID, so regions and clusters may share one Redis. All calls and callbacks run on the
+ * loop's thread. The constants below bound the memory use, whatever Redis does. */
 #ifndef GS_NODE_CACHE_REDIS_H
 #define GS_NODE_CACHE_REDIS_H
 
@@ -19,11 +18,11 @@
 #include <uv.h>
 
 enum {
-    GS_REDIS_TIMEOUT_MS = 50,                   /* unless it is set (GS_REDIS_TIMEOUT) */
-    GS_REDIS_ENTRY_BYTES_MAX = 4 * 1024 * 1024, /* larger ones are not put */
-    GS_REDIS_PUTS_MAX = 4096,                   /* puts that Redis has not confirmed … */
-    GS_REDIS_PUT_BYTES_MAX = 16 * 1024 * 1024,  /* … and their bytes */
-    GS_REDIS_COMMANDS_MAX = 4096                /* sent and not yet answered; reads beyond it are answered at once */
+    GS_REDIS_TIMEOUT_MS = 50,                   /* The default for the setting GS_REDIS_TIMEOUT. */
+    GS_REDIS_ENTRY_BYTES_MAX = 4 * 1024 * 1024, /* Larger entries are not cached. */
+    GS_REDIS_PUTS_MAX = 4096,                   /* The limit on unconfirmed puts. */
+    GS_REDIS_PUT_BYTES_MAX = 16 * 1024 * 1024,  /* The limit on the total size of unconfirmed puts. */
+    GS_REDIS_COMMANDS_MAX = 4096                /* The limit on commands in flight. Further reads fail immediately. */
 };
 
 struct gs_redis;
@@ -31,35 +30,36 @@ struct gs_redis;
 struct gs_redis_config {
     uv_loop_t *loop;
     const char *url;            /* see redis_url.h; copied */
-    gs_cluster cluster;         /* the core's */
+    gs_cluster cluster;         /* The cluster id that the core uses. */
     const char *region;         /* copied */
     uint32_t timeout_ms;        /* 0: GS_REDIS_TIMEOUT_MS */
     uint32_t breaker_threshold; /* failures in a row; 0: GS_BREAKER_THRESHOLD */
-    uint32_t expiry_s;          /* entries that were not put again for so long are gone; 0: they stay */
+    uint32_t expiry_s;          /* An entry's time to live after its last put; 0 means unlimited. */
 };
 
-/* Begins to connect, and goes on trying: that Redis is away is no error. GS_EINVAL (the URL), GS_ENOMEM, GS_EIO. */
+/* Starts connecting and keeps retrying, so an unavailable Redis is not an error. Errors: GS_EINVAL for an invalid URL,
+ * GS_ENOMEM, GS_EIO. */
 int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_redis, struct gs_problem *problem);
 
-/* What is still being read is answered GS_REDIS_AWAY, then `closed` is called once, when every handle is closed and the
- * memory freed. Neither happens within this call. `redis` is not NULL, and is not closed twice. */
+/* Completes pending reads with GS_REDIS_UNAVAILABLE, and calls `closed` once after all handles and memory are released.
+ * Neither happens within this call. `redis` must not be NULL or already closed. */
 void gs_redis_close(struct gs_redis *redis, void (*closed)(void *context), void *context);
 
 enum gs_redis_outcome {
     GS_REDIS_HIT,
-    GS_REDIS_MISS,     /* there is no such entry, or it is not what is wanted */
-    GS_REDIS_AWAY,     /* Redis was not asked, or its answer will not come */
-    GS_REDIS_TIMED_OUT /* it took longer than the time-out */
+    GS_REDIS_MISS,        /* The entry does not exist, or `is_wanted` rejected it. */
+    GS_REDIS_UNAVAILABLE, /* The request was not sent, or its response will not arrive. */
+    GS_REDIS_TIMED_OUT    /* it took longer than the time-out */
 };
 
 /* A read. The caller fills in the first part and keeps the whole in place until `done` is called; nothing is allocated
  * for it that could fail. */
 struct gs_redis_read {
     struct gs_slice key; /* "TYPE/ID", as gs_cell's; borrowed until `done` */
-    /* Whether these bytes are what the caller wants: by a hash that he remembers, as anybody may have written them. */
+    /* Validates the bytes against a hash that the caller holds, because any Redis client could have written them. */
     bool (*is_wanted)(const struct gs_redis_read *read, struct gs_slice bytes);
-    /* `bytes` are borrowed for the call, empty unless it is a hit. `read` is the caller's again. Any function of this
-     * header may be called from within. */
+    /* Receives the result, and returns `read` to the caller. `bytes` is valid during the call, and empty except on a
+     * hit. The callback may call any function of this header. */
     void (*done)(struct gs_redis_read *read, enum gs_redis_outcome outcome, struct gs_slice bytes);
     void *context;
 
@@ -75,19 +75,20 @@ void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice b
 
 struct gs_redis_stats {
     uint64_t hits, misses;
-    uint64_t stale;                      /* misses that found an entry which was not wanted */
-    uint64_t away, timed_out;            /* reads that ended so */
-    uint64_t read_bytes;                 /* of hits */
-    uint64_t puts, put_bytes;            /* confirmed by Redis */
-    uint64_t dropped;                    /* puts that were not sent, or whose answer never came */
-    uint64_t refused;                    /* puts that Redis did not take: it is full, or read-only */
-    uint64_t evictions;                  /* by the whole server since it started, as it last said … */
-    uint64_t memory_bytes;               /* … and what it uses; both 0: it did not say */
-    uint32_t round_trip_us;              /* a moving average; 0: not known yet */
-    bool connected;                      /* Redis is being asked */
-    struct gs_breaker breaker;           /* a copy */
-    char reason[GS_PROBLEM_DETAIL_MAX];  /* why it was lost last, one line; "": it never was */
-    char refusal[GS_PROBLEM_DETAIL_MAX]; /* why it refused the last put, for a minute; "": it did not, or it is full */
+    uint64_t stale;                     /* misses that found an entry which was not wanted */
+    uint64_t away, timed_out;           /* The reads that ended with GS_REDIS_UNAVAILABLE and GS_REDIS_TIMED_OUT. */
+    uint64_t read_bytes;                /* The total size of all hits. */
+    uint64_t puts, put_bytes;           /* The puts that Redis confirmed, and their size. */
+    uint64_t dropped;                   /* The puts that were not sent or got no response. */
+    uint64_t refused;                   /* The puts that Redis rejected because it is full or read-only. */
+    uint64_t evictions;                 /* The server's last reported evictions since its start, or 0 if unknown. */
+    uint64_t memory_bytes;              /* The server's last reported memory use, or 0 if unknown. */
+    uint32_t round_trip_us;             /* a moving average; 0: not known yet */
+    bool connected;                     /* Requests are currently sent to Redis. */
+    struct gs_breaker breaker;          /* A copy of the circuit breaker's state. */
+    char reason[GS_PROBLEM_DETAIL_MAX]; /* The reason for the last disconnect, in one line, or "". */
+    /* The reason for the last rejected put, retained for a minute. It is "" if there was none or Redis is full. */
+    char refusal[GS_PROBLEM_DETAIL_MAX];
 };
 void gs_redis_get_stats(const struct gs_redis *redis, struct gs_redis_stats *ret_stats);
 

@@ -7,8 +7,8 @@
 
 enum {
     INPUT_BYTES = 64 * 1024,
-    LINE_BYTES_MAX = 64 * 1024, /* of a status or an error */
-    LENGTH_BYTES_MAX = 32       /* of the line that says how long a string is */
+    LINE_BYTES_MAX = 64 * 1024, /* The limit for a status or error line. */
+    LENGTH_BYTES_MAX = 32       /* The limit for a string's length line. */
 };
 
 struct gs_redis_link {
@@ -23,9 +23,9 @@ struct gs_redis_link {
     uv_getaddrinfo_t lookup;
     uint32_t attempt;
     bool resolving;
-    uint32_t parts; /* the socket, and a look-up under way: the memory is theirs */
+    uint32_t parts; /* The reference count: the socket and any pending DNS lookup. */
     bool closing;
-    bool told; /* that it is lost */
+    bool told; /* The loss of the link has been reported. */
     redisReader *reader;
     redisReplyObjectFunctions functions;
     char input[INPUT_BYTES];
@@ -48,7 +48,7 @@ static void part_closed(struct gs_redis_link *link) {
     events.closed(events.context);
 }
 
-static void tell_lost(struct gs_redis_link *link, const char *doing, const char *why) {
+static void report_lost(struct gs_redis_link *link, const char *doing, const char *why) {
     char reason[GS_PROBLEM_DETAIL_MAX];
     if (link->closing || link->told) {
         return;
@@ -58,8 +58,8 @@ static void tell_lost(struct gs_redis_link *link, const char *doing, const char 
     link->events.lost(link->events.context, reason);
 }
 
-/* Replies as hiredis makes them: one block, the bytes behind it. Where hiredis' own functions end the process, these
- * end the connection. */
+/* Allocates a reply and its bytes in one block. Where the default functions of hiredis abort the process, these close
+ * the connection. */
 static void *make_reply(enum gs_redis_kind kind, const char *bytes, size_t length) {
     struct gs_redis_reply *reply = malloc(sizeof *reply + length);
     if (reply != NULL) {
@@ -83,7 +83,7 @@ typedef size_t array_count;
 
 /* The node never asks for RESP3. Without these two, hiredis would return a small integer in place of a reply. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): the type is hiredis' */
-static void *refuse_double(const redisReadTask *task, double number, char *text, size_t length) {
+static void *reject_double(const redisReadTask *task, double number, char *text, size_t length) {
     (void)task;
     (void)number;
     (void)text;
@@ -91,7 +91,7 @@ static void *refuse_double(const redisReadTask *task, double number, char *text,
     return NULL;
 }
 
-static void *refuse_boolean(const redisReadTask *task, int value) {
+static void *reject_boolean(const redisReadTask *task, int value) {
     (void)task;
     (void)value;
     return NULL;
@@ -100,8 +100,8 @@ static void *refuse_boolean(const redisReadTask *task, int value) {
 typedef int array_count;
 #endif
 
-/* No command that is sent here is answered by one. */
-static void *refuse_array(const redisReadTask *task, array_count count) {
+/* No command that the node sends returns an array. */
+static void *reject_array(const redisReadTask *task, array_count count) {
     (void)task;
     (void)count;
     return NULL;
@@ -140,7 +140,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
         return;
     }
     if (length < 0) {
-        tell_lost(link, "the connection to Redis was lost", uv_strerror((int)length));
+        report_lost(link, "the connection to Redis was lost", uv_strerror((int)length));
         return;
     }
     int error = redisReaderFeed(link->reader, buffer->base, (size_t)length);
@@ -155,7 +155,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
     }
     const char *excess = error == REDIS_OK ? find_excess(link->reader) : "it sent data that is not a Redis reply";
     if (excess != NULL) {
-        tell_lost(link, "the server is not Redis", excess);
+        report_lost(link, "the server is not Redis", excess);
     }
 }
 
@@ -168,7 +168,7 @@ static void on_connected(uv_connect_t *request, int status) {
         status = uv_read_start(&link->socket.stream, on_alloc, on_read);
     }
     if (status != 0) {
-        tell_lost(link, "cannot connect to Redis", uv_strerror(status));
+        report_lost(link, "cannot connect to Redis", uv_strerror(status));
         return;
     }
     link->events.connected(link->events.context);
@@ -178,7 +178,7 @@ static void dial(struct gs_redis_link *link, const struct sockaddr *address) {
     (void)uv_tcp_nodelay(&link->socket.tcp, 1);
     int status = uv_tcp_connect(&link->connect, &link->socket.tcp, address, on_connected);
     if (status != 0) {
-        tell_lost(link, "cannot connect to Redis", uv_strerror(status));
+        report_lost(link, "cannot connect to Redis", uv_strerror(status));
     }
 }
 
@@ -190,7 +190,7 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
         count++;
     }
     if (status != 0 || count == 0) {
-        tell_lost(link, "cannot resolve the Redis host name", uv_strerror(status));
+        report_lost(link, "cannot resolve the Redis host name", uv_strerror(status));
     } else if (!link->closing) {
         const struct addrinfo *picked = list;
         for (uint32_t i = link->attempt % count; i > 0; i--) {
@@ -209,13 +209,13 @@ struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struc
     }
     link->events = *events;
     link->functions = (redisReplyObjectFunctions){.createString = make_string,
-                                                  .createArray = refuse_array,
+                                                  .createArray = reject_array,
                                                   .createInteger = make_number,
                                                   .createNil = make_nil,
                                                   .freeObject = free};
 #if HIREDIS_MAJOR >= 1
-    link->functions.createDouble = refuse_double;
-    link->functions.createBool = refuse_boolean;
+    link->functions.createDouble = reject_double;
+    link->functions.createBool = reject_boolean;
 #endif
     link->reader = redisReaderCreateWithFunctions(&link->functions);
     if (link->reader == NULL ||
@@ -233,7 +233,7 @@ struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struc
     return link;
 }
 
-/* An address goes through the look-up as a name does: that is a thread's work, and knows every form. */
+/* Numeric addresses also go through the resolver, which runs on a worker thread and accepts every format. */
 int gs_redis_link_connect(struct gs_redis_link *link, const struct gs_redis_url *url, uint32_t attempt) {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     char port[8];
@@ -270,7 +270,7 @@ static void on_written(uv_write_t *request, int status) {
     gs_buffer_close(&write->commands);
     free(write);
     if (status != 0) {
-        tell_lost(link, "the connection to Redis was lost", uv_strerror(status));
+        report_lost(link, "the connection to Redis was lost", uv_strerror(status));
     }
 }
 

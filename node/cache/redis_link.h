@@ -1,8 +1,8 @@
-/* One connection to Redis on a libuv loop: commands go out, replies come in, in the same order.
+/* One pipelined connection to Redis on a libuv loop.
  *
- * hiredis reads the protocol and nothing else. Its own connections keep what a peer does not read without a bound,
- * resolve names on the loop, and its adapter for libuv never tells that connecting failed; so the socket is libuv's
- * here. Private to node/cache; everything on the loop's thread. */
+ * hiredis only parses the protocol, and libuv handles the socket. Connections of hiredis buffer output without a limit
+ * and resolve names on the loop, and its libuv adapter does not report a failure to connect. This header is private to
+ * node/cache, and all calls run on the loop's thread. */
 #ifndef GS_NODE_CACHE_REDIS_LINK_H
 #define GS_NODE_CACHE_REDIS_LINK_H
 
@@ -12,7 +12,7 @@
 
 #include <uv.h>
 
-enum { GS_REDIS_REPLY_BYTES_MAX = 8 * 1024 * 1024 }; /* a longer one is nonsense */
+enum { GS_REDIS_REPLY_BYTES_MAX = 8 * 1024 * 1024 }; /* A longer reply is a protocol error. */
 
 enum gs_redis_kind { GS_REDIS_NIL, GS_REDIS_BYTES, GS_REDIS_STATUS, GS_REDIS_ERROR, GS_REDIS_NUMBER };
 
@@ -23,12 +23,13 @@ struct gs_redis_reply {
 
 struct gs_redis_link;
 
-/* Never called from within a function of this header, nor after gs_redis_link_close, but for `closed`. */
+/* These callbacks never run within a function of this header. After gs_redis_link_close, only `closed` runs. */
 struct gs_redis_link_events {
     void *context;
     void (*connected)(void *context);
     void (*replied)(void *context, const struct gs_redis_reply *reply);
-    /* It could not be made, broke, or brought nonsense: `reason` is one line. Nothing else comes; close it. */
+    /* Reports a connection failure or protocol error, with a one-line `reason`. No more events follow; close the
+     * link. */
     void (*lost)(void *context, const char *reason);
     void (*closed)(void *context); /* after gs_redis_link_close, when its memory is free */
 };
@@ -36,14 +37,14 @@ struct gs_redis_link_events {
 /* `local`: over a Unix socket. NULL: out of memory. */
 struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struct gs_redis_link_events *events);
 
-/* Begins to connect, once. Of a name with several addresses the attempt's number picks one, in turn. GS_EIO. */
+/* Starts connecting; call it once. `attempt` selects among a host's addresses, round-robin. May return GS_EIO. */
 int gs_redis_link_connect(struct gs_redis_link *link, const struct gs_redis_url *url, uint32_t attempt);
 
 /* Appends a command of `count` words, as Redis reads it. */
 void gs_redis_write_command(const struct gs_slice *words, size_t count, struct gs_buffer *out);
 
-/* Only once it is connected. Takes the contents of `commands` on success. The caller bounds what is on its
- * way. GS_ENOMEM, GS_EIO. */
+/* Sends commands on a connected link, and takes the contents of `commands` on success. The caller must limit the data
+ * in flight. Errors: GS_ENOMEM, GS_EIO. */
 int gs_redis_link_send(struct gs_redis_link *link, struct gs_buffer *commands);
 
 void gs_redis_link_close(struct gs_redis_link *link);

@@ -84,7 +84,7 @@ static int bad(struct gs_problem *problem, const char *why) {
         why);
 }
 
-/* [[USER]:PASSWORD@] before `rest`. A user alone would silently be nobody. */
+/* Parses [[USER]:PASSWORD@] at the start of `rest`. A user without a password would be silently ignored. */
 static int read_login(struct part *rest, struct gs_redis_url *url, struct gs_problem *problem) {
     struct part login;
     struct part place;

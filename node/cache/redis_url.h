@@ -15,13 +15,13 @@
 struct gs_redis_url {
     char host[256]; /* a name or an address; "": a Unix socket */
     uint16_t port;
-    char path[104]; /* of the Unix socket */
+    char path[104]; /* The path of the Unix socket. */
     char user[128]; /* "": Redis' default user */
     char password[512];
     uint32_t database;
 };
 
-/* Pure. 0, or GS_EINVAL with one line that never repeats the password. */
+/* Parses a URL without side effects. Returns 0, or GS_EINVAL with a message that never contains the password. */
 int gs_redis_url_parse(const char *text, struct gs_redis_url *ret_url, struct gs_problem *problem);
 
 #endif

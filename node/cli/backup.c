@@ -1,5 +1,5 @@
-/* `globalstate backup` and `globalstate restore`: a region's store in a folder, and the way back
- * (node/backup/backup.h). Both find the store by the settings that the node itself has. */
+/* `globalstate backup` and `globalstate restore` copy a region's store to a folder and back (node/backup/backup.h).
+ * Both locate the store by the node's own settings. */
 #include "node/backup/backup.h"
 
 #include "node/backup/timeline.h"
@@ -25,9 +25,9 @@ static const char *setting(const char *flag, const char *name, const char *other
     return value != NULL && value[0] != '\0' ? value : otherwise;
 }
 
-/* As `globalstate serve` does. */
+/* Locates the store in the same way as `globalstate serve`. */
 static void find_place(const char *store, const char *data_dir, char buffer[PATH_MAX],
-                       struct gs_backup_place *ret_place) {
+                       struct gs_backup_location *ret_place) {
     ret_place->data_dir = setting(data_dir, "GS_DATA_DIR", "data");
     (void)snprintf(buffer, PATH_MAX, GS_STORE_DEFAULT_PREFIX "%.4000s" GS_STORE_DEFAULT_FILE, ret_place->data_dir);
     ret_place->store = setting(store, "DATABASE_URL", buffer);
@@ -87,7 +87,7 @@ static int check(const char *path, bool json) {
 }
 
 /* The backup is usable without the record, so a failure is only a warning. */
-static void record(const struct gs_backup_place *from, uint64_t made_ms) {
+static void record(const struct gs_backup_location *from, uint64_t made_ms) {
     struct gs_problem problem = {0};
     if (gs_last_backup_write(from->store, from->data_dir, made_ms, &problem) != 0) {
         (void)gs_cli_fail("backup", "warning: the metric gs_backup_age_seconds will miss this backup: %s",
@@ -121,7 +121,7 @@ int gs_cli_backup(int argc, char **argv) {
     if (checked != NULL) {
         return check(checked, options[JSON].count > 0);
     }
-    struct gs_backup_place from;
+    struct gs_backup_location from;
     struct gs_trust trust = {0};
     struct gs_backup backup = {0};
     struct gs_problem problem = {0};
@@ -145,7 +145,7 @@ int gs_cli_backup(int argc, char **argv) {
     return status;
 }
 
-static int say_restored(const char *path, const struct gs_backup_return *back, const char *at, bool json) {
+static int print_restored(const char *path, const struct gs_restore_options *back, const char *at, bool json) {
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
@@ -192,7 +192,7 @@ int gs_cli_restore(int argc, char **argv) {
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    struct gs_backup_return back = {
+    struct gs_restore_options back = {
         .region = setting(NULL, "GS_REGION", ""), .has_at = at != NULL, .timeline = timeline};
     if (words != 1) {
         return gs_cli_usage("restore", "specify one directory created by globalstate backup");
@@ -204,9 +204,10 @@ int gs_cli_restore(int argc, char **argv) {
         return gs_cli_usage(
             "restore", "--timeline requires --at, and must be the name that the restore of the first region printed");
     }
-    struct gs_backup_place to;
+    struct gs_backup_location to;
     struct gs_problem problem = {0};
     find_place(store, data_dir, buffer, &to);
-    return gs_backup_restore(path, &to, &back, &problem) != 0 ? gs_cli_fail("restore", "%s", problem.detail)
-                                                              : say_restored(path, &back, at, options[JSON].count > 0);
+    return gs_backup_restore(path, &to, &back, &problem) != 0
+               ? gs_cli_fail("restore", "%s", problem.detail)
+               : print_restored(path, &back, at, options[JSON].count > 0);
 }

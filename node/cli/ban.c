@@ -1,4 +1,5 @@
-/* `globalstate ban SUBJECT` and `globalstate unban SUBJECT`: asks a running region, which tells the others. */
+/* `globalstate ban SUBJECT` and `globalstate unban SUBJECT` send a request to one region, which replicates the
+ * change. */
 #include "gossip/actor.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"

@@ -1,5 +1,5 @@
-/* The commit that the program was built from: 12 digits, "-dirty" behind them where files had been changed; "unknown".
- */
+/* The commit from which the program was built: 12 hex digits, followed by "-dirty" if files were modified. It can also
+ * be "unknown". */
 #ifndef GS_NODE_CLI_COMMIT_H
 #define GS_NODE_CLI_COMMIT_H
 

@@ -34,8 +34,8 @@ static bool read_flag(struct gs_slice value) {
     return gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
 }
 
-/* The name of a region without that of a life: "eu-west" of "eu-west~1a2b". */
-static void cut_name(const char *name, char *ret_region, size_t size) {
+/* Removes the incarnation suffix: "eu-west~1a2b" becomes "eu-west". */
+static void strip_incarnation(const char *name, char *ret_region, size_t size) {
     snprintf(ret_region, size, "%.*s", (int)strcspn(name, "~"), name);
 }
 
@@ -52,7 +52,7 @@ static void infer_id(const struct gs_region_view *region, const struct gs_region
         char shown[72], of[72], id[GS_ORIGIN_ID_SIZE], earlier[80];
         read_text(gs_skip_value(&reader), shown, sizeof shown);
         read_text(gs_skip_value(&reader), id, sizeof id);
-        cut_name(shown, of, sizeof of);
+        strip_incarnation(shown, of, sizeof of);
         snprintf(earlier, sizeof earlier, "%s~%.*s", of, ABBREVIATED, id);
         if (strcmp(of, name) == 0 && gs_map_get(gs_region_member(region, "vector"), earlier).length == 0 &&
             (ret_id[0] == '\0' || strcmp(shown, name) != 0)) {
@@ -61,7 +61,7 @@ static void infer_id(const struct gs_region_view *region, const struct gs_region
     }
 }
 
-/* What a node's vectors mean by a name. An origin that it has never met goes by the beginning of its id. */
+/* Resolves a name in a node's vectors to an origin id. The node names an unknown origin by a prefix of its id. */
 static void read_id(const struct gs_convergence *convergence, const struct gs_region_view *region, const char *name,
                     char *ret_id, size_t size) {
     struct gs_slice origins = gs_region_member(region, "origins");
@@ -104,11 +104,11 @@ static int visit(const struct gs_convergence *convergence, const struct gs_regio
     return error;
 }
 
-static int raise_cut(void *context, const struct gs_region_view *source, const char *id, const char *name,
-                     uint64_t seq) {
+static int raise_target(void *context, const struct gs_region_view *source, const char *id, const char *name,
+                        uint64_t seq) {
     struct gs_convergence *convergence = context;
-    for (uint32_t i = 0; i < convergence->cut_count; i++) {
-        struct gs_cut_entry *entry = &convergence->cut[i];
+    for (uint32_t i = 0; i < convergence->target_count; i++) {
+        struct gs_convergence_target *entry = &convergence->target[i];
         if (is_same(entry->id, id)) {
             entry->seq = seq > entry->seq ? seq : entry->seq;
             if (strlen(id) > strlen(entry->id)) {
@@ -119,11 +119,11 @@ static int raise_cut(void *context, const struct gs_region_view *source, const c
             return 0;
         }
     }
-    if (gs_array_grow(NULL, &convergence->cut, convergence->cut_count, &convergence->cut_capacity, 16,
-                      sizeof *convergence->cut) != 0) {
+    if (gs_array_grow(NULL, &convergence->target, convergence->target_count, &convergence->target_capacity, 16,
+                      sizeof *convergence->target) != 0) {
         return GS_ENOMEM;
     }
-    struct gs_cut_entry *entry = &convergence->cut[convergence->cut_count++];
+    struct gs_convergence_target *entry = &convergence->target[convergence->target_count++];
     entry->seq = seq;
     entry->source = source;
     snprintf(entry->id, sizeof entry->id, "%s", id);
@@ -135,7 +135,7 @@ static bool is_retired(const struct gs_region_view *region) {
     return region->error == 0 && read_flag(gs_region_member(region, "retired"));
 }
 
-/* The peers that a region lists, one after another; 0 when there is none left. */
+/* Iterates over the peers that a region lists. */
 struct peers {
     struct gs_reader reader;
     uint32_t left;
@@ -170,7 +170,8 @@ static bool find_peer(const struct gs_region_view *region, const char *name, str
     return false;
 }
 
-/* The region that says what those have that were not asked, or could not be; NULL: all that count have answered. */
+/* Returns the region that reports for the unqueried or unreachable regions, or NULL if all relevant regions have
+ * responded. */
 static const struct gs_region_view *find_speaker(const struct gs_convergence *convergence) {
     const struct gs_region_view *first = NULL;
     bool all = true;
@@ -192,21 +193,21 @@ int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_vi
     const struct gs_region_view *speaker = find_speaker(convergence);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         if (regions[i].error == 0 && !is_retired(&regions[i])) {
-            error = visit(convergence, &regions[i], gs_region_member(&regions[i], "vector"), raise_cut, convergence);
+            error = visit(convergence, &regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
         }
     }
     struct peers peers = speaker != NULL ? list_peers(speaker) : (struct peers){0};
     struct gs_slice peer;
     while (error == 0 && next_peer(&peers, &peer)) {
         if (!read_flag(gs_map_get(peer, "retired"))) {
-            error = visit(convergence, speaker, gs_map_get(peer, "vector"), raise_cut, convergence);
+            error = visit(convergence, speaker, gs_map_get(peer, "vector"), raise_target, convergence);
         }
     }
     return error;
 }
 
 void gs_convergence_close(struct gs_convergence *convergence) {
-    free(convergence->cut);
+    free(convergence->target);
     free(convergence->lacks);
     *convergence = (struct gs_convergence){0};
 }
@@ -240,7 +241,7 @@ static bool is_closed(const struct gs_region_view *region, const char *id) {
     return false;
 }
 
-/* A new one for `region`, or the one that it has already for events of the same region. */
+/* Finds or adds the entry for the events of `of` that `region` lacks. */
 static struct gs_lack *add_lack(struct gs_convergence *convergence, const char *region, const char *of) {
     for (uint32_t i = 0; i < convergence->lack_count; i++) {
         if (strcmp(convergence->lacks[i].region, region) == 0 && strcmp(convergence->lacks[i].of, of) == 0) {
@@ -260,18 +261,18 @@ static struct gs_lack *add_lack(struct gs_convergence *convergence, const char *
     return lack;
 }
 
-/* What of the cut is not in a vector that `region` shows, as `name`'s. */
+/* Records the target's events that are missing from `vector`, which `region` reports for the region `name`. */
 static void compare(struct gs_convergence *convergence, const struct gs_region_view *region, struct gs_slice vector,
                     const char *name) {
-    for (uint32_t i = 0; i < convergence->cut_count; i++) {
-        const struct gs_cut_entry *entry = &convergence->cut[i];
+    for (uint32_t i = 0; i < convergence->target_count; i++) {
+        const struct gs_convergence_target *entry = &convergence->target[i];
         struct search search = {.id = entry->id};
         (void)visit(convergence, region, vector, look_for, &search);
         if (search.seq >= entry->seq || is_closed(region, entry->id)) {
             continue;
         }
         char of[72];
-        cut_name(entry->name, of, sizeof of);
+        strip_incarnation(entry->name, of, sizeof of);
         struct gs_lack *lack = add_lack(convergence, name, of);
         convergence->converged = false;
         if (lack != NULL) {
@@ -298,8 +299,8 @@ static const struct gs_region_view *find_region(const struct gs_convergence *con
     return NULL;
 }
 
-/* Those that have not answered themselves, as the speaker hears of them; true if there is somebody to wait for. */
-static bool look_at_peers(struct gs_convergence *convergence) {
+/* Checks the regions that have not responded, using a peer's reports. Returns true if a region is left to wait for. */
+static bool check_peers(struct gs_convergence *convergence) {
     const struct gs_region_view *speaker = find_speaker(convergence);
     struct peers peers = speaker != NULL ? list_peers(speaker) : (struct peers){0};
     struct gs_slice peer;
@@ -318,14 +319,14 @@ static bool look_at_peers(struct gs_convergence *convergence) {
     return waits;
 }
 
-/* One look at all that are known; true if there is somebody to wait for. */
-static bool look(struct gs_convergence *convergence) {
+/* Compares all known regions with the target once. Returns true if a region is left to wait for. */
+static bool poll_regions(struct gs_convergence *convergence) {
     bool waits = false;
     char name[72];
     convergence->converged = true;
     convergence->lack_count = convergence->parties = 0;
-    for (uint32_t i = 0; i < convergence->cut_count; i++) {
-        struct gs_cut_entry *entry = &convergence->cut[i];
+    for (uint32_t i = 0; i < convergence->target_count; i++) {
+        struct gs_convergence_target *entry = &convergence->target[i];
         if (strcmp(entry->id, entry->name) == 0) { /* no region knew its id at first */
             read_id(convergence, entry->source, entry->name, entry->id, sizeof entry->id);
         }
@@ -346,11 +347,11 @@ static bool look(struct gs_convergence *convergence) {
         convergence->parties += is_retired(region) ? 0 : 1;
         waits = waits || (region->error == 0 && convergence->lack_count > before);
     }
-    return look_at_peers(convergence) || waits;
+    return check_peers(convergence) || waits;
 }
 
-/* A batch of `of` that `region` holds back: its reason. */
-static bool find_held(struct gs_region_view *region, const char *of, struct gs_lack *lack) {
+/* Finds the reason why `region` has quarantined a batch of `of`. */
+static bool find_quarantined(struct gs_region_view *region, const char *of, struct gs_lack *lack) {
     struct gs_http_answer answer = {0};
     struct gs_problem problem = {0};
     struct gs_buffer value = {0};
@@ -368,7 +369,7 @@ static bool find_held(struct gs_region_view *region, const char *of, struct gs_l
             read_text(gs_map_get(item, "region"), name, sizeof name);
             read_text(gs_map_get(item, "detail"), detail, sizeof detail);
             read_text(gs_map_get(item, "heldAt"), since, sizeof since);
-            cut_name(name, whose, sizeof whose);
+            strip_incarnation(name, whose, sizeof whose);
             found = strcmp(whose, of) == 0;
             if (found) {
                 snprintf(lack->why, sizeof lack->why, "they are quarantined%s%s: %s (GET /quarantine)",
@@ -381,7 +382,7 @@ static bool find_held(struct gs_region_view *region, const char *of, struct gs_l
     return found;
 }
 
-/* How long `peer`, as another region shows it, has lacked something of that region. */
+/* Reads from a region's report how long `peer` has lacked events of that region. */
 static void take_age(struct gs_slice peer, struct gs_lack *lack) {
     struct gs_slice seconds = gs_map_get(gs_map_get(peer, "lag"), "seconds");
     struct gs_reader reader;
@@ -395,7 +396,7 @@ static void take_age(struct gs_slice peer, struct gs_lack *lack) {
     }
 }
 
-/* What a region says of its link to another one. */
+/* Describes a region's link to another region. */
 static void explain_link(struct gs_slice peer, const char *other, struct gs_lack *lack) {
     char state[16];
     read_text(gs_map_get(peer, "state"), state, sizeof state);
@@ -427,7 +428,7 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
         if (speaker != NULL && find_peer(speaker, lack->region, &peer)) {
             explain_link(peer, lack->region, lack);
         }
-    } else if (find_held(there, lack->of, lack)) {
+    } else if (find_quarantined(there, lack->of, lack)) {
         return;
     } else if (strcmp(lack->region, lack->of) == 0) {
         snprintf(lack->why, sizeof lack->why,
@@ -442,10 +443,10 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
 int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t start = gs_mono_ms();
-    while (look(convergence) && gs_mono_ms() - start < wait_ms) {
+    while (poll_regions(convergence) && gs_mono_ms() - start < wait_ms) {
         nanosleep(&pause, NULL);
         for (uint32_t i = 0; i < convergence->count; i++) {
-            if (convergence->regions[i].error == 0) { /* who did not answer is not waited for again and again */
+            if (convergence->regions[i].error == 0) { /* an unreachable region is not queried repeatedly */
                 (void)gs_region_refresh(&convergence->regions[i]);
             }
         }

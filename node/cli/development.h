@@ -15,7 +15,7 @@ struct gs_development {
     char key_file[PATH_MAX], trust_file[PATH_MAX], secret_file[PATH_MAX];
 };
 
-/* Completes `config`. GS_EINVAL, GS_EIO, GS_ENOMEM; close `development` in any case. */
+/* Completes `config`. Returns 0, GS_EINVAL, GS_EIO or GS_ENOMEM; close `development` in any case. */
 int gs_development_prepare(struct gs_development *development, struct gs_serve_config *config,
                            struct gs_problem *problem);
 /* Prints the node's address and, if the node requires tokens, an administrator's token. */

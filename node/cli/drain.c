@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ATTEMPTS = 15 /* each of which waits for 20 s */, TEXT_MAX = 512, ANSWER_DEPTH = 4 };
+enum { ATTEMPTS = 15 /* each of which waits for 20 s */, TEXT_MAX = 512, RESPONSE_DEPTH = 4 };
 
 static const char command[] = "drain";
 
@@ -61,7 +61,7 @@ static int print_answer(const char *url, struct gs_shard shard, const struct gs_
         gs_http_answer_refusal(answer, refusal, sizeof refusal);
         return gs_cli_fail(command, "%s: %s", url, refusal);
     }
-    int error = gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, NULL);
+    int error = gs_json_parse((const char *)answer->body.bytes, answer->body.length, RESPONSE_DEPTH, &value, NULL);
     if (error == 0) {
         (ends ? print_left : print_drained)(gs_slice_make(value.bytes, value.length), shard);
     }

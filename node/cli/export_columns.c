@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { TEXT = 1, NUMBER = 2, SWITCH = 4, VALUE = 8, PARTS_MAX = 100, KEPT_DIGITS = 15 /* by spreadsheets */ };
+enum { TEXT = 1, NUMBER = 2, SWITCH = 4, VALUE = 8, PARTS_MAX = 100, KEPT_DIGITS = 15 /* a spreadsheet's precision */ };
 
 static struct gs_slice text_of(struct gs_slice value) {
     struct gs_reader reader;
@@ -62,7 +62,7 @@ static uint32_t kind_of(struct gs_export_column *column, const struct gs_export_
     }
 }
 
-/* Number of the column, or `count`. */
+/* Returns the column's index, or `count` if there is none. */
 static uint32_t find(struct gs_export_columns *columns, const char *pointer) {
     for (uint32_t i = 0; i < columns->count; i++) {
         uint32_t at = (columns->hint + i) % columns->count;
@@ -108,14 +108,14 @@ static bool has_members(struct gs_slice value) {
     return gs_value_kind(value) == GS_KIND_MAP && gs_read_map(&reader, UINT32_MAX) > 0;
 }
 
-/* Hears of each value that has a cell. `root`: number of the column of the field that it is in, or its own. */
+/* Receives each value that has a cell. `root` is the index of the column of its top-level field. */
 typedef int (*visit_fn)(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value);
 
 struct walk {
     struct gs_export_columns *columns;
     struct gs_buffer pointer;
     visit_fn visit;
-    bool may_add; /* columns that are not there yet */
+    bool may_add; /* missing columns may be added */
 };
 
 /* The column of a field of the root; false if it has none, so that its members have. */
@@ -189,7 +189,7 @@ static int compare(const void *a, const void *b) {
     return strcmp(((const struct gs_export_column *)a)->pointer, ((const struct gs_export_column *)b)->pointer);
 }
 
-/* True if the column's cells are in that of a map that stays whole. */
+/* Returns true if the column belongs to a map that is written as one cell. */
 static bool is_part(struct gs_export_columns *columns, const char *pointer) {
     size_t length = 1 + strcspn(pointer + 1, "/");
     for (uint32_t i = 0; pointer[length] != '\0' && i < columns->count; i++) {
@@ -225,7 +225,7 @@ int gs_export_columns_settle(struct gs_export_columns *columns) {
     return columns->cells != NULL ? 0 : GS_ENOMEM;
 }
 
-/* Several kinds of values: JSON in all cells. So has a field whose name ends like the mark of that. */
+/* Returns true if all cells must be JSON, because the values have mixed types or the field's name ends in ":json". */
 static bool is_mixed(const struct gs_export_column *column) {
     size_t length = strlen(column->pointer);
     bool is_marked = length > strlen(GS_IMPORT_JSON) &&
@@ -252,7 +252,7 @@ static void write_cell(struct gs_slice text, char separator, struct gs_buffer *o
     gs_buffer_byte(out, '"');
 }
 
-/* A pointer as people write it, if that leads back to it. */
+/* Writes a pointer as a readable name, if import converts that name back to the same pointer. */
 static void write_name(const struct gs_export_column *column, const struct gs_export_style *style,
                        struct gs_buffer *out) {
     struct gs_buffer name = {0};
@@ -304,7 +304,7 @@ static void write_text(struct gs_slice text, char separator, struct gs_buffer *o
     gs_buffer_close(&marked);
 }
 
-/* JSON in ASCII, because a text that looks as if a program had spoiled it would be refused. */
+/* Writes JSON in ASCII, because import rejects text that looks wrongly encoded. */
 static void write_escaped(struct gs_slice json, char separator, struct gs_buffer *out) {
     struct gs_buffer plain = {0};
     for (size_t i = 0; i < json.length;) {
@@ -368,7 +368,7 @@ static int place(struct gs_export_columns *columns, const char *pointer, uint32_
     return 0;
 }
 
-/* An id that a spreadsheet would change: 007, 1-2, twenty digits. Others stand as they are. */
+/* Returns true for an id that a spreadsheet would change, such as 007, 1-2 or twenty digits. */
 static bool is_changed(struct gs_slice id) {
     size_t digits = 0;
     while (digits < id.length && id.bytes[digits] >= '0' && id.bytes[digits] <= '9') {

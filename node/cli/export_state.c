@@ -1,5 +1,5 @@
-/* `globalstate export-state`: all aggregates of a type as a table or as lines of JSON, which `globalstate import` takes
- * back. For a table the states are kept in a file without a name first: which columns there are is known at the end. */
+/* `globalstate export-state` writes all aggregates of a type as a table or as JSON lines, which `globalstate import`
+ * can read. For a table, the states first go to a temporary file, because the columns are known only at the end. */
 #include "node/base/clock.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
@@ -22,7 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PAGE = 1000, ANSWER_DEPTH = GS_VALUE_DEPTH_MAX + 8, RETRY_MS_MAX = 60000, PAUSE_MS = 200 };
+enum { PAGE = 1000, RESPONSE_DEPTH = GS_VALUE_DEPTH_MAX + 8, RETRY_MS_MAX = 60000, PAUSE_MS = 200 };
 
 struct exporting {
     struct gs_region_view region;
@@ -33,7 +33,7 @@ struct exporting {
     struct gs_export_style style;
     FILE *out;
     uint64_t count;
-    FILE *kept; /* of a table: canonical values, each behind its length */
+    FILE *kept; /* a table's temporary file of length-prefixed canonical values */
     struct gs_export_columns columns;
 };
 
@@ -72,7 +72,7 @@ static int write_line(struct exporting *exporting, struct gs_slice id, struct gs
     return 0;
 }
 
-static int keep(struct exporting *exporting, struct gs_slice item, struct gs_slice state) {
+static int spool(struct exporting *exporting, struct gs_slice item, struct gs_slice state) {
     int error = gs_export_columns_see(&exporting->columns, &exporting->style, state);
     if (error == 0 && (fwrite(&item.length, sizeof item.length, 1, exporting->kept) != 1 ||
                        fwrite(item.bytes, 1, item.length, exporting->kept) != item.length)) {
@@ -126,14 +126,14 @@ static int take_items(struct exporting *exporting, struct gs_slice page) {
         }
         struct gs_slice state = state_of(item);
         exporting->count++;
-        status = exporting->is_table ? keep(exporting, item, state)
+        status = exporting->is_table ? spool(exporting, item, state)
                                      : write_line(exporting, gs_map_text(item, "aggregateId"), state);
     }
     gs_buffer_close(&extended);
     return status;
 }
 
-/* One page. A node that is away for a moment, once there was a first one, is waited for. */
+/* Fetches one page. After the first page, it retries while the node is briefly unavailable. */
 static int ask(const struct exporting *exporting, const char *path, bool is_first, struct gs_http_answer *answer,
                struct gs_problem *problem) {
     uint64_t end = gs_mono_ms() + (is_first ? 0 : RETRY_MS_MAX);
@@ -147,7 +147,7 @@ static int ask(const struct exporting *exporting, const char *path, bool is_firs
     return error;
 }
 
-/* A page, or one state in it, may have more values than are parsed at once: then each of its members is by itself. */
+/* Parses a page. If the page or a state exceeds the parser's limit on values, each member is parsed separately. */
 static int parse(struct gs_slice text, int depth, struct gs_buffer *out, struct gs_problem *problem) {
     size_t begin = out->length;
     uint32_t count = 0;
@@ -178,7 +178,7 @@ static bool lacks_names(const struct gs_http_answer *answer) {
     return strstr(why, "usedNames") != NULL; /* its problem has no field */
 }
 
-/* All pages. */
+/* Fetches all pages. */
 static int fetch(struct exporting *exporting) {
     struct gs_http_answer answer = {0};
     struct gs_buffer path = {0};
@@ -207,7 +207,7 @@ static int fetch(struct exporting *exporting) {
             char why[GS_PROBLEM_DETAIL_MAX];
             gs_http_answer_refusal(&answer, why, sizeof why);
             status = gs_cli_fail("export-state", "%s returned %s", exporting->region.url, why);
-        } else if (parse(gs_slice_make(answer.body.bytes, answer.body.length), ANSWER_DEPTH, &page, &problem) != 0) {
+        } else if (parse(gs_slice_make(answer.body.bytes, answer.body.length), RESPONSE_DEPTH, &page, &problem) != 0) {
             status = gs_cli_fail("export-state", "%s returned invalid JSON: %s", exporting->region.url, problem.detail);
         } else {
             status = take_items(exporting, gs_slice_make(page.bytes, page.length));
@@ -238,14 +238,14 @@ static void flush_row(FILE *stream, bool is_terminal, struct gs_buffer *row) {
     row->length = 0;
 }
 
-/* The states that were kept, as rows. */
+/* Writes the states in the temporary file as rows. */
 static int write_table(struct exporting *exporting) {
     struct gs_buffer out = {0};
     struct gs_buffer item = {0};
     size_t length = 0;
     bool is_terminal = isatty(fileno(exporting->out)) == 1;
     int error = gs_export_columns_settle(&exporting->columns);
-    gs_buffer_text(&out, exporting->style.is_for_excel ? "\xef\xbb\xbf" : ""); /* by which Excel knows UTF-8 */
+    gs_buffer_text(&out, exporting->style.is_for_excel ? "\xef\xbb\xbf" : ""); /* Excel needs this BOM */
     if (error == 0) {
         gs_export_write_header(&exporting->columns, &exporting->style, &out);
         flush_row(exporting->out, is_terminal, &out);
@@ -268,8 +268,8 @@ static int write_table(struct exporting *exporting) {
     return error != 0 ? complain(exporting, error) : 0;
 }
 
-/* What is written first: a file beside the one that is wanted, so that a failure leaves that as it was. A pipe or a
- * device is written at once. */
+/* Names a temporary file next to the output, so that a failure leaves the output unchanged. A pipe or a device is
+ * written directly. */
 static bool name_next(const char *path, char *ret_next, size_t size) {
     struct stat about;
     bool is_file = stat(path, &about) != 0 || S_ISREG(about.st_mode);
@@ -309,7 +309,7 @@ static int run(struct exporting *exporting, const char *path) {
     return status;
 }
 
-/* "point" or "comma": whose spreadsheet the table is for. */
+/* "point" or "comma" selects the spreadsheet's decimal separator. */
 static bool read_style(const char *format, const char *sheet, struct exporting *exporting) {
     exporting->is_table = strcmp(format, "csv") == 0;
     if (!exporting->is_table && strcmp(format, "jsonl") != 0) {

@@ -24,7 +24,8 @@ struct gs_hand_over {
 
 /* `finished` is called as soon as it is clear that there is no standby, and otherwise after the grace period. */
 void gs_hand_over_begin(struct gs_hand_over *hand_over, uv_loop_t *loop);
-/* Ends a hand-over that is in progress, without calling `finished`. The struct must outlive the loop's next turn. */
+/* Ends a hand-over that is in progress, without calling `finished`. The struct must outlive the loop's next
+ * iteration. */
 void gs_hand_over_close(struct gs_hand_over *hand_over);
 
 #endif

@@ -1,4 +1,4 @@
-/* `globalstate home TYPE/ID`: which region decides about an aggregate; with --move, that another one is to. */
+/* `globalstate home TYPE/ID` shows an aggregate's home. With --move, it transfers the ownership. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ANSWER_DEPTH = 8, NAME_SIZE = 129, PATH_SIZE = 2 * NAME_SIZE + 16 };
+enum { RESPONSE_DEPTH = 8, NAME_SIZE = 129, PATH_SIZE = 2 * NAME_SIZE + 16 };
 
 struct request {
     const char *aggregate, *url, *token_file, *move;
@@ -27,7 +27,7 @@ static bool is_true(struct gs_slice value) {
     return value.length > 0 && gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
 }
 
-/* A text of the answer; empty if it is null. */
+/* Returns a string of the response, or an empty slice for null. */
 static struct gs_slice read_text(struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
@@ -63,13 +63,13 @@ static void show(const struct request *request, struct gs_slice answer) {
     }
 }
 
-static int show_answer(const struct request *request, const struct gs_http_answer *answer) {
+static int show_response(const struct request *request, const struct gs_http_answer *answer) {
     struct gs_buffer value = {0};
     struct gs_problem problem = {0};
     int status = 0;
     if (request->json) {
         gs_print("%.*s\n", (int)answer->body.length, (const char *)answer->body.bytes);
-    } else if (gs_json_parse((const char *)answer->body.bytes, answer->body.length, ANSWER_DEPTH, &value, &problem) !=
+    } else if (gs_json_parse((const char *)answer->body.bytes, answer->body.length, RESPONSE_DEPTH, &value, &problem) !=
                0) {
         status = gs_cli_fail("home", "%s returned invalid JSON: %s", request->url, problem.detail);
     } else {
@@ -104,7 +104,7 @@ static int call(const struct request *request, const char *token) {
         gs_http_answer_refusal(&answer, refusal, sizeof refusal);
         status = gs_cli_fail("home", "%s: %s", request->url, refusal);
     } else {
-        status = show_answer(request, &answer);
+        status = show_response(request, &answer);
     }
     gs_buffer_close(&body);
     gs_buffer_close(&answer.body);
@@ -112,7 +112,7 @@ static int call(const struct request *request, const char *token) {
     return status;
 }
 
-/* "player/ada" */
+/* Returns true for a text such as "player/ada". */
 static bool names_aggregate(const char *text) {
     const char *slash = strchr(text, '/');
     return slash != NULL && gs_id_valid(gs_slice_make(text, (size_t)(slash - text))) &&

@@ -1,5 +1,5 @@
-/* `globalstate import`: a table as people save it becomes state. The file is read twice: what a column means is known
- * when all of it was seen. */
+/* `globalstate import` converts a table to state. It reads the file twice, because a column's type depends on all of
+ * its cells. */
 #include "node/model/import.h"
 #include "node/base/clock.h"
 #include "node/base/system/terminal.h"
@@ -25,7 +25,7 @@
 
 enum {
     WISHES_MAX = 256,
-    ROWS_SHOWN = 5000, /* fewer are done before a bar is read */
+    ROWS_SHOWN = 5000, /* smaller imports finish too quickly for a progress bar */
     SURVEY_SHOWN_BYTES = 32 * 1024 * 1024
 };
 
@@ -37,7 +37,7 @@ struct import {
     struct gs_buffer token;
     bool json, dry, again, has_dialect;
     struct gs_sheet_options options;
-    struct gs_import_wishes wishes;
+    struct gs_import_column_options wishes;
 
     int file;
     uint64_t size;
@@ -66,7 +66,7 @@ static ptrdiff_t read_file(void *context, uint64_t at, void *out, size_t size) {
     return (ptrdiff_t)done;
 }
 
-/* What comes through a pipe is kept in a file without a name: it is read twice. */
+/* Copies piped input to a temporary file, so that it can be read twice. */
 static int spool(int from) {
     char block[64 * 1024];
     FILE *kept = tmpfile();
@@ -130,7 +130,7 @@ static int ask_node(struct import *import) {
     return error != 0 ? gs_cli_fail("import", "%s", problem.code != 0 ? problem.detail : gs_error_message(error)) : 0;
 }
 
-/* The first time through the file: what it has in it. */
+/* The first pass examines the file's contents. */
 static int survey(struct import *import) {
     struct gs_progress progress;
     struct gs_sheet_row row;
@@ -205,9 +205,9 @@ static int write_event(struct import *import, const struct gs_sheet_row *row, st
     return out->failed != 0 ? out->failed : 1;
 }
 
-static void hear_refused(void *context, uint64_t line, const char *why) {
+static void on_rejected(void *context, uint64_t line, const char *why) {
     const struct import *import = context;
-    gs_import_show_refused(line, why, import->json);
+    gs_import_show_rejected(line, why, import->json);
 }
 
 /* Closes a batch, sends it unless this is a dry run, and empties it. Returns false if sending has ended. */
@@ -238,8 +238,8 @@ static int place_row(struct import *import, const struct gs_sheet_row *row, stru
         return written;
     }
     if (written < 0) {
-        import->totals.refused++;
-        gs_import_show_refused(row->line, problem.detail, import->json);
+        import->totals.rejected++;
+        gs_import_show_rejected(row->line, problem.detail, import->json);
     } else if (written == 0) {
         import->totals.bare++;
     } else {
@@ -251,7 +251,7 @@ static int place_row(struct import *import, const struct gs_sheet_row *row, stru
     return 0;
 }
 
-/* The second time: every row is written, or refused. Each selected shard has one batch that is being filled. */
+/* The second pass writes or rejects every row. Each selected shard has one batch that is being filled. */
 static int write_rows(struct import *import, struct gs_import_sender *sender) {
     const uint32_t count = import->shards.end - import->shards.first;
     struct gs_import_batch *batches = calloc(count, sizeof *batches);
@@ -297,7 +297,7 @@ static int transfer(struct import *import) {
         return write_rows(import, NULL);
     }
     struct gs_import_sender *sender = gs_import_sender_open(&import->shards, import->known.is_volatile ? NULL : salt,
-                                                            import->replaced, hear_refused, import);
+                                                            import->replaced, on_rejected, import);
     if (sender == NULL) {
         return GS_ENOMEM;
     }
@@ -371,7 +371,7 @@ static int run(struct import *import) {
         return gs_cli_fail("import", "%s: %s", import->path, gs_error_message(error));
     }
     status = import->totals.sent.known > 0 ? check_replaced(import) : 0;
-    return import->totals.refused + import->totals.sent.refused > 0 ? 1 : status;
+    return import->totals.rejected + import->totals.sent.rejected > 0 ? 1 : status;
 }
 
 static void close_import(struct import *import) {
@@ -388,7 +388,7 @@ static void close_import(struct import *import) {
     }
 }
 
-/* What the flags say in words. */
+/* The text values of the flags. */
 struct words {
     const char *decimal, *dates, *separator, *dialect;
 };
@@ -437,7 +437,7 @@ static bool is_name(const char *text) {
            strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:-") == length;
 }
 
-/* Places of those options that are counted. */
+/* The indexes of the options whose occurrences are counted. */
 enum { DRY_RUN = 2, COLUMN = 3, TEXT = 4, NUMBERS = 5, TRUST_IDS = 12, AGAIN = 13, SKIP_RULES = 14, JSON = 17 };
 
 int gs_cli_import(int argc, char **argv) {

@@ -45,7 +45,7 @@ void gs_import_pointer(const char *name, bool is_exact, struct gs_buffer *out) {
     }
 }
 
-/* What the schema says of a field. A column whose name is alike only gives its name up for the field's. */
+/* Finds a field in the schema. With `may_differ`, a similar name also matches, and is replaced by the field's name. */
 static const struct gs_schema_field *find(const struct gs_schema *schema, struct gs_buffer *pointer, bool may_differ) {
     struct gs_arena arena = {0};
     struct gs_path path = {0};
@@ -135,7 +135,7 @@ static void apply_schema(struct gs_import_field *field, const struct gs_schema *
     } else if (schema != NULL && schema->closed) {
         field->left_out = "is no field of the type";
     } else if (names != NULL && !is_exact) {
-        found = find(names, &field->pointer, true); /* "Gold" is the /gold that is there */
+        found = find(names, &field->pointer, true); /* "Gold" matches an existing /gold */
         field->column.kind = found != NULL ? kind_of(found) : GS_SHEET_ANY;
         field->column.is_likely = true;
     }
@@ -150,8 +150,8 @@ static bool is_among(const char *const *names, uint32_t count, const char *name)
     return false;
 }
 
-/* What stands behind "NAME=" in the wishes, or NULL. */
-static const char *wish_for(const struct gs_import_wishes *wishes, const char *name) {
+/* Returns the text after "NAME=" in the column options, or NULL. */
+static const char *wish_for(const struct gs_import_column_options *wishes, const char *name) {
     size_t length = strlen(name);
     for (uint32_t i = 0; i < wishes->column_count; i++) {
         if (strncmp(wishes->columns[i], name, length) == 0 && wishes->columns[i][length] == '=') {
@@ -166,7 +166,7 @@ static bool is_empty_mark(const struct gs_import_field *field) {
 }
 
 static int make_field(struct gs_import_field *field, const struct gs_sheet *sheet, const char *name,
-                      const struct gs_schema *schema, const struct gs_import_wishes *wishes) {
+                      const struct gs_schema *schema, const struct gs_import_column_options *wishes) {
     name += !sheet->is_json && strncmp(name, "'/", 2) == 0; /* it keeps the blanks at the pointer's ends */
     static const char json[] = GS_IMPORT_JSON;
     const char *wish = wish_for(wishes, name);
@@ -210,7 +210,7 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
     return field->op.failed;
 }
 
-/* Two columns for one field: nobody knows which of them is meant. */
+/* Two columns for the same field are ambiguous. */
 static int check_twice(const struct gs_import_fields *fields, uint32_t number, const struct gs_sheet *sheet,
                        struct gs_problem *problem) {
     const struct gs_import_field *field = &fields->fields[number];
@@ -254,7 +254,7 @@ static uint32_t find_twin(const struct gs_import_fields *fields, uint32_t number
 }
 
 int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
-                            const struct gs_schema *schema, const struct gs_import_wishes *wishes,
+                            const struct gs_schema *schema, const struct gs_import_column_options *wishes,
                             struct gs_problem *problem) {
     fields->schema = schema;
     if (fields->count == sheet->count) {
@@ -304,7 +304,7 @@ bool gs_import_names_days(const char *name) {
     return contains_any(name, words, sizeof words / sizeof words[0]);
 }
 
-/* True for a column that, by its name, has days, and by its cells what a spreadsheet counts them with. */
+/* Returns true if the column's name suggests dates and its cells look like a spreadsheet's serial dates. */
 static bool has_serials(const struct gs_import_field *field, const char *name) {
     const struct gs_sheet_column *column = &field->column;
     bool may_be = column->serials > 0 && column->serials == column->filled && !column->is_literal &&
@@ -312,7 +312,7 @@ static bool has_serials(const struct gs_import_field *field, const char *name) {
     return may_be && gs_import_names_days(name);
 }
 
-/* True for a column that, by its name, has versions, of which one is another version as a number: 1.10. */
+/* Returns true if the column's name suggests versions and a cell, such as 1.10, would change as a number. */
 static bool has_versions(const struct gs_sheet_column *column, const char *name) {
     static const char *const words[] = {"version", "patch", "build", "chapter", "section"};
     return column->is_guessed && column->kind == GS_SHEET_NUMBER && column->zero.line > 0 &&
@@ -321,10 +321,10 @@ static bool has_versions(const struct gs_sheet_column *column, const char *name)
 }
 
 int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_sheet *sheet,
-                            const struct gs_import_wishes *wishes, struct gs_problem *problem) {
-    struct gs_sheet_said said = wishes->said;
+                            const struct gs_import_column_options *wishes, struct gs_problem *problem) {
+    struct gs_sheet_locale said = wishes->said;
     for (uint32_t i = 0; i < fields->count; i++) {
-        gs_sheet_column_tell(&fields->fields[i].column, &said);
+        gs_sheet_column_infer_locale(&fields->fields[i].column, &said);
     }
     for (uint32_t i = 0; i < fields->count; i++) {
         struct gs_import_field *field = &fields->fields[i];
@@ -354,7 +354,7 @@ int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_she
     return 0;
 }
 
-/* Turns what an mvregister shows, the array behind `begin`, into the value that is to be written. */
+/* Converts an mvregister's array, which starts at `begin`, to the value to write. */
 static int take_out(struct gs_buffer *out, size_t begin, struct gs_problem *problem) {
     struct gs_buffer value = {0};
     struct gs_reader reader;

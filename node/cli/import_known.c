@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-enum { DEPTH = GS_VALUE_DEPTH_MAX + 8, LOOKED_AT = 20, NAMES_MAX = 256 };
+enum { DEPTH = GS_VALUE_DEPTH_MAX + 8, SAMPLE_SIZE = 20, NAMES_MAX = 256 };
 
 int gs_import_ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
                   long *ret_status, struct gs_problem *problem) {
@@ -100,7 +100,7 @@ static struct gs_schema_field *find(struct gs_schema_field *fields, uint32_t cou
     return NULL;
 }
 
-/* Adds the fields of a state that are not there yet, and which of them are text everywhere. */
+/* Adds a state's new field names, and tracks which fields are always text. */
 static int add_names(struct gs_import_known *known, struct gs_schema_field *fields, struct gs_slice state) {
     struct gs_reader reader;
     gs_reader_init(&reader, state.bytes, state.length);
@@ -127,13 +127,14 @@ static int add_names(struct gs_import_known *known, struct gs_schema_field *fiel
     return 0;
 }
 
-/* What some aggregates look like. Who may not read them does without. */
-static int look_at_some(struct gs_import_known *known, struct gs_schema_field *fields, struct gs_http_client *client,
-                        const char *url, const char *type, struct gs_sheet_ids *ids, struct gs_problem *problem) {
+/* Samples some existing aggregates. The import continues without them if the token may not read them. */
+static int sample_aggregates(struct gs_import_known *known, struct gs_schema_field *fields,
+                             struct gs_http_client *client, const char *url, const char *type, struct gs_sheet_ids *ids,
+                             struct gs_problem *problem) {
     char path[160];
     long status = 0;
     struct gs_buffer page = {0};
-    snprintf(path, sizeof path, "/state/%s?limit=%d", type, LOOKED_AT);
+    snprintf(path, sizeof path, "/state/%s?limit=%d", type, SAMPLE_SIZE);
     int error = gs_import_ask(client, url, path, &page, &status, problem);
     struct gs_slice items = gs_map_get(gs_slice_make(page.bytes, page.length), "items");
     struct gs_reader reader;
@@ -164,7 +165,7 @@ int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *
         gs_http_client_name_shard(client, (struct gs_shard){i, shards->count});
         error = i == shards->first ? read_schema(known, client, shards->url, type, &cause)
                                    : compare_schema(known, client, shards, type, &cause);
-        error = error != 0 ? error : look_at_some(known, fields, client, shards->url, type, ids, &cause);
+        error = error != 0 ? error : sample_aggregates(known, fields, client, shards->url, type, ids, &cause);
         if (error != 0 && cause.code != 0 && shards->count > 0) {
             gs_problem_set(problem, error, "", "shard %u: %s", i, cause.detail);
         } else if (error != 0) {

@@ -56,7 +56,8 @@ void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slic
     gs_buffer_close(&answer);
 }
 
-/* Events come newest first, so `later` holds what was written after this one. True if it is one of ours. */
+/* Events come newest first, so `later` holds what was written after this one. Returns true if an earlier run of this
+ * import wrote the event. */
 static bool see_event(struct gs_import_replaced *replaced, struct gs_slice event) {
     bool is_own = gs_table_find(&replaced->own, gs_map_text(event, "eventId")) != NULL;
     struct gs_slice id = gs_map_text(event, "aggregateId");

@@ -10,17 +10,17 @@
 
 #include <globalstate/error.h>
 
-/* Zero is an empty one. Each shard needs its own, because event ids are unique only within a shard. */
+/* A zeroed struct is empty. Each shard needs its own, because event ids are unique only within a shard. */
 struct gs_import_replaced {
     struct gs_arena arena;
     struct gs_table own;   /* ids of the events that an earlier run wrote */
     struct gs_table later; /* "ID PATH" of the fields that other imports wrote, with the newest operation */
     int failed;
-    uint64_t count;                    /* of rows that were changed */
+    uint64_t count;                    /* the number of rows that were changed */
     char first[GS_PROBLEM_DETAIL_MAX]; /* one of them, as "ID PATH" */
 };
 
-/* Remembers the events in a replayed answer to POST /events. `json` is borrowed. Not thread-safe. */
+/* Records the events in a replayed response to POST /events. `json` is borrowed. This function is not thread-safe. */
 void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slice json);
 /* Reads the type's import events, newest first, back to the oldest remembered one, and sets `count` and `first`.
  * Returns an error, with the reason in `problem`, if the history cannot be read. */

@@ -31,16 +31,16 @@ struct pile {
 struct gs_import_sender {
     const char *url, *token, *salt;
     uint64_t shards; /* bit I is set if shard I receives rows */
-    gs_import_refused_fn refused;
+    gs_import_rejected_fn rejected;
     void *context;
     pthread_t threads[CONNECTIONS];
     uint32_t thread_count;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct pile empty; /* under the lock, as all that follows */
+    struct pile empty; /* the lock guards this member and all following ones */
     struct gs_import_batch *full[BATCHES];
-    uint32_t first, full_count; /* of `full`, a ring */
-    bool ended;                 /* nothing more comes */
+    uint32_t first, full_count; /* the used range of the ring `full` */
+    bool ended;                 /* no more batches will be queued */
     struct gs_import_results results;
     struct gs_import_replaced *replaced;
 };
@@ -69,7 +69,8 @@ static bool has_failed(struct gs_import_sender *sender, struct gs_shard shard) {
     return failed;
 }
 
-/* The key of a batch: what it says, where it stands in the file, and how often its rows have been refused. */
+/* Derives a batch's key from its text, its position in the file, and the number of times that its rows were
+ * rejected. */
 static void make_key(const struct gs_import_sender *sender, const struct gs_import_batch *batch, uint64_t refusals,
                      char ret_key[KEY_SIZE]) {
     uint8_t bytes[16];
@@ -79,12 +80,12 @@ static void make_key(const struct gs_import_sender *sender, const struct gs_impo
     sodium_bin2hex(ret_key, KEY_SIZE, bytes, sizeof bytes);
 }
 
-/* The body as a whole is refused, for what some of its rows have or for all of them together. */
+/* Returns true if the node has rejected the whole body, because of some rows or of their combination. */
 static bool is_unreadable(const struct gs_http_answer *answer) {
     return answer->status == 400 || answer->status == 413;
 }
 
-/* Until there is an answer that says something of the events. */
+/* Retries until a response reports on the events. */
 static int post(const struct gs_import_sender *sender, struct gs_http_client *client,
                 const struct gs_import_batch *batch, const char *key, struct gs_http_answer *answer,
                 struct gs_problem *problem) {
@@ -128,16 +129,16 @@ static void count_taken(struct gs_import_sender *sender, struct gs_http_client *
 static void account(struct gs_import_sender *sender, struct gs_http_client *client, const struct gs_import_batch *batch,
                     const struct gs_http_answer *answer) {
     struct gs_refusals each;
-    uint32_t refused = 0;
+    uint32_t rejected = 0;
     gs_refusals_open(&each, answer, batch->count);
     pthread_mutex_lock(&sender->lock);
-    for (; gs_refusals_next(&each); refused++) {
+    for (; gs_refusals_next(&each); rejected++) {
         char why[GS_PROBLEM_DETAIL_MAX];
         gs_refusal_explain(each.problem, why, sizeof why);
-        sender->refused(sender->context, batch->lines[each.event], why);
+        sender->rejected(sender->context, batch->lines[each.event], why);
     }
-    sender->results.refused += refused;
-    count_taken(sender, client, batch->count - refused);
+    sender->results.rejected += rejected;
+    count_taken(sender, client, batch->count - rejected);
     pthread_mutex_unlock(&sender->lock);
     gs_refusals_close(&each);
 }
@@ -145,8 +146,8 @@ static void account(struct gs_import_sender *sender, struct gs_http_client *clie
 static int send_batch(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
                       uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem);
 
-/* What is refused only for the moment is tried again under its own key, by the next run. Under another one too, it
- * would be written twice; and the rows that go under the next key must be the same in each run. */
+/* The next run retries a temporary rejection under the same key. Using another key as well would write the row twice.
+ * The rows that move to the next key must also be the same in each run. */
 static bool are_final(const struct gs_import_batch *batch, const struct gs_http_answer *answer) {
     struct gs_refusals each;
     bool final = true;
@@ -157,8 +158,8 @@ static bool are_final(const struct gs_import_batch *batch, const struct gs_http_
     return final;
 }
 
-/* A node answers a key that it knows as it did the first time. So the rows that an earlier run was refused go under the
- * next key, until there is one that no run has used. */
+/* A node replays its first response for a known key. Rows that were rejected in an earlier run therefore move to the
+ * next key, until they reach an unused one. */
 static int try_anew(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
                     uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
     struct gs_import_batch *anew = calloc(1, sizeof *anew);
@@ -181,7 +182,7 @@ static int try_anew(struct gs_import_sender *sender, struct gs_http_client *clie
     return error;
 }
 
-/* Halves go on their own, down to the row that is to blame. The next run halves the same, and has the same keys. */
+/* Bisects the batch to isolate the invalid row. The next run splits it in the same way, and so uses the same keys. */
 static int send_halves(struct gs_import_sender *sender, struct gs_http_client *client, struct gs_import_batch *batch,
                        uint64_t refusals, struct gs_http_answer *answer, struct gs_problem *problem) {
     const uint32_t ends[] = {0, batch->count / 2, batch->count};
@@ -205,12 +206,12 @@ static int send_halves(struct gs_import_sender *sender, struct gs_http_client *c
     return error;
 }
 
-static void refuse_row(struct gs_import_sender *sender, uint64_t line, const struct gs_http_answer *answer) {
+static void reject_row(struct gs_import_sender *sender, uint64_t line, const struct gs_http_answer *answer) {
     char why[GS_PROBLEM_DETAIL_MAX];
     gs_http_answer_refusal(answer, why, sizeof why);
     pthread_mutex_lock(&sender->lock);
-    sender->refused(sender->context, line, why);
-    sender->results.refused++;
+    sender->rejected(sender->context, line, why);
+    sender->results.rejected++;
     pthread_mutex_unlock(&sender->lock);
 }
 
@@ -228,7 +229,7 @@ static int send_batch(struct gs_import_sender *sender, struct gs_http_client *cl
         return send_halves(sender, client, batch, refusals, answer, problem);
     }
     if (is_unreadable(answer)) {
-        refuse_row(sender, batch->lines[0], answer);
+        reject_row(sender, batch->lines[0], answer);
         return 0;
     }
     bool known = gs_http_client_header(client, "Idempotency-Replayed") != NULL;
@@ -306,7 +307,7 @@ static void free_sender(struct gs_import_sender *sender) {
 }
 
 struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, const char *salt,
-                                               struct gs_import_replaced *replaced, gs_import_refused_fn refused,
+                                               struct gs_import_replaced *replaced, gs_import_rejected_fn rejected,
                                                void *context) {
     struct gs_import_sender *sender = calloc(1, sizeof *sender);
     if (sender == NULL) {
@@ -317,7 +318,7 @@ struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, c
     sender->shards = gs_shards_selected(shards);
     sender->salt = salt;
     sender->replaced = replaced;
-    sender->refused = refused;
+    sender->rejected = rejected;
     sender->context = context;
     pthread_mutex_init(&sender->lock, NULL);
     pthread_cond_init(&sender->changed, NULL);

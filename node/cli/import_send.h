@@ -1,9 +1,8 @@
-/* Sends rows to a node, as batches of events over several connections. Who reads the file goes on meanwhile, a few
- * batches ahead.
+/* Sends rows to a node as batches of events, over several connections. The caller can read a few batches ahead.
  *
- * A batch's Idempotency-Key follows from its text and its place in the file. So the same file, sent again within the
- * day for which nodes remember keys, writes only what was not written. Rows that were refused then are tried anew: the
- * type's schema may have changed since.
+ * A batch's Idempotency-Key is derived from its text and its position in the file. Nodes retain keys for a day, so
+ * sending the same file again within that time writes only the missing rows. Rejected rows are retried, because the
+ * type's schema may have changed.
  *
  * A batch belongs to one shard. After a shard has failed, its batches are dropped and the other shards continue. */
 #ifndef GS_NODE_CLI_IMPORT_SEND_H
@@ -24,8 +23,8 @@ enum { GS_IMPORT_BATCH_ROWS = 1000, GS_IMPORT_BATCH_BYTES = 768 * 1024 };
 
 struct gs_import_batch {
     struct gs_buffer body;                /* what POST /events takes: {"events":[…]} */
-    size_t ends[GS_IMPORT_BATCH_ROWS];    /* of the events in it */
-    uint64_t lines[GS_IMPORT_BATCH_ROWS]; /* on which the rows are */
+    size_t ends[GS_IMPORT_BATCH_ROWS];    /* the end offset of each event in `body` */
+    uint64_t lines[GS_IMPORT_BATCH_ROWS]; /* the line number of each row */
     uint32_t count;
     struct gs_shard shard;
 };
@@ -33,22 +32,22 @@ struct gs_import_batch {
 struct gs_import_results {
     uint64_t written;
     uint64_t known;            /* rows that an earlier run had written */
-    uint64_t refused;          /* by the node */
+    uint64_t rejected;         /* rows that the node rejected */
     uint64_t failed_shards;    /* bit I is set if sending to shard I has ended early */
-    struct gs_problem failure; /* the first reason for that */
+    struct gs_problem failure; /* the first error that stopped a shard */
     struct gs_shard failure_shard;
 };
 
-/* Hears of each row that the node refuses; from several threads, never at the same time. */
-typedef void (*gs_import_refused_fn)(void *context, uint64_t line, const char *why);
+/* Receives each row that the node rejects. Calls come from several threads, but never overlap. */
+typedef void (*gs_import_rejected_fn)(void *context, uint64_t line, const char *why);
 
 struct gs_import_sender;
 
-/* `salt`: runs with different ones write the same rows again; may be "", or NULL for no keys at all. `replaced[I]`
- * receives the replayed responses of shard I. All arguments are borrowed until the sender is closed. NULL when out of
- * memory or threads. */
+/* `salt` is mixed into the idempotency keys, so a different salt writes the same rows again. It may be "", or NULL to
+ * send no keys. `replaced[I]` receives the replayed responses of shard I. All arguments are borrowed until the sender
+ * is closed. Returns NULL when out of memory or threads. */
 struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, const char *salt,
-                                               struct gs_import_replaced *replaced, gs_import_refused_fn refused,
+                                               struct gs_import_replaced *replaced, gs_import_rejected_fn rejected,
                                                void *context);
 /* Takes the contents of `batch` as soon as the queue has space, and leaves it empty. The caller still owns its buffer.
  * Returns false when all shards have failed. */

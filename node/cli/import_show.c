@@ -12,7 +12,7 @@
 
 enum { CELL = 28, VALUE = 40 };
 
-static const char *form_of(const struct gs_sheet *sheet) {
+static const char *format_of(const struct gs_sheet *sheet) {
     if (sheet->is_json) {
         return "JSON";
     }
@@ -31,14 +31,14 @@ static const char *example_of(const struct gs_sheet_column *column) {
                                                    : column->first.text;
 }
 
-/* What becomes of that cell. */
+/* Writes the value to which the example cell is converted. */
 static void write_example(const struct gs_import_field *field, struct gs_buffer *out) {
     const char *text = example_of(&field->column);
     struct gs_sheet_cell cell = {.kind = text == field->column.first.text ? field->column.first_kind : GS_SHEET_TYPED,
                                  .text = gs_slice_make(text, strlen(text))};
     struct gs_problem problem = {0};
     if (cell.text.length == sizeof field->column.first.text - 1) {
-        out->length = 0; /* it was cut */
+        out->length = 0; /* the example was truncated */
     } else if (gs_sheet_column_write(&field->column, &cell, out, &problem) != 0) {
         out->length = 0;
         gs_buffer_text(out, "rejected");
@@ -146,7 +146,7 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
         write_plan(file, type, sheet, fields, rows);
         return;
     }
-    gs_print("%s: %s, %s%s", file, form_of(sheet), sheet->encoding.name,
+    gs_print("%s: %s, %s%s", file, format_of(sheet), sheet->encoding.name,
              sheet->encoding.from_page ? " (detected from the text)" : "");
     if (!sheet->is_json) {
         gs_print(", header on line %llu", (unsigned long long)sheet->header_line);
@@ -165,7 +165,7 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
     fflush(stdout);
 }
 
-void gs_import_show_refused(uint64_t line, const char *why, bool json) {
+void gs_import_show_rejected(uint64_t line, const char *why, bool json) {
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
@@ -182,14 +182,14 @@ void gs_import_show_refused(uint64_t line, const char *why, bool json) {
 }
 
 void gs_import_show_totals(const char *type, const struct gs_import_totals *totals, bool json) {
-    uint64_t refused = totals->refused + totals->sent.refused;
+    uint64_t rejected = totals->rejected + totals->sent.rejected;
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
         gs_json_uint(&out, "rows", totals->rows);
         gs_json_uint(&out, "written", totals->sent.written);
         gs_json_uint(&out, "writtenBefore", totals->sent.known);
-        gs_json_uint(&out, "refused", refused);
+        gs_json_uint(&out, "refused", rejected);
         gs_json_uint(&out, "withoutValues", totals->bare);
         if (totals->foreign > 0) {
             gs_json_uint(&out, "otherShards", totals->foreign);
@@ -202,11 +202,11 @@ void gs_import_show_totals(const char *type, const struct gs_import_totals *tota
     }
     if (totals->is_dry) {
         gs_print("%llu rows can be written, %llu rejected; nothing was written",
-                 (unsigned long long)(totals->rows - refused - totals->bare - totals->foreign),
-                 (unsigned long long)refused);
+                 (unsigned long long)(totals->rows - rejected - totals->bare - totals->foreign),
+                 (unsigned long long)rejected);
     } else {
         gs_print("%llu rows written to %s, %llu rejected", (unsigned long long)totals->sent.written, type,
-                 (unsigned long long)refused);
+                 (unsigned long long)rejected);
     }
     if (totals->bare > 0) {
         gs_print("; %llu contain only an id", (unsigned long long)totals->bare);

@@ -1,5 +1,4 @@
-/* Tells a person, or with `json` a program, what an import has understood, which rows it cannot take, and how it ended.
- */
+/* Prints an import's plan, rejected rows and totals, as text or as JSON. */
 #ifndef GS_NODE_CLI_IMPORT_SHOW_H
 #define GS_NODE_CLI_IMPORT_SHOW_H
 
@@ -7,21 +6,22 @@
 #include "node/cli/import_send.h"
 
 struct gs_import_totals {
-    uint64_t rows;    /* that have anything in them */
-    uint64_t bare;    /* with nothing but an id */
-    uint64_t empty;   /* without anything */
-    uint64_t refused; /* before they were sent */
-    uint64_t foreign; /* of shards that --shard excludes */
+    uint64_t rows;     /* rows that are not empty */
+    uint64_t bare;     /* rows that have only an id */
+    uint64_t empty;    /* rows without any value */
+    uint64_t rejected; /* rows that were rejected before sending */
+    uint64_t foreign;  /* rows of shards that --shard excludes */
     struct gs_import_results sent;
     bool is_dry;
     double seconds;
 };
 
-/* The file's form, and each column: its field, what its cells are taken for, its first cell and what becomes of it. */
+/* Prints the file's format and, for each column, its field, its detected type, and its first cell before and after
+ * conversion. */
 void gs_import_show_plan(const char *file, const char *type, const struct gs_sheet *sheet,
                          const struct gs_import_fields *fields, bool has_schema, uint64_t rows, bool json);
-/* One line on stderr. */
-void gs_import_show_refused(uint64_t line, const char *why, bool json);
+/* Prints one line to stderr. */
+void gs_import_show_rejected(uint64_t line, const char *why, bool json);
 void gs_import_show_totals(const char *type, const struct gs_import_totals *totals, bool json);
 
 #endif

@@ -9,14 +9,15 @@
 
 /* Zero-initialize. */
 struct gs_import_warnings {
-    uint64_t rewritten;       /* cells */
+    uint64_t rewritten;       /* the number of rewritten cells */
     struct gs_buffer example; /* describes the first of them */
     struct gs_buffer keys;    /* the warnings about keys, each followed by a NUL */
     struct gs_buffer missed;  /* one byte for each field of the schema: 1 if a key has almost matched it */
     bool has_checked_path;
 };
 
-/* True if two names differ at most in case and in spaces, underscores and hyphens: "Max Level" and "maxLevel". */
+/* Returns true if two names differ at most in case and in spaces, underscores and hyphens: "Max Level" and
+ * "maxLevel". */
 bool gs_import_is_alike(struct gs_slice a, struct gs_slice b);
 
 /* `json` is what the cell is imported as. */

@@ -88,7 +88,7 @@ void gs_leftovers_remove(const struct gs_leftovers *leftovers) {
         }
         gs_lock_file_release(lock);
     }
-    if (leftovers->was_empty) { /* only empty folders go */
+    if (leftovers->was_empty) { /* only empty folders are removed */
         char notes[PATH_MAX];
         (void)snprintf(notes, sizeof notes, "%s/notes", leftovers->data_dir);
         (void)rmdir(notes);

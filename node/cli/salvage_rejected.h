@@ -5,7 +5,7 @@
 #include "gossip/trust.h"
 #include "node/store/store.h"
 
-/* Parses ORIGIN:SEQ. False if the text is malformed. */
+/* Parses ORIGIN:SEQ. Returns false if the text is malformed. */
 bool gs_rejected_parse(const char *text, struct gs_head *ret_first);
 /* Borrows the store that was opened from `url`, which may only be closed afterward. Without `yes`, nothing is changed.
  * Returns the exit status. */

@@ -24,7 +24,8 @@ struct gs_schema_folder {
 int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
 void gs_schema_folder_close(struct gs_schema_folder *folder);
 
-/* Writes a type's file, unless the file already has an equal schema in any layout. GS_EINVAL, GS_EIO, GS_ENOMEM. */
+/* Writes a type's file, unless the file already has an equal schema in any layout. Returns 0, GS_EINVAL, GS_EIO or
+ * GS_ENOMEM. */
 int gs_schema_folder_write(const char *directory, struct gs_slice type, struct gs_slice schema, bool *ret_written,
                            struct gs_problem *problem);
 

@@ -22,9 +22,9 @@
 #define GS_SHARD_IMPLIED "the id determines the shard; omit --shard"
 #define GS_SHARDS_REPEAT "it is safe to run the same command again"
 
-/* What a URL leads to. */
+/* The shards that are reachable through a URL. */
 struct gs_layout {
-    uint32_t count; /* of the deployment's shards; 0 if it has none */
+    uint32_t count; /* the number of shards in the deployment, or 0 without shards */
     bool is_router; /* every shard is reachable; otherwise only shard `index` is */
     uint32_t index;
 };
@@ -39,8 +39,8 @@ struct gs_shards {
     const char *command, *url, *token;
     const char *option; /* the value of --shard, or NULL */
 
-    uint32_t count;          /* of the deployment's shards; 0 if it has none */
-    uint32_t first, end;     /* the selected shards, without `end` */
+    uint32_t count;          /* the number of shards in the deployment, or 0 without shards */
+    uint32_t first, end;     /* the range of selected shards; `end` is exclusive */
     struct gs_shard current; /* set by gs_shards_next; at first, the first selected shard */
     uint32_t visited;
     uint64_t failed; /* bit I stands for shard I */
@@ -50,7 +50,7 @@ struct gs_shards {
 
 /* Selects the shard that --shard names, or else all shards. Without --shard, a URL of a single shard is an error. */
 int gs_shards_select_all(struct gs_shards *shards);
-/* The same, for a layout that the caller has read. */
+/* Works like gs_shards_select_all, for a layout that the caller has read. */
 int gs_shards_select_in(struct gs_shards *shards, const struct gs_layout *layout);
 /* Selects the shard that --shard names, or else the only shard that the URL leads to. */
 int gs_shards_select_one(struct gs_shards *shards);
@@ -74,7 +74,7 @@ enum { GS_SHARDS_LIST_SIZE = sizeof "shards" + GS_SHARDS_MAX * sizeof "63," };
 
 /* Writes "no shard", "shard 1" or "shards 0, 2" for a set in which bit I stands for shard I. Returns `ret_text`. */
 const char *gs_shards_list(uint64_t set, char ret_text[GS_SHARDS_LIST_SIZE]);
-/* The selected shards as such a set. */
+/* Returns the selected shards as a bit set. */
 uint64_t gs_shards_selected(const struct gs_shards *shards);
 
 /* These two functions mark a shard's output: with "shard 1: " on stdout, or with the member `shard` in an open JSON

@@ -1,6 +1,6 @@
-/* The files of the dashboard, which the build has put into the program.
+/* The dashboard's page and its assets, which the build embeds in the program.
  *
- * A page and what it loads, as plain text and packed with gzip. All are constant and live as long as the program. */
+ * Each file is available as plain text and compressed with gzip. All data is constant and static. */
 #ifndef GS_NODE_DASHBOARD_H
 #define GS_NODE_DASHBOARD_H
 
@@ -9,11 +9,11 @@
 #include <stddef.h>
 
 struct gs_dashboard_file {
-    const char *name; /* in page/ */
+    const char *name; /* the file's name in page/ */
     const char *type; /* media type */
-    const char *etag; /* of the text, quotes included */
+    const char *etag; /* the ETag of `text`, including its quotes */
     struct gs_slice text;
-    struct gs_slice packed; /* gzip */
+    struct gs_slice packed; /* `text`, compressed with gzip */
 };
 
 /* NULL: there is no such file. */

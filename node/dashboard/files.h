@@ -1,4 +1,4 @@
-/* What embed.py makes of page/. */
+/* The table that embed.py generates from the files in page/. */
 #ifndef GS_NODE_DASHBOARD_FILES_H
 #define GS_NODE_DASHBOARD_FILES_H
 

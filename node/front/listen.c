@@ -9,7 +9,7 @@
 
 enum {
     BACKLOG = 4096,
-    TRIES = 16 /* for a port that is free in both families */
+    TRIES = 16 /* attempts to find a port that is free in both families */
 };
 
 static bool parse_port(const char *text, in_port_t *ret_port) {
@@ -94,15 +94,15 @@ uint16_t gs_listen_port(const struct gs_listen *where) {
     return ntohs(where->ipv4_hidden ? where->ipv6.sin6_port : where->ipv4.sin_port);
 }
 
-/* A socket that is bound to `address`, where port 0 becomes the one that it got; or -1 with errno. Another may be bound
- * to the same as long as this one does not listen. */
+/* Returns a socket bound to `address`, or -1 with errno. Port 0 is replaced by the assigned port. Another socket may
+ * bind to the same address until this one listens. */
 static int bind_socket(struct sockaddr *address, socklen_t size, bool any_port) {
     const int one = 1;
     int descriptor = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (descriptor < 0) {
         return -1;
     }
-    /* A port of the kernel's choice is nobody else's only if it is not to be shared from the beginning. */
+    /* A port that the kernel assigns is exclusive only if address reuse is off during the bind. */
     if ((address->sa_family == AF_INET6 && setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one) != 0) ||
         (!any_port && setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0) ||
         bind(descriptor, address, size) != 0 || getsockname(descriptor, address, &size) != 0 ||

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 enum {
-    LOOK_MS = 1000,
-    SETTLE_SLICES = 8 /* that who asks waits for */
+    POLL_MS = 1000,
+    SETTLE_SLICES = 8 /* The number of indexing steps that a query waits for. */
 };
 
 struct gs_finding_log {
@@ -20,17 +20,17 @@ struct gs_finding_log {
     bool stopping;
 };
 
-/* The next slice; how long to rest after it. Who has a long way to go leaves half of a processor to others. */
-static uint64_t go_on(struct gs_finding_log *finding) {
+/* Indexes one slice, and returns the time to sleep. A large backlog uses at most half of a processor. */
+static uint64_t index_slice(struct gs_finding_log *finding) {
     struct gs_history_reader *reader = NULL;
     uint64_t left = 0;
     if (gs_history_borrow_early(finding->pool, &reader) != 0) {
-        return LOOK_MS;
+        return POLL_MS;
     }
     uint64_t began_ms = gs_mono_ms();
     int error = gs_finder_follow(finding->finder, reader, &left);
     gs_history_return(finding->pool, reader);
-    return error != 0 || left == 0 ? LOOK_MS : gs_mono_ms() - began_ms + 1;
+    return error != 0 || left == 0 ? POLL_MS : gs_mono_ms() - began_ms + 1;
 }
 
 static void *run(void *argument) {
@@ -42,7 +42,7 @@ static void *run(void *argument) {
         (void)pthread_cond_timedwait(&finding->wake, &finding->lock, &until); /* whatever woke it */
         if (!finding->stopping) {
             pthread_mutex_unlock(&finding->lock);
-            rest_ms = go_on(finding);
+            rest_ms = index_slice(finding);
             pthread_mutex_lock(&finding->lock);
         }
     }

@@ -23,7 +23,7 @@ history_lib = static_library(
     'region_cut.c',
     'salvage.c',
     'seasons.c',
-    'trial.c', 'trial_start.c',
+    'backtest.c', 'backtest_start.c',
     'verify.c', 'verify_checkpoint.c',
   ),
   include_directories: [public_include, root_include],

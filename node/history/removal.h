@@ -12,11 +12,11 @@
 
 /* The progress of a walk. Zero-initialize it. A copy of it repeats the steps that followed. */
 struct gs_removal_walk {
-    uint32_t aggregate;    /* the one whose index entries are being read */
+    uint32_t aggregate;    /* The aggregate whose index entries are being read. */
     uint64_t version;      /* its last entry that was read */
     uint64_t scan_until;   /* records before this position may be missing in the index */
     uint32_t origin;       /* the number of origins whose records were scanned */
-    uint32_t origin_count; /* of the log's base, on which the order of the origins depends */
+    uint32_t origin_count; /* The number of origins in the log's base, which determines their order. */
     uint64_t seq;          /* the last scanned event of the next origin */
     bool is_done;
 };

@@ -23,18 +23,19 @@ bool gs_op_overlaps(const struct gs_op *op, const struct gs_change *change);
 /* The operation that removes the element, the member or the field that the change names. It borrows from it. */
 struct gs_op gs_change_removal(const struct gs_change *change);
 
-/* Zero-initialize; gs_attempts_close. */
+/* The state for replaying attempts. Zero-initialize it, and free it with gs_attempts_close. */
 struct gs_attempts {
-    struct gs_aggregate *actual; /* with the canceled events; owned; NULL until there are `blocked` places */
-    struct gs_places written;    /* where canceled events changed anything */
-    struct gs_places unset;      /* where they can have removed amounts, which have no dots */
-    struct gs_places blocked;    /* where canceled changes can have made later operations ineffective */
-    struct gs_places best;       /* where canceled events wrote or attempted a `max` or `min` */
-    struct gs_places values;     /* those, and where they wrote anything but an amount, a list or a log */
-    struct gs_places logs;       /* where canceled changes can have added or removed log entries */
+    /* The state including the canceled events; owned. It is NULL while `blocked` is empty. */
+    struct gs_aggregate *actual;
+    struct gs_places written; /* where canceled events changed anything */
+    struct gs_places unset;   /* where they can have removed amounts, which have no dots */
+    struct gs_places blocked; /* where canceled changes can have made later operations ineffective */
+    struct gs_places best;    /* where canceled events wrote or attempted a `max` or `min` */
+    struct gs_places values;  /* `best`, plus where canceled events wrote anything but an amount, list or log. */
+    struct gs_places logs;    /* where canceled changes can have added or removed log entries */
 };
 
-/* For a canceled event, before anything of it is applied to the replay. */
+/* Records a canceled event. Call it before any part of the event is applied to the replay. */
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta);
 /* For an event that an earlier rollback canceled: adds to `values` where it can hide what a canceled unset removed. */
 int gs_attempts_note_undone(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta);

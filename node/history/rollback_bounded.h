@@ -1,9 +1,9 @@
 /* Bounded counters in the state that a rollback by events builds (rollback_pick.c).
  *
- * That state is never stored, so its counters change whoever holds their rights: whether this region may make the final
- * change, the core decides. Events that drop a counter record the amounts that its regions gave up. Without the
- * cancelled events those amounts are wrong, and are corrected here. All functions return 0, GS_ENOMEM or GS_EOVERFLOW.
- */
+ * That state is never stored, so its counters change regardless of which region holds their rights. The core decides
+ * whether this region may make the final change. Events that drop a counter record the amounts that its regions gave
+ * up. Without the canceled events those amounts are wrong, and are corrected here. All functions return 0, GS_ENOMEM or
+ * GS_EOVERFLOW. */
 #ifndef GS_NODE_HISTORY_ROLLBACK_BOUNDED_H
 #define GS_NODE_HISTORY_ROLLBACK_BOUNDED_H
 
@@ -11,11 +11,11 @@
 
 /* Set `state` and `arena`, which are borrowed; zero-initialise the rest. */
 struct gs_replay {
-    struct gs_aggregate *state; /* without the cancelled events */
+    struct gs_aggregate *state; /* The state without the canceled events. */
     struct gs_arena *arena;
     uint64_t stamps;                  /* origins that have been used for corrections */
     uint64_t removals;                /* deltas that gs_replay_supersede has applied */
-    struct gs_replayed_unset *unsets; /* from the first cancelled one on, oldest first; in the arena */
+    struct gs_replayed_unset *unsets; /* The unsets since the first canceled one, oldest first; in the arena. */
     uint32_t unset_count;
     uint32_t unset_capacity;
 };
@@ -31,11 +31,12 @@ int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t 
 int gs_replay_drain(struct gs_replay *replay, const struct gs_path *path);
 /* Drains and unsets the bounded counters at and below `path`. */
 int gs_replay_drop_counters(struct gs_replay *replay, const struct gs_path *path);
-/* The same before `delta` is applied, for its unset at `index`: the counters are at their bounds when that runs. */
+/* Like gs_replay_drop_counters, for the unset at `index` of a delta that is not yet applied. The counters are then at
+ * their bounds when the unset runs. */
 int gs_replay_prepare_drop(struct gs_replay *replay, const struct gs_delta *delta, uint32_t index);
 
-/* For a cancelled event, after it was applied and before it is taken back: spends the other regions' shares of the
- * counters that it drops, so that its whole effect is taken back, and records its unsets. */
+/* Spends the other regions' shares of the counters that a canceled event drops, so that its whole effect can be
+ * reverted, and records its unsets. Call it between applying and reverting the event. */
 int gs_replay_cancel_unsets(struct gs_replay *replay, const struct gs_delta *delta);
 /* Corrects an event that stays, after it was applied: no counter that it drops ends below its bound. If it `is_spent`,
  * a gs.rights.spent event, what it gave up because of a cancelled unset is returned. */

@@ -8,7 +8,7 @@
 #include "node/history/past.h"
 #include "node/history/rollback_supersede.h"
 
-/* Zero-initialize; gs_causality_close. */
+/* Zero-initialize this struct, and free it with gs_causality_close. */
 struct gs_causality {
     struct gs_arena arena;
     struct gs_replayed_event *events; /* oldest first; the first one is canceled */

@@ -67,7 +67,7 @@ static int add_to(struct event_set *set, struct gs_arena *arena, const struct gs
     return error;
 }
 
-/* How many of those that go the event cancels, if it is a rollback, and how many others. */
+/* If the event is a rollback, counts the selected events and the other events that it cancels. */
 static void count_cancelled(const struct gs_rollback_goal *goal, const struct gs_event *event, uint32_t *ret_picked,
                             uint32_t *ret_others) {
     struct gs_slice ids = gs_planning_cancels(event);
@@ -116,7 +116,8 @@ static int list_remaining(struct gs_arena *arena, const struct picking *picking,
     return error;
 }
 
-/* The version of the oldest event that goes: all must be among the last ones. Notes the rollbacks after it. */
+/* Finds the version of the oldest selected event, and records the rollbacks after it. All selected events must be
+ * recent. */
 static int find_first(struct gs_planning *planning, struct picking *picking, uint64_t *ret_version) {
     struct gs_history_reader *reader = planning->past->reader;
     uint64_t current = planning->plan->current;
@@ -199,7 +200,7 @@ static int restore_increments(struct gs_planning *planning, struct picking *pick
 }
 
 /* Applies an event and takes its effect back. The stamp is older than any: whatever was written since wins. */
-static int take_back(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
+static int apply_and_revert(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta) {
     struct gs_aggregate *past = gs_aggregate_clone(picking->replay.state, NULL);
     struct gs_arena arena = {0};
     struct gs_op *ops = NULL;
@@ -229,8 +230,8 @@ static int claims_picked(void *context, const gs_origin *origin, gs_point at) {
     return is_picked(context, origin, at.seq);
 }
 
-/* True if the change overwrote, took away or stands beside what goes. What only renews presence, or trims
- * a log, does not count. */
+/* True if the change overwrote, removed or was placed next to a canceled change. Renewing presence and trimming a log
+ * do not count. */
 static bool builds_on(const struct gs_rollback_goal *goal, const struct gs_delta *delta, uint32_t index) {
     const struct gs_delta one = {
         .origin = delta->origin, .seq = delta->seq, .count = 1, .changes = &delta->changes[index]};
@@ -243,7 +244,7 @@ static int is_below_bound(void *context, const struct gs_rights *rights) {
     return rights->value < rights->bound;
 }
 
-/* True if the change took from a bounded counter what is not there without the events that go. */
+/* True if the change spent more of a bounded counter than exists without the canceled events. */
 static bool spends_picked(const struct gs_aggregate *state, const struct gs_change *change) {
     return change->kind == GS_OP_INCREMENT_BC && change->by < 0 &&
            gs_aggregate_visit_rights_below(state, &change->path, is_below_bound, NULL) != 0;
@@ -321,7 +322,7 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
     if (is_picked(picking->goal, &planning->record.head.origin, event->seq)) {
         int error = gs_attempts_cancel(&picking->attempts, &picking->replay, delta);
         error = error != 0 ? error : gs_planning_note_seasons(planning, delta);
-        error = error != 0 ? error : take_back(planning, picking, delta);
+        error = error != 0 ? error : apply_and_revert(planning, picking, delta);
         error = error != 0 ? error
                            : gs_causality_add(&picking->causality, &planning->record, delta, &picking->replay, true);
         return error != 0 ? error : gs_planning_name(planning, version, event, &plan->cancelled[plan->count++]);
@@ -336,8 +337,8 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
     int error = is_spent ? gs_aggregate_apply(picking->replay.state, delta)
                          : keep(planning, picking, delta, picked + others > 0, &builds);
     error = error != 0 ? error : gs_replay_correct_drops(&picking->replay, delta, is_spent);
-    /* An earlier rollback of nothing but what goes has taken that back already. To do it twice comes to the same, but
-     * for amounts of bounded counters: those are given back. */
+    /* An earlier rollback of only selected events has already reverted them. Reverting twice is harmless, except for
+     * amounts of bounded counters, which are therefore returned. */
     error = error == 0 && picked > 0 && others == 0 ? gs_replay_give_back(&picking->replay, delta) : error;
     return error != 0 || !builds
                ? error

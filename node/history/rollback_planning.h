@@ -1,4 +1,4 @@
-/* What the two ways to plan a rollback share: reading an aggregate's events, one by one. */
+/* The code that both rollback planners use to read an aggregate's events. */
 #ifndef GS_NODE_HISTORY_ROLLBACK_PLANNING_H
 #define GS_NODE_HISTORY_ROLLBACK_PLANNING_H
 
@@ -12,21 +12,21 @@ struct gs_planning {
     struct gs_rollback_plan *plan;
     struct gs_past_record record;
     struct gs_problem *problem;
-    bool releases_names; /* of the goal */
+    bool releases_names; /* The rollback's goal releases `once` names. */
 };
 
-/* One event, valid until the next. */
+/* Receives one event, which is valid until the next event is read. */
 typedef int (*gs_planning_fn)(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
                               void *context);
 /* Visits versions `first` to `last`, oldest first. The first error ends it. */
 int gs_planning_walk(struct gs_planning *planning, uint64_t first, uint64_t last, gs_planning_fn visit, void *context);
 
-/* The ids that an earlier rollback names: an array. Empty if the event is none, or its data was erased: then what it
- * cancelled is named again. */
+/* Returns the array of event ids that an earlier rollback canceled. It is empty if `event` is not a rollback or its
+ * data was erased; the events that it canceled are then listed again. */
 struct gs_slice gs_planning_cancels(const struct gs_event *event);
-/* What the event did to the aggregate. */
+/* Returns the event's delta for the aggregate that is being rolled back. */
 const struct gs_delta *gs_planning_delta(const struct gs_planning *planning, const struct gs_event *event);
-/* Fills in what is shown of an event; 0 or GS_ENOMEM. */
+/* Fills in the description of an event for the plan. Returns 0 or GS_ENOMEM. */
 int gs_planning_name(struct gs_planning *planning, uint64_t version, const struct gs_event *event,
                      struct gs_cancelled *ret_cancelled);
 int gs_planning_rebuild(const struct gs_planning *planning, uint64_t version, struct gs_aggregate **ret_aggregate);
@@ -39,11 +39,11 @@ int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggre
                        const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,
                        uint32_t *ret_count);
 
-/* Applies one operation to the state of a replay, whoever holds the rights. Errors: gs_aggregate_prepare. */
+/* Applies one operation to the state of a replay, regardless of rights. Errors are those of gs_aggregate_prepare. */
 int gs_planning_apply_op(struct gs_replay *replay, const struct gs_op *op, gs_hlc clock, struct gs_problem *problem);
 
-/* The state without the events that the goal names, all others as they are: fills in cancelled, dependents, ops, before
- * and target. */
+/* Plans a rollback of only the events that the goal names. Sets the plan's `cancelled`, `dependents`, `ops`, `before`
+ * and `target`. */
 int gs_planning_pick(struct gs_planning *planning, const struct gs_rollback_goal *goal);
 
 #endif

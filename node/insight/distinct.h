@@ -1,8 +1,8 @@
-/* How many different ones: exact up to 1,536, then a HyperLogLog (Flajolet, Fusy, Gandouet, Meunier 2007; the estimate
- * by Ertl 2017) of 16,384 registers, whose standard error is 0.8 %. Merging gives what one sketch of all would.
+/* Counts distinct values in at most 16 KB. It is exact up to 1,536 values, and then becomes a HyperLogLog (Flajolet,
+ * Fusy, Gandouet, Meunier 2007; estimator by Ertl 2017) with 16,384 registers and a standard error of 0.8%. Merging
+ * gives the sketch of the union.
  *
- * What is counted are hashes of 64 bits that nobody can choose: two in a million million of different ones are taken
- * for one. At most 16 KB. */
+ * The inputs are 64-bit hashes that clients cannot choose, so only about two in 10^12 distinct values collide. */
 #ifndef GS_NODE_INSIGHT_DISTINCT_H
 #define GS_NODE_INSIGHT_DISTINCT_H
 
@@ -12,18 +12,17 @@ enum { GS_DISTINCT_EXACT = 1536, GS_DISTINCT_PRECISION = 14, GS_DISTINCT_REGISTE
 
 /* Zero-initialise. */
 struct gs_distinct {
-    uint64_t *hashes; /* owned: a table, 0 where it is empty … */
+    uint64_t *hashes; /* The hash table for exact counting, with 0 in empty slots; owned. */
     uint32_t capacity, count;
-    uint8_t *ranks; /* … or, once there were too many, owned: of the registers */
+    uint8_t *ranks; /* The HyperLogLog registers, which replace `hashes` beyond the exact limit; owned. */
 };
 
-/* 0 or GS_ENOMEM (then it may be missing). */
+/* Returns 0, or GS_ENOMEM, after which the value may be uncounted. */
 int gs_distinct_add(struct gs_distinct *distinct, struct gs_memory *memory, uint64_t hash);
-/* 0 or GS_ENOMEM (then some may be missing). */
+/* Returns 0, or GS_ENOMEM after a partial merge. */
 int gs_distinct_merge(struct gs_distinct *distinct, struct gs_memory *memory, const struct gs_distinct *other);
 uint64_t gs_distinct_count(const struct gs_distinct *distinct);
-/* What the count may be wrong by, relative to it: 0 while it is exact, else three standard errors (of a thousand counts
- * three are further off). */
+/* Returns the count's relative error: 0 while it is exact, and otherwise three standard errors (99.7% confidence). */
 double gs_distinct_error(const struct gs_distinct *distinct);
 void gs_distinct_close(struct gs_distinct *distinct, struct gs_memory *memory);
 

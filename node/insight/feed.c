@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SLACK_MS = 60000 /* what is stored at one time may be stamped so much earlier, or later */ };
+enum { SLACK_MS = 60000 /* The allowed difference between an event's timestamp and its storage time. */ };
 
-/* What the loop hands over: records, or what a core begins with. */
+/* A queue item: records, or the version vector with which a core starts. */
 struct parcel {
     struct parcel *next;
     uint64_t now_ms;
@@ -29,28 +29,28 @@ struct name {
 struct gap {
     gs_origin origin;
     uint64_t after, last;
-    bool told; /* to who reads the log */
+    bool told; /* gs_insight_feed_lacks has reported the gap. */
 };
 
 struct gs_insight_feed {
-    pthread_mutex_t queue_lock; /* of what follows; the loop takes no other */
+    pthread_mutex_t queue_lock; /* Guards the members below. The loop takes no other lock. */
     struct parcel *first, **end;
     size_t bytes;
     struct name *names; /* owned */
     uint32_t name_count, name_capacity;
 
-    struct parcel *held; /* the loop's own */
+    struct parcel *held; /* Only the loop uses this member. */
 
-    pthread_mutex_t look_lock; /* of what follows */
+    pthread_mutex_t look_lock; /* Guards the members below. */
     struct gs_insight *insight;
     char region[GS_FEED_NAME_SIZE];
-    struct gs_vector counted; /* up to which event, of each origin */
+    struct gs_vector counted; /* The last counted event of each origin. */
     struct gap gaps[GS_FEED_GAPS_MAX];
     uint32_t gap_count;
-    uint64_t missing_ms; /* what is missing was stored after that */
+    uint64_t missing_ms; /* All uncounted events were stored after this time. */
     uint64_t last_ms;    /* when the last of what was counted was stored; 0: nothing was */
-    uint64_t whole_ms;   /* nothing is missing since then but gaps; UINT64_MAX: the log was not read yet */
-    uint64_t gap_end_ms; /* and since then no gap is there */
+    uint64_t whole_ms;   /* Since this time, only the gaps are uncounted. It is UINT64_MAX until the log is read. */
+    uint64_t gap_end_ms; /* No gap is later than this time. */
     uint64_t conflict;
     atomic_uint_least64_t alarms; /* read without the lock */
 };
@@ -200,7 +200,7 @@ static int count_to(struct gs_insight_feed *feed, const gs_origin *origin, uint6
     return gs_vector_set(&feed->counted, &head);
 }
 
-/* What a core begins with was written before it, or by one whose commit was in doubt. */
+/* A core's initial events were written before it started, possibly by a commit with an uncertain outcome. */
 static void begin(struct gs_insight_feed *feed, const struct parcel *parcel) {
     for (uint32_t i = 0; i < parcel->stored.count; i++) {
         const struct gs_head *head = &parcel->stored.heads[i];
@@ -225,10 +225,10 @@ static int see(struct gs_insight_feed *feed, const struct gs_record *record, con
         find_region(feed, &head->origin, region);
         const struct gs_insight_source source = {
             .region = region, .is_ours = strcmp(region, feed->region) == 0, .is_old = is_old, .now_ms = now_ms};
-        uint64_t before = gs_insight_oddities(feed->insight);
+        uint64_t before = gs_insight_anomalies(feed->insight);
         gs_insight_see(feed->insight, events, head->count, &source);
         if (source.is_ours && feed->gap_count == 0) {
-            atomic_fetch_add(&feed->alarms, gs_insight_oddities(feed->insight) - before);
+            atomic_fetch_add(&feed->alarms, gs_insight_anomalies(feed->insight) - before);
         }
     }
     gs_arena_close(&arena);
@@ -245,7 +245,7 @@ static void see_stored(struct gs_insight_feed *feed, const struct gs_record *rec
         miss(feed, &head->origin, counted, head->first_seq - 1, gs_hlc_ms(head->clock_first));
     }
     if (count_to(feed, &head->origin, gs_batch_last_seq(head)) == 0) {
-        (void)see(feed, record, head, false, now_ms); /* what there is no memory for is missing */
+        (void)see(feed, record, head, false, now_ms); /* Without memory, the events are not counted. */
     }
 }
 
@@ -258,7 +258,7 @@ static void open_parcel(struct gs_insight_feed *feed, const struct parcel *parce
         struct gs_batch_head head;
         if (gs_record_read(&reader, &record) != 0 ||
             gs_batch_read_head(record.batch.bytes, record.batch.length, &head) != 0) {
-            return; /* cannot be: the core has made it */
+            return; /* This cannot happen, because the core encoded the record. */
         }
         see_stored(feed, &record, &head, parcel->now_ms);
     }
@@ -284,7 +284,7 @@ static void read_queue(struct gs_insight_feed *feed) {
     }
 }
 
-struct gs_insight *gs_insight_feed_look(struct gs_insight_feed *feed) {
+struct gs_insight *gs_insight_feed_lock(struct gs_insight_feed *feed) {
     pthread_mutex_lock(&feed->look_lock);
     read_queue(feed);
     bool whole = feed->gap_count == 0 && feed->whole_ms != UINT64_MAX;
@@ -292,7 +292,7 @@ struct gs_insight *gs_insight_feed_look(struct gs_insight_feed *feed) {
     return feed->insight;
 }
 
-void gs_insight_feed_end(struct gs_insight_feed *feed) {
+void gs_insight_feed_unlock(struct gs_insight_feed *feed) {
     pthread_mutex_unlock(&feed->look_lock);
 }
 
@@ -305,13 +305,13 @@ uint64_t *gs_insight_feed_conflict(struct gs_insight_feed *feed) {
 }
 
 bool gs_insight_feed_lacks(struct gs_insight_feed *feed, uint64_t *ret_since_ms) {
-    (void)gs_insight_feed_look(feed);
+    (void)gs_insight_feed_lock(feed);
     bool lacks = feed->gap_count > 0;
     *ret_since_ms = feed->missing_ms;
     for (uint32_t i = 0; i < feed->gap_count; i++) {
         feed->gaps[i].told = true;
     }
-    gs_insight_feed_end(feed);
+    gs_insight_feed_unlock(feed);
     return lacks;
 }
 

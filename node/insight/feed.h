@@ -1,14 +1,12 @@
-/* How events come into an insight: from the loop as they are stored, and from the log after a start.
+/* Supplies events to the analytics (insight.h): from the loop as they are stored, and from the log after a start.
  *
- * The loop copies the records of a commit and, once they are stored, puts them into a queue: that is all that a write
- * waits for. Whoever looks (gs_insight_feed_look) reads what is queued first, so an answer has everything that was
- * stored before it was asked for; a background job also calls it periodically.
+ * The loop only copies a commit's records, and queues them once they are stored. gs_insight_feed_lock drains the queue,
+ * so a response includes everything that was stored before the request. A background job also calls it periodically.
  *
- * Each event counts once: of every origin it is known up to which event it was counted. What is missing in between —
- * what a start has found in the log, and what the queue had no room for — is remembered by its numbers and read from
- * the log in the background (node/runtime/jobs/insight_keeper.h). The sketches themselves are not kept over a restart:
- * the log has all that they are made of, so there is no second truth that could be damaged, go stale, or need another
- * form in the next release; and a week of it is read in seconds. */
+ * Each event counts once, because the feed tracks the last counted event of each origin. Events from before the start,
+ * or that did not fit into the queue, are recorded as gaps and read from the log in the background
+ * (node/runtime/jobs/insight_keeper.h). The sketches are not persisted: a week of log is read in seconds, and a stored
+ * copy could become damaged or stale, or need a migration. */
 #ifndef GS_NODE_INSIGHT_FEED_H
 #define GS_NODE_INSIGHT_FEED_H
 
@@ -18,41 +16,45 @@
 struct gs_insight_feed;
 
 enum {
-    GS_FEED_BYTES_MAX = 32 * 1024 * 1024, /* records in the queue */
-    GS_FEED_GAPS_MAX = 1024,              /* runs of events that are missing; with more, some stay out */
+    GS_FEED_BYTES_MAX = 32 * 1024 * 1024, /* The size limit of the queued records. */
+    GS_FEED_GAPS_MAX = 1024,              /* The limit on gaps. Beyond it, some events remain uncounted. */
     GS_FEED_NAME_SIZE = 72
 };
 
-/* `region`: ours, copied. NULL when out of memory. */
+/* Copies `region`, the local region's name. Returns NULL when out of memory. */
 struct gs_insight_feed *gs_insight_feed_new(const char *region);
 /* NULL is allowed. */
 void gs_insight_feed_free(struct gs_insight_feed *feed);
 
-/* For the loop; none of these waits for who looks. A name for an origin that may write events from now on: its region,
- * and what comes behind a '~' is passed over. */
+/* Registers the region name of an origin, ignoring any suffix from '~' on. The loop calls this function and the next
+ * four, which never wait for a query. */
 void gs_insight_feed_name(struct gs_insight_feed *feed, const gs_origin *origin, const char *name);
-/* How many of them there are. */
+/* Returns the number of registered origins. */
 uint32_t gs_insight_feed_names(struct gs_insight_feed *feed);
-/* A core begins with what is stored. */
+/* Reports that a core has started with the events in `stored`. */
 void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector *stored, uint64_t now_ms);
-/* The records of a commit that is about to be stored: copied; and what became of them: 0 or GS_E…. */
+/* gs_insight_feed_hold copies a commit's records before they are stored. gs_insight_feed_stored then reports the
+ * commit's result. */
 void gs_insight_feed_hold(struct gs_insight_feed *feed, struct gs_slice records);
 void gs_insight_feed_stored(struct gs_insight_feed *feed, int error, uint64_t now_ms);
 
-/* Any thread: reads the queue and locks the insight until gs_insight_feed_end. */
-struct gs_insight *gs_insight_feed_look(struct gs_insight_feed *feed);
-void gs_insight_feed_end(struct gs_insight_feed *feed);
-/* What was odd in this region as it was written, each once, since the feed began; any thread, waits for nobody. Nothing
- * while the log is still being read: what is usual is not known before. */
+/* Drains the queue, and locks the analytics until gs_insight_feed_unlock. Any thread may call it. */
+struct gs_insight *gs_insight_feed_lock(struct gs_insight_feed *feed);
+void gs_insight_feed_unlock(struct gs_insight_feed *feed);
+/* Returns the number of anomalies in this region's live writes since the feed started. None are counted while the log
+ * is being read, because the baselines are incomplete. It does not block, and any thread may call it. */
 uint64_t gs_insight_feed_alarms(const struct gs_insight_feed *feed);
-/* Number of the last conflict that was counted; while looking. */
+/* Points to the number of the last counted conflict. Use it only between gs_insight_feed_lock and
+ * gs_insight_feed_unlock. */
 uint64_t *gs_insight_feed_conflict(struct gs_insight_feed *feed);
 
-/* For who reads the log: is anything missing? `ret_since_ms`: nothing that is older. */
+/* True if events must still be read from the log. None of them is older than `*ret_since_ms`. */
 bool gs_insight_feed_lacks(struct gs_insight_feed *feed, uint64_t *ret_since_ms);
-/* A record of the log, encoded: what is missing of it is counted. GS_ENOMEM, GS_EFORMAT …: it is passed over. */
+/* Counts the uncounted events of an encoded log record. On an error such as GS_ENOMEM or GS_EFORMAT, the record is
+ * skipped. */
 int gs_insight_feed_fill(struct gs_insight_feed *feed, struct gs_slice record);
-/* Everything that gs_insight_feed_lacks has said is read, back to `since_ms`; 0: the log has no older events. */
+/* Reports that the gaps from gs_insight_feed_lacks were read back to `since_ms`. 0 means that the log has no older
+ * events. */
 void gs_insight_feed_filled(struct gs_insight_feed *feed, uint64_t since_ms);
 
 #endif

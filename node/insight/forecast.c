@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How fast level, trend and season follow, and how much of the trend is left a step later. */
+/* The smoothing factors for level, trend and season, and the trend's damping factor. */
 struct smoothing {
     double level, trend, season, damping;
 };
@@ -19,10 +19,10 @@ struct state {
 struct run {
     const double *history;
     uint32_t count, season;
-    double *misses; /* the distance of each step's forecast */
+    double *misses; /* The forecast error of each step. */
 };
 
-/* The first season, or the first steps, say where to begin. */
+/* Initializes the state from the first season or the first steps. */
 static uint32_t begin(const struct run *run, struct state *state) {
     uint32_t first = run->season > 0 ? run->season : GS_FORECAST_HISTORY_MIN / 4;
     double sum = 0;
@@ -42,7 +42,7 @@ static double season_at(const struct state *state, uint64_t step) {
     return state->season > 0 ? state->seasons[step % state->season] : 0;
 }
 
-/* The mean of the squared distances. */
+/* Returns the mean squared error. */
 static double smooth(const struct run *run, const struct smoothing *by, struct state *state) {
     uint32_t first = begin(run, state);
     double squares = 0;
@@ -88,7 +88,7 @@ static int compare(const void *a, const void *b) {
     return left < right ? -1 : left > right;
 }
 
-/* Further ahead the band is as much wider as errors of the level and of the trend add up. */
+/* The interval widens with the horizon, as errors of the level and trend accumulate. */
 static void look_ahead(const struct run *run, const struct smoothing *by, const struct state *state, double width,
                        struct gs_forecast *ret_forecast) {
     double trend = 0;

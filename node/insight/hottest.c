@@ -46,7 +46,7 @@ static void put(struct gs_hottest *hottest, uint32_t place, uint16_t index) {
     hottest->items[index].place = (uint16_t)place;
 }
 
-/* Its count has grown: those that are less now go up. */
+/* Restores the heap order after the item's count has grown. */
 static void sink(struct gs_hottest *hottest, uint16_t index) {
     uint32_t place = hottest->items[index].place;
     uint64_t count = hottest->items[index].count;

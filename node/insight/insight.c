@@ -7,9 +7,9 @@
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
-static const char own_prefix[] = "gs."; /* of types that nodes write for themselves */
+static const char own_prefix[] = "gs."; /* The prefix of internal types. */
 
-/* As much as there may be, and no more. */
+/* An allocator that enforces GS_INSIGHT_BYTES_MAX. */
 static void *resize(void *context, void *pointer, size_t size) {
     const struct gs_insight *insight = context;
     if (size == 0) {
@@ -58,8 +58,8 @@ struct gs_insight *gs_insight_new(const uint8_t secret[GS_SECRET_SIZE]) {
     memcpy(insight->secret, secret, sizeof insight->secret);
     open_series(&insight->events, &gs_event_tally, &insight->memory);
     insight->types[GS_INSIGHT_TYPES_MAX] = new_type(insight, 0, (struct gs_slice){0});
-    insight->oddities = gs_oddities_new(&insight->memory, secret);
-    if (insight->types[GS_INSIGHT_TYPES_MAX] == NULL || insight->oddities == NULL) {
+    insight->anomalies = gs_anomalies_new(&insight->memory, secret);
+    if (insight->types[GS_INSIGHT_TYPES_MAX] == NULL || insight->anomalies == NULL) {
         gs_insight_free(insight);
         return NULL;
     }
@@ -74,7 +74,7 @@ void gs_insight_free(struct gs_insight *insight) {
     for (int i = 0; i <= GS_INSIGHT_TYPES_MAX; i++) {
         free_type(insight, insight->types[i]);
     }
-    gs_oddities_free(insight->oddities);
+    gs_anomalies_free(insight->anomalies);
     free(insight);
 }
 
@@ -86,7 +86,7 @@ void gs_insight_set_since(struct gs_insight *insight, uint64_t since_ms) {
     insight->since_ms = since_ms;
 }
 
-/* A type's own counts, or those of the rest. */
+/* Returns the type's series, or the overflow series. */
 static struct gs_series *find_type(struct gs_insight *insight, uint64_t hash, struct gs_slice name, uint64_t at_ms) {
     uint32_t at = 0;
     while (at < insight->type_count && insight->types[at]->hash != hash) {
@@ -108,18 +108,18 @@ static struct gs_series *find_type(struct gs_insight *insight, uint64_t hash, st
     return &type->series;
 }
 
-/* The tally for what happened at `at_ms`. Time is turned first: what is old goes into the part that it belongs to now.
- */
+/* Returns the tally for `at_ms`. The time advances first, so that an old event goes into the part that now covers
+ * it. */
 static void *count(const struct gs_insight *insight, struct gs_series *series, uint64_t at_ms, bool is_ours) {
-    gs_rates_turn(&series->rates[is_ours], insight->now_ms);
-    gs_windows_turn(&series->windows[is_ours], insight->now_ms);
+    gs_rates_advance(&series->rates[is_ours], insight->now_ms);
+    gs_windows_advance(&series->windows[is_ours], insight->now_ms);
     gs_rates_add(&series->rates[is_ours], at_ms, 1);
     series->first_ms = at_ms < series->first_ms ? at_ms : series->first_ms;
     series->last_ms = at_ms > series->last_ms ? at_ms : series->last_ms;
     return gs_windows_at(&series->windows[is_ours], at_ms);
 }
 
-/* One of its changes. What a tally has no memory for is missing there, and its other counts show it. */
+/* Counts one change of an event. Without memory a sketch omits it, which the tally's other counts reveal. */
 static void see_change(struct gs_insight *insight, const struct gs_event *event, const struct gs_event_names *names,
                        uint32_t index, uint64_t at_ms, bool is_ours) {
     char name[2 * GS_ID_BYTES_MAX + 1];
@@ -147,7 +147,7 @@ static bool is_own(struct gs_slice type) {
     return type.length >= sizeof own_prefix - 1 && memcmp(type.bytes, own_prefix, sizeof own_prefix - 1) == 0;
 }
 
-/* Has a client done something with it, or only the nodes for themselves? */
+/* True unless the event changes only internal types. */
 static bool is_wanted(const struct gs_event *event) {
     bool wanted = false;
     for (uint32_t i = 0; i < event->change_count && !wanted; i++) {
@@ -193,12 +193,12 @@ void gs_insight_see(struct gs_insight *insight, const struct gs_event *events, u
                 see_change(insight, event, &names, j, at_ms, source->is_ours);
             }
         }
-        (void)gs_oddities_see(insight->oddities, event, &names, source->is_ours);
+        (void)gs_anomalies_evaluate(insight->anomalies, event, &names, source->is_ours);
     }
 }
 
-uint64_t gs_insight_oddities(const struct gs_insight *insight) {
-    return gs_oddities_count(insight->oddities);
+uint64_t gs_insight_anomalies(const struct gs_insight *insight) {
+    return gs_anomalies_count(insight->anomalies);
 }
 
 void gs_insight_conflict(struct gs_insight *insight, uint64_t at_ms, struct gs_slice rule) {

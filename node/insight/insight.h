@@ -1,27 +1,25 @@
-/* What changes, how fast, and what is odd: figures of the last minute, hour and day, from the events that this node
- * applies.
+/* Analytics ("insight"): change counts, rates and anomalies for the last minute, hour and day.
  *
- * Every node applies every region's events, each once, so a node can answer for the cluster; what its own region wrote
- * is counted apart. Events count by their own clocks: all nodes that have the same events give the same counts.
+ * Every node applies each region's events once, so any node can report on the cluster. Local writes are also counted
+ * separately. Events are counted by their own timestamps, so nodes with the same events report the same counts.
+ * Internal types, which begin with "gs.", are not counted.
  *
- * Bounded: GS_INSIGHT_TYPES_MAX types of aggregates are counted each for itself, and the rest together, since clients
- * can invent types; one that nobody has changed for a day makes room. All of it takes GS_INSIGHT_BYTES_MAX at most.
- * What there is no memory for is missing from the answer, and in its error.
- *
- * What the nodes write for themselves (types that begin with "gs.") is not counted. Pure; one thread at a time. */
+ * Clients can invent types, so only GS_INSIGHT_TYPES_MAX are counted individually, and the rest together. A type that
+ * is unchanged for a day can be evicted. Memory is limited to GS_INSIGHT_BYTES_MAX; data that does not fit is dropped
+ * and increases the reported error. The module does no I/O, and one thread at a time may use it. */
 #ifndef GS_NODE_INSIGHT_INSIGHT_H
 #define GS_NODE_INSIGHT_INSIGHT_H
 
 #include "gossip/batch.h"
-#include "node/insight/oddities.h"
+#include "node/insight/anomalies.h"
 #include "node/insight/windows.h"
 
 enum {
     GS_INSIGHT_TYPES_MAX = 32,
     GS_INSIGHT_BYTES_MAX = 128 * 1024 * 1024,
-    GS_INSIGHT_HOTTEST = 10,   /* that an answer names */
-    GS_INSIGHT_ODDITIES = 100, /* likewise */
-    GS_INSIGHT_LISTED = 100    /* event types, regions and rules, likewise */
+    GS_INSIGHT_HOTTEST = 10,    /* The length of a top list in a response. */
+    GS_INSIGHT_ANOMALIES = 100, /* The limit on anomalies in a response. */
+    GS_INSIGHT_LISTED = 100     /* The limit on event types, regions and rules in a response. */
 };
 
 /* A name is listed among the hottest if its count is at least this many margins of error. Smaller counts may be noise.
@@ -30,41 +28,42 @@ enum { GS_INSIGHT_HOT_MARGINS = 2 };
 
 struct gs_insight;
 
-/* `secret`: for hashes of names, which clients choose. NULL when out of memory. */
+/* `secret` keys the hashes of client-chosen names. Returns NULL when out of memory. */
 struct gs_insight *gs_insight_new(const uint8_t secret[GS_SECRET_SIZE]);
 void gs_insight_free(struct gs_insight *insight);
 
 /* Where events come from. */
 struct gs_insight_source {
-    const char *region; /* that wrote them */
+    const char *region; /* The region that wrote the events. */
     bool is_ours;
-    bool is_old;     /* they are read from the log, and tell nothing of delays */
-    uint64_t now_ms; /* else they were stored now */
+    bool is_old;     /* The events were read from the log, so their latency is not measured. */
+    uint64_t now_ms; /* The time at which the events were stored, unless `is_old`. */
 };
 
-/* Decoded events of one batch. */
+/* Counts the decoded events of one batch. */
 void gs_insight_see(struct gs_insight *insight, const struct gs_event *events, uint32_t count,
                     const struct gs_insight_source *source);
-/* A meeting in the conflict ledger, and what decided it. */
+/* Counts an entry of the conflict ledger, with the rule that resolved the conflict. */
 void gs_insight_conflict(struct gs_insight *insight, uint64_t at_ms, struct gs_slice rule);
-/* Reads that a cache answered, and that it did not: of this process, and of Redis. */
+/* The hits and misses of the in-process cache and of Redis (`far_`). */
 struct gs_insight_reads {
     uint64_t hits, misses, far_hits, far_misses;
 };
 void gs_insight_reads(struct gs_insight *insight, uint64_t at_ms, const struct gs_insight_reads *reads);
 
-/* How many oddities there ever were (oddities.h). */
-uint64_t gs_insight_oddities(const struct gs_insight *insight);
+/* Returns the total number of anomalies detected (anomalies.h). */
+uint64_t gs_insight_anomalies(const struct gs_insight *insight);
 
-/* Everything since then has been seen; 0: everything there is. */
+/* Declares that all events since `since_ms` have been counted. 0 means all events. */
 void gs_insight_set_since(struct gs_insight *insight, uint64_t since_ms);
 
-/* What is asked for. */
-struct gs_insight_question {
+/* The parameters of an analytics query. */
+struct gs_insight_query {
     enum gs_window window;
-    bool cluster;                                              /* all regions, else this one */
-    struct gs_slice type;                                      /* of aggregates; empty: all that are covered */
-    bool (*covers)(const void *context, struct gs_slice type); /* may the asker know of every aggregate of the type? */
+    bool cluster;         /* Selects all regions instead of only this one. */
+    struct gs_slice type; /* The aggregate type, or empty for all types that `covers` allows. */
+    /* Returns true if the client may read every aggregate of the type. */
+    bool (*covers)(const void *context, struct gs_slice type);
     const void *context;
     /* NULL, or true for an aggregate that the response must not name because it is erased. */
     bool (*is_erased)(void *erased, struct gs_slice type, struct gs_slice id);
@@ -73,17 +72,15 @@ struct gs_insight_question {
     void *erased;
     uint64_t now_ms;
     bool has_total;
-    uint64_t total; /* aggregates that there are */
+    uint64_t total; /* The number of existing aggregates. */
 };
 
-/* Appends the answer to GET /analytics/state, and to GET /analytics/events. Their members are described with the routes
- * (node/service/admin/analytics.yaml). GS_ENOMEM. */
-int gs_insight_write_state(struct gs_insight *insight, const struct gs_insight_question *question,
-                           struct gs_buffer *out);
-int gs_insight_write_events(struct gs_insight *insight, const struct gs_insight_question *question,
-                            struct gs_buffer *out);
+/* These append the responses to GET /analytics/state and GET /analytics/events, which node/service/admin/analytics.yaml
+ * describes. They return 0 or GS_ENOMEM. */
+int gs_insight_write_state(struct gs_insight *insight, const struct gs_insight_query *query, struct gs_buffer *out);
+int gs_insight_write_events(struct gs_insight *insight, const struct gs_insight_query *query, struct gs_buffer *out);
 
-/* Now taken. */
+/* Returns the current memory use. */
 size_t gs_insight_bytes(const struct gs_insight *insight);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a change to a field amounts to: a kind and a size, if it has any. Pure. */
+/* Pure functions that classify a change to a field and measure its magnitude. */
 #ifndef GS_NODE_INSIGHT_MEASURE_H
 #define GS_NODE_INSIGHT_MEASURE_H
 
@@ -6,16 +6,16 @@
 
 enum gs_measure_kind {
     GS_MEASURE_NONE,
-    GS_MEASURE_GAIN, /* of a counter or a score */
+    GS_MEASURE_GAIN, /* An increase of a counter or score. */
     GS_MEASURE_LOSS,
-    GS_MEASURE_NUMBER, /* that was set: its distance from 0 */
-    GS_MEASURE_LENGTH, /* of a value that is no number, encoded */
-    GS_MEASURE_COUNT   /* of elements that one event puts into a set or a list */
+    GS_MEASURE_NUMBER, /* The absolute value of a number that was set. */
+    GS_MEASURE_LENGTH, /* The encoded length of a non-numeric value. */
+    GS_MEASURE_COUNT   /* The number of elements that one event adds to a set or list. */
 };
 
-/* `ret_size`: greater than 0, but for GS_MEASURE_NONE. */
+/* Classifies a change. `*ret_size` is positive unless the result is GS_MEASURE_NONE. */
 enum gs_measure_kind gs_measure(const struct gs_change *change, double *ret_size);
-/* How many elements it puts into a set or a list. */
+/* Returns the number of elements that the change adds to a set or list. */
 uint32_t gs_measure_elements(const struct gs_change *change);
 
 #endif

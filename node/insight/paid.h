@@ -1,6 +1,6 @@
-/* What is paid for in an event, so that nobody has made it: what one aggregate gains and another one loses has moved,
- * and who gives an element of a set or a list for it has sold. What was saved for weeks may move at once, and one thing
- * may be worth a thousand others, so such an amount says little by itself. Pure. */
+/* Pure functions that recognize trades, which create no value. An amount that one aggregate gains and another loses is
+ * a transfer, and a gain in return for a set or list element is a sale. Weeks of savings can move at once, and prices
+ * vary widely, so a large trade alone is not suspicious. */
 #ifndef GS_NODE_INSIGHT_PAID_H
 #define GS_NODE_INSIGHT_PAID_H
 
@@ -8,21 +8,21 @@
 
 #include "gossip/batch.h"
 
-enum { GS_PAID_MOVES_MAX = 32 /* gains and losses of an event that are known; what lies behind them has not moved */ };
+enum { GS_PAID_MOVES_MAX = 32 /* An event's further gains and losses never count as transfers. */ };
 
 struct gs_paid {
     uint32_t count;
     struct {
-        uint32_t aggregate; /* index */
-        double by;          /* below 0: lost */
+        uint32_t aggregate; /* The aggregate's index in the event. */
+        double by;          /* The amount, which is negative for a loss. */
     } moves[GS_PAID_MOVES_MAX];
 };
 
 void gs_paid_read(struct gs_paid *ret_paid, const struct gs_event *event);
-/* Does another aggregate lose what the one with this index gains, or gain what it loses? Up to half of it may be a fee.
- */
+/* True if another aggregate loses what the aggregate with this index gains, or the reverse. Up to half of the amount
+ * may be a fee. */
 bool gs_paid_has_moved(const struct gs_paid *paid, uint32_t aggregate, enum gs_measure_kind kind, double size);
-/* Does it take an element out of a set or a list? */
+/* True if the delta removes an element from a set or list. */
 bool gs_paid_gives(const struct gs_delta *delta);
 
 #endif

@@ -5,7 +5,7 @@
 #include <math.h>
 #include <string.h>
 
-enum { STEP = 64 /* buckets are made room for so many at a time */ };
+enum { STEP = 64 /* The number of buckets allocated at a time. */ };
 
 static const double growth = (1 + GS_QUANTILES_ERROR) / (1 - GS_QUANTILES_ERROR);
 

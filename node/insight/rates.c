@@ -16,7 +16,7 @@ static uint32_t *step_at(struct gs_rates *rates, int window, uint64_t number) {
     return &steps[window][number % gs_rate_steps[window].kept];
 }
 
-void gs_rates_turn(struct gs_rates *rates, uint64_t now_ms) {
+void gs_rates_advance(struct gs_rates *rates, uint64_t now_ms) {
     if (now_ms <= rates->now_ms) {
         return;
     }
@@ -33,7 +33,7 @@ void gs_rates_turn(struct gs_rates *rates, uint64_t now_ms) {
 }
 
 void gs_rates_add(struct gs_rates *rates, uint64_t at_ms, uint32_t count) {
-    gs_rates_turn(rates, at_ms);
+    gs_rates_advance(rates, at_ms);
     for (int window = 0; window < GS_WINDOW_COUNT; window++) {
         const struct gs_rate_steps *steps = &gs_rate_steps[window];
         uint64_t number = at_ms / steps->ms;

@@ -1,5 +1,5 @@
-/* How many came in each step of time, for forecasts: steps of 5 seconds for half an hour, of 5 minutes for three days,
- * of an hour for four weeks. A number a step, 8.6 KB in all. */
+/* Counts per time step, for forecasts: 5-second steps for half an hour, 5-minute steps for three days, and hourly steps
+ * for four weeks. They take 8.6 KB in total. */
 #ifndef GS_NODE_INSIGHT_RATES_H
 #define GS_NODE_INSIGHT_RATES_H
 
@@ -7,11 +7,11 @@
 
 enum { GS_RATES_SHORT = 360, GS_RATES_MIDDLE = 864, GS_RATES_LONG = 672 };
 
-/* Of the steps that a window's forecast is in. */
+/* The time steps that one window's forecast uses. */
 struct gs_rate_steps {
-    uint64_t ms;     /* the length of one */
-    uint32_t kept;   /* how many are remembered */
-    uint32_t season; /* after so many it is the same time of day; 0: that is longer than what is remembered */
+    uint64_t ms;     /* The length of a step. */
+    uint32_t kept;   /* The number of retained steps. */
+    uint32_t season; /* The number of steps per day, or 0 if less than a day is retained. */
 };
 extern const struct gs_rate_steps gs_rate_steps[GS_WINDOW_COUNT];
 
@@ -21,12 +21,12 @@ struct gs_rates {
     uint32_t minute[GS_RATES_SHORT], hour[GS_RATES_MIDDLE], day[GS_RATES_LONG];
 };
 
-/* `count` more came at `at_ms`; what is older than the steps is not counted. */
+/* Adds `count` to the steps that contain `at_ms`, if they are still retained. */
 void gs_rates_add(struct gs_rates *rates, uint64_t at_ms, uint32_t count);
-/* It is `now_ms`, or later. */
-void gs_rates_turn(struct gs_rates *rates, uint64_t now_ms);
-/* Adds the whole steps that are over to `counts`, the oldest first, as many as are remembered and as are whole since
- * `begin_ms`: returns how many, and when the next one begins. Those of several rates that turned to one time agree. */
+/* Advances the current time to `now_ms`, unless it is already later. */
+void gs_rates_advance(struct gs_rates *rates, uint64_t now_ms);
+/* Adds the retained complete steps since `begin_ms` to `counts`, oldest first. Returns their number, and sets
+ * `*ret_next_ms` to the start of the next step. Rates that were advanced to the same time have aligned steps. */
 uint32_t gs_rates_read(const struct gs_rates *rates, enum gs_window window, uint64_t begin_ms, double *counts,
                        uint64_t *ret_next_ms);
 

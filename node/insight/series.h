@@ -1,20 +1,20 @@
-/* What an insight is made of; private to this folder. */
+/* The internal state of the analytics. It is private to this folder. */
 #ifndef GS_NODE_INSIGHT_SERIES_H
 #define GS_NODE_INSIGHT_SERIES_H
 
 #include "node/insight/insight.h"
 #include "node/insight/rates.h"
 
-/* Counts of one thing: [0] what other regions wrote, [1] what this one did. */
+/* One time series. Index 0 counts the writes of other regions, and index 1 those of this region. */
 struct gs_series {
     struct gs_windows windows[2];
     struct gs_rates rates[2];
-    uint64_t first_ms, last_ms; /* of what came; first_ms UINT64_MAX: nothing did */
+    uint64_t first_ms, last_ms; /* The time range of the samples. `first_ms` is UINT64_MAX if there are none. */
 };
 
 struct gs_type_series {
     uint64_t hash;
-    char name[GS_ID_BYTES_MAX + 1]; /* "": those that found no room */
+    char name[GS_ID_BYTES_MAX + 1]; /* The type, or "" for the series of all overflow types. */
     struct gs_series series;
 };
 
@@ -24,9 +24,10 @@ struct gs_insight {
     uint64_t since_ms;
     uint64_t now_ms;
     struct gs_series events;
-    struct gs_type_series *types[GS_INSIGHT_TYPES_MAX + 1]; /* owned; the last: the rest */
-    uint32_t type_count;                                    /* without the rest */
-    struct gs_oddities *oddities;
+    /* The series are owned. The last one combines the overflow types. */
+    struct gs_type_series *types[GS_INSIGHT_TYPES_MAX + 1];
+    uint32_t type_count; /* The number of types, excluding the overflow series. */
+    struct gs_anomalies *anomalies;
 };
 
 #endif

@@ -1,5 +1,5 @@
-/* What is counted in one stretch of time: of the changes to one type of aggregates, and of events. Two that are merged
- * are one of both stretches. */
+/* A tally holds the statistics of one time interval, for events or for the changes to one aggregate type. Merging two
+ * tallies gives the tally of both intervals. */
 #ifndef GS_NODE_INSIGHT_TALLY_H
 #define GS_NODE_INSIGHT_TALLY_H
 
@@ -7,10 +7,10 @@
 #include "node/insight/hottest.h"
 #include "node/insight/quantiles.h"
 
-/* A kind of them, for who keeps them by time. */
+/* The methods of one kind of tally, for windows.h. */
 struct gs_tally_kind {
-    size_t size; /* of the struct; zeros are an empty one */
-    /* 0 or GS_ENOMEM (then some of it is missing). */
+    size_t size; /* The size of the tally's struct. A zeroed struct is an empty tally. */
+    /* Returns 0, or GS_ENOMEM after a partial merge. */
     int (*merge)(void *tally, struct gs_memory *memory, const void *other);
     void (*close)(void *tally, struct gs_memory *memory);
 };
@@ -18,8 +18,8 @@ struct gs_tally_kind {
 /* Changes to aggregates of one type. */
 struct gs_change_tally {
     uint64_t changes;
-    struct gs_quantiles bytes;    /* that a change takes in the log */
-    struct gs_hottest aggregates; /* by their changes */
+    struct gs_quantiles bytes;    /* The size of each change in the log. */
+    struct gs_hottest aggregates; /* The most frequently changed aggregates. */
     struct gs_distinct aggregate_ids;
     struct gs_hottest actors;
     struct gs_distinct actor_names;
@@ -32,20 +32,20 @@ enum { GS_TALLY_REGIONS_MAX = 64 };
 struct gs_event_tally {
     uint64_t events;
     struct gs_hottest types;
-    struct gs_hottest regions;    /* that wrote them */
-    struct gs_quantiles accepted; /* ms from taking an event of this region to having it on disk */
+    struct gs_hottest regions;    /* The regions that wrote the events. */
+    struct gs_quantiles accepted; /* The milliseconds from accepting a local event to storing it. */
     uint32_t visible_count;
     struct gs_region_delay {
         uint64_t region;        /* the hash of its name, as in `regions` */
-        struct gs_quantiles ms; /* from taking an event there to having it on disk here */
+        struct gs_quantiles ms; /* The time from an event's acceptance in that region to its storage here. */
     } * visible;                /* owned; GS_TALLY_REGIONS_MAX at most */
     uint64_t conflicts;
-    struct gs_hottest rules;                                 /* that decided them */
-    uint64_t cache_hits, cache_misses, far_hits, far_misses; /* of this process's memory; of Redis */
+    struct gs_hottest rules;                                 /* The rules that resolved the conflicts. */
+    uint64_t cache_hits, cache_misses, far_hits, far_misses; /* Reads of the in-process cache and of Redis (`far_`). */
 };
 extern const struct gs_tally_kind gs_event_tally;
 
-/* The delays from a region; NULL: there is no memory for it. */
+/* Returns the sketch of replication delays from a region, or NULL if there is no space for it. */
 struct gs_quantiles *gs_event_tally_visible(struct gs_event_tally *tally, struct gs_memory *memory, uint64_t region);
 
 #endif

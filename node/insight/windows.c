@@ -60,8 +60,8 @@ static void *find(struct gs_windows *windows, int window, uint64_t at_ms) {
     return windows->parts[window][place].tally;
 }
 
-/* What has left a window goes into a longer one, or is forgotten. The longest first: there is room then. */
-void gs_windows_turn(struct gs_windows *windows, uint64_t now_ms) {
+/* Expired parts move into a longer window or are dropped. The longest window advances first, to free its slots. */
+void gs_windows_advance(struct gs_windows *windows, uint64_t now_ms) {
     bool same = part_of(GS_WINDOW_MINUTE, now_ms) == part_of(GS_WINDOW_MINUTE, windows->now_ms);
     if (now_ms <= windows->now_ms) {
         return;
@@ -89,7 +89,7 @@ void gs_windows_turn(struct gs_windows *windows, uint64_t now_ms) {
 }
 
 void *gs_windows_at(struct gs_windows *windows, uint64_t at_ms) {
-    gs_windows_turn(windows, at_ms);
+    gs_windows_advance(windows, at_ms);
     return find(windows, 0, at_ms);
 }
 

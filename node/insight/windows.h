@@ -1,13 +1,12 @@
-/* Tallies by time, for answers about the last minute, hour and day.
+/* Sliding windows of tallies for the last minute, hour and day.
  *
- * Each window has GS_WINDOW_PARTS parts of equal length and the one that time is in: of 5 seconds, 5 minutes and 2
- * hours. They begin at whole multiples of their length since 1970, so those of different nodes are the same. An event
- * is counted in one part only, the shortest whose window still reaches back to it; a part that leaves its window is
- * merged into the one of the next window that its time is in. So an event costs one tally, and what an answer covers is
- * the window's length and up to one part more: `gs_windows_begin` says since when, and every count is of exactly that
- * time.
+ * Each window has GS_WINDOW_PARTS complete parts and the current one, of 5 seconds, 5 minutes or 2 hours. Parts are
+ * aligned to the Unix epoch, so they match across nodes. An event is counted in one part, in the shortest window that
+ * covers it. An expired part is merged into the next longer window. A response covers the window's length and up to one
+ * more part, starting exactly at gs_windows_begin.
  *
- * Time is that of events. It may come in any order, and never goes back: what lies ahead of it is counted as of now. */
+ * Events are counted by their timestamps, and may arrive in any order. The current time never decreases, and a later
+ * event is counted at the current time. */
 #ifndef GS_NODE_INSIGHT_WINDOWS_H
 #define GS_NODE_INSIGHT_WINDOWS_H
 
@@ -16,7 +15,7 @@
 enum gs_window { GS_WINDOW_MINUTE, GS_WINDOW_HOUR, GS_WINDOW_DAY, GS_WINDOW_COUNT };
 enum { GS_WINDOW_PARTS = 12 };
 
-/* Of a window: "1m", "1h", "24h"; and its length. */
+/* The name ("1m", "1h", "24h") and the length of each window. */
 extern const char *const gs_window_names[GS_WINDOW_COUNT];
 extern const uint64_t gs_window_ms[GS_WINDOW_COUNT];
 
@@ -25,23 +24,23 @@ struct gs_windows {
     struct gs_memory *memory; /* borrowed */
     uint64_t now_ms;
     struct {
-        uint64_t number; /* of the part since 1970 */
-        void *tally;     /* owned; NULL: nothing came */
+        uint64_t number; /* The part's index, counted from 1970. */
+        void *tally;     /* The owned tally, or NULL if the part is empty. */
     } parts[GS_WINDOW_COUNT][GS_WINDOW_PARTS + 1];
-    uint64_t lost_ms; /* there was no memory for some of what came before then; 0: there was for all */
+    uint64_t lost_ms; /* Some data before this time was dropped for lack of memory. It is 0 if none was. */
 };
 
 void gs_windows_open(struct gs_windows *windows, const struct gs_tally_kind *kind, struct gs_memory *memory);
 void gs_windows_close(struct gs_windows *windows);
 
-/* It is `now_ms`, or later. */
-void gs_windows_turn(struct gs_windows *windows, uint64_t now_ms);
-/* The tally for what happened at `at_ms`; borrowed until time turns. NULL: that was more than a day ago, or there is no
- * memory. */
+/* Advances the current time to `now_ms`, unless it is already later. */
+void gs_windows_advance(struct gs_windows *windows, uint64_t now_ms);
+/* Returns the tally for `at_ms`, which is borrowed until the time advances. Returns NULL if that is more than a day ago
+ * or memory runs out. */
 void *gs_windows_at(struct gs_windows *windows, uint64_t at_ms);
 /* Adds all that a window covers to `tally`. 0 or GS_ENOMEM (then some is missing). */
 int gs_windows_gather(const struct gs_windows *windows, enum gs_window window, void *tally);
-/* Since when a window reaches back. */
+/* Returns the start of the period that a window covers. */
 uint64_t gs_windows_begin(enum gs_window window, uint64_t now_ms);
 
 #endif

@@ -1,7 +1,7 @@
 #include "node/script/language.h"
 
+#include "node/script/proxy.h"
 #include "node/script/room.h"
-#include "node/script/seen.h"
 #include "node/script/tables.h"
 #include "node/script/text.h"
 
@@ -10,7 +10,7 @@
 #include <math.h>
 #include <string.h>
 
-enum { BYTES_A_STEP = 8 }; /* of what Lua's own functions pass over one by one */
+enum { BYTES_A_STEP = 8 }; /* The bytes that Lua's own functions may scan for one step. */
 
 /* A text or number as it is; of a table or function only what it is, since Lua would print its address. */
 /* The sign of a NaN depends on the processor. Lua prints a NaN with its sign. */
@@ -59,7 +59,7 @@ static void check_table(lua_State *lua, const char *function) {
 
 static int base_pairs(lua_State *lua) {
     check_table(lua, "pairs");
-    return lua_type(lua, 1) == LUA_TUSERDATA ? gs_seen_pairs(lua) : gs_tables_pairs(lua);
+    return lua_type(lua, 1) == LUA_TUSERDATA ? gs_script_proxy_pairs(lua) : gs_tables_pairs(lua);
 }
 
 static int table_on(lua_State *lua) {
@@ -71,7 +71,7 @@ static int table_on(lua_State *lua) {
 static int base_ipairs(lua_State *lua) {
     check_table(lua, "ipairs");
     if (lua_type(lua, 1) == LUA_TUSERDATA) {
-        return gs_seen_ipairs(lua);
+        return gs_script_proxy_ipairs(lua);
     }
     lua_pushcfunction(lua, table_on);
     lua_pushvalue(lua, 1);
@@ -79,7 +79,7 @@ static int base_ipairs(lua_State *lua) {
     return 3;
 }
 
-/* Of the state only the first member, which says whether there is one. */
+/* On a proxy, `next` returns only the first member, which suffices to test for emptiness. */
 static int base_next(lua_State *lua) {
     check_table(lua, "next");
     if (lua_type(lua, 1) == LUA_TTABLE) {
@@ -88,7 +88,7 @@ static int base_next(lua_State *lua) {
     if (!lua_isnoneornil(lua, 2)) {
         gs_room_fail(lua, "next returns only the first member of the state: use pairs to iterate");
     }
-    (void)gs_seen_pairs(lua);
+    (void)gs_script_proxy_pairs(lua);
     lua_call(lua, 0, 2);
     return 2;
 }
@@ -128,7 +128,7 @@ static int string_rep(lua_State *lua) {
     return 1;
 }
 
-/* Lua's own, but that it sees no table or function, whose addresses it would print. */
+/* Wraps Lua's string.format so that it never prints the address of a table or function. */
 static int string_format(lua_State *lua) {
     size_t length = 0;
     const char *format = luaL_checklstring(lua, 1, &length);
@@ -204,9 +204,9 @@ struct word {
     lua_CFunction own; /* NULL: Lua's; those that need Lua's have it as their upvalue */
 };
 
-/* All there is. Not here, because two machines would differ by it: addresses, Lua's order of keys, sort (which draws
- * lots), random, logarithms and angles; because a cap would not hold: pcall, coroutines, metatables, select, unpack;
- * because a script is to be pure: load, require, print, os, io, debug. */
+/* The complete list of library functions. Addresses, Lua's key order, sort (which picks random pivots), random,
+ * logarithms and trigonometry are omitted as nondeterministic. pcall, coroutines, metatables, select and unpack would
+ * bypass the limits. load, require, print, os, io and debug are not pure. */
 static const struct word words[] = {
     {"_G", "assert", NULL},
     {"_G", "error", NULL},

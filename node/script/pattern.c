@@ -228,7 +228,7 @@ static bool is_one(const struct matching *m, const struct gs_pattern_item *item,
 
 static size_t match_from(const struct matching *m, uint32_t index, size_t at);
 
-/* As many as there are, then fewer; or as few as will do, then more. */
+/* Matches a greedy or lazy repetition, with backtracking. */
 static size_t match_repeated(const struct matching *m, uint32_t index, size_t at) {
     const struct gs_pattern_item *item = &m->pattern->items[index];
     size_t least = at + (item->repeat == '+');

@@ -1,8 +1,7 @@
-/* Lua's patterns over bytes, with a budget.
+/* Lua's pattern matching over bytes (Lua manual, §6.4.1), with a step budget.
  *
- * The syntax and its meaning are those of the manual, §6.4.1. Lua's own matcher can try for years without an
- * instruction being counted, so scripts get this one, which takes a step for each byte that it looks at. It knows no
- * Lua state. Private to node/script/. */
+ * Lua's own matcher can backtrack for years without counting an instruction. This one charges a step for each byte that
+ * it examines. It needs no Lua state. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_PATTERN_H
 #define GS_NODE_SCRIPT_PATTERN_H
 
@@ -18,11 +17,11 @@ struct gs_pattern_item {
         GS_PATTERN_POSITION, /* () */
         GS_PATTERN_BALANCED, /* %bxy: `text` is xy */
         GS_PATTERN_FRONTIER, /* %f[set] */
-        GS_PATTERN_AGAIN,    /* %1: what capture `capture` has */
+        GS_PATTERN_AGAIN,    /* %1: a backreference to `capture` */
     } kind;
     char repeat;          /* 0, or one of * + - ? */
-    uint8_t capture;      /* counted from 0 */
-    struct gs_slice text; /* of the pattern */
+    uint8_t capture;      /* The 0-based index of the capture. */
+    struct gs_slice text; /* A slice of the pattern's text. */
 };
 
 struct gs_pattern {
@@ -43,7 +42,7 @@ struct gs_pattern_match {
     } captures[GS_PATTERN_CAPTURES_MAX];
 };
 
-/* NULL, or what is wrong with the pattern (static storage). The pattern borrows `text`. */
+/* Returns NULL on success, or a static error message. The pattern borrows `text`. */
 const char *gs_pattern_parse(struct gs_slice text, struct gs_pattern *ret_pattern);
 
 /* The first match at or after `from` ≤ the subject's length. 1 with a match, 0 without one, -1 when `steps`, which is

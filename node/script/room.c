@@ -6,8 +6,8 @@
 
 enum {
     ALIGNMENT = 16,
-    COUNT_EVERY = 16, /* instructions between two looks at the budget */
-    /* Comparing or copying a text takes one instruction, however long the text is: so much of one is worth another. */
+    COUNT_EVERY = 16, /* The number of instructions between budget checks. */
+    /* Comparing or copying a string of any length is one instruction, so this many bytes cost an extra step. */
     TEXT_BYTES_A_STEP = 256,
     REASON_MAX = 240,
 };
@@ -16,7 +16,7 @@ static size_t aligned(size_t size) {
     return (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
 }
 
-static void *refuse(struct gs_scripts *scripts) {
+static void *reject(struct gs_scripts *scripts) {
     if (!scripts->full && scripts->lua != NULL) {
         scripts->line = gs_room_line(scripts->lua);
     }
@@ -26,18 +26,18 @@ static void *refuse(struct gs_scripts *scripts) {
 
 static void *take(struct gs_scripts *scripts, size_t size) {
     if (scripts->full || size > GS_SCRIPT_MEMORY || aligned(size) > GS_SCRIPT_MEMORY - scripts->used) {
-        return refuse(scripts);
+        return reject(scripts);
     }
     uint8_t *bytes = scripts->block + scripts->used;
     scripts->used += aligned(size);
     return bytes;
 }
 
-/* The newest block can grow and go where it is; all others stay until the room is put back. */
+/* Only the newest allocation can grow or be freed in place. The others remain until the sandbox is restored. */
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size) {
     struct gs_scripts *scripts = context;
     if (pointer == NULL) {
-        /* For a new object Lua says what it is instead of an old size. */
+        /* For a new object, Lua passes its type as the old size. */
         if (old_size == LUA_TSTRING && size > scripts->text_longest) {
             scripts->text_longest = size;
         }
@@ -120,7 +120,7 @@ int gs_room_fail(lua_State *lua, const char *format, ...) {
 
 const char *gs_room_type(lua_State *lua, int index) {
     int type = lua_type(lua, index);
-    return lua_typename(lua, type == LUA_TUSERDATA ? LUA_TTABLE : type); /* what is seen of the state */
+    return lua_typename(lua, type == LUA_TUSERDATA ? LUA_TTABLE : type); /* Proxies appear as tables. */
 }
 
 int gs_room_line(lua_State *lua) {

@@ -1,9 +1,8 @@
-/* The room that a script runs in: one block of memory that holds a whole Lua state, and is put back before each run.
+/* The sandbox ("room") of a script: one memory block that holds a whole Lua state, and is restored before each run.
  *
- * Lua keeps everything of a state in what its allocator gives. Here that is one block at one address, filled from the
- * bottom; nothing is collected or used twice during a run. So the filled part can be copied away while no script runs,
- * and copied back later: the state is then exactly what it was. That is how a run cannot remember another, and it costs
- * a copy of some 13 KB instead of building a state.
+ * Lua stores all of a state in memory from its allocator. Here that is a bump allocator at a fixed address, which frees
+ * nothing during a run. Copying the used part out and back therefore restores the state exactly. This isolates runs
+ * from each other, and costs a copy of about 13 KB instead of building a new state.
  *
  * Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_ROOM_H
@@ -13,7 +12,7 @@
 
 #include <lua.h>
 
-/* A copy of the filled part of a room. */
+/* A copy of the used part of a sandbox's memory. */
 struct gs_room_image {
     uint8_t *bytes; /* owned */
     size_t length;
@@ -23,17 +22,17 @@ struct gs_scripts {
     struct gs_memory *memory;
     uint8_t *block; /* GS_SCRIPT_MEMORY bytes, aligned for any type */
     size_t used;
-    lua_State *lua;            /* in the block */
-    struct gs_room_image bare; /* the language, and no script */
-    /* Of the present run: */
+    lua_State *lua;            /* The Lua state, which is allocated in `block`. */
+    struct gs_room_image bare; /* The image with the global environment but no script. */
+    /* The remaining members describe the current run. */
     int64_t steps_left;
-    size_t text_longest; /* bytes of the longest text that was made */
-    bool full;           /* memory was refused */
+    size_t text_longest; /* The length in bytes of the longest string created. */
+    bool full;           /* An allocation has failed. */
     int line;            /* where an error arose, 0 when unknown */
-    int error;           /* of a callback, 0 for none */
+    int error;           /* The error that a callback returned, or 0. */
 };
 
-/* Lua's allocator over a room (lua_Alloc); `context` is the gs_scripts. */
+/* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size);
 
 /* 0 or GS_ENOMEM. */
@@ -42,20 +41,20 @@ int gs_room_save(const struct gs_scripts *scripts, struct gs_room_image *ret_ima
 void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *image);
 void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image);
 
-/* Counts the instructions of a new state. */
+/* Installs the hook that counts instructions in a new state. */
 void gs_room_watch(lua_State *lua);
 
-/* The room that a state lives in. */
+/* Returns the sandbox that contains the state. */
 struct gs_scripts *gs_room_of(lua_State *lua);
 
-/* Takes `steps` from what the run has left, and ends the script when that is nothing. Whatever takes time in
- * proportion to something calls this before. */
+/* Charges `steps` to the run's budget, and aborts the script if that is exhausted. Call it before any work whose cost
+ * depends on its input. */
 void gs_room_spend(lua_State *lua, size_t steps);
 
 /* Ends the script with a reason. Does not return. */
 int gs_room_fail(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3), noreturn));
 
-/* What a script calls the type of the value at `index`. */
+/* Returns the type name that a script sees for the value at `index`. */
 const char *gs_room_type(lua_State *lua, int index);
 
 /* The line of the script that is being carried out, or 0. */

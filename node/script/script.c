@@ -1,9 +1,9 @@
 #include "node/script/script.h"
 
 #include "node/script/language.h"
+#include "node/script/proxy.h"
 #include "node/script/room.h"
-#include "node/script/seen.h"
-#include "node/script/words.h"
+#include "node/script/syntax.h"
 
 #include <assert.h>
 #include <lauxlib.h>
@@ -26,7 +26,7 @@ struct call {
 };
 
 static int open_language(lua_State *lua) {
-    gs_seen_open(lua);
+    gs_script_proxy_open(lua);
     gs_language_open(lua, lua_touserdata(lua, 1));
     return 0;
 }
@@ -69,7 +69,7 @@ int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts) {
     return 0;
 }
 
-/* The state needs no farewell: all of it is in the block. */
+/* lua_close is unnecessary, because the whole state is in the block. */
 void gs_scripts_close(struct gs_scripts *scripts) {
     if (scripts != NULL) {
         gs_room_free(scripts, &scripts->bare);
@@ -78,7 +78,7 @@ void gs_scripts_close(struct gs_scripts *scripts) {
     }
 }
 
-/* Called where an error arises, before the calls that led there are left. */
+/* The message handler, which runs before the stack is unwound. */
 static int note_line(lua_State *lua) {
     gs_room_of(lua)->line = gs_room_line(lua);
     return 1;
@@ -114,7 +114,7 @@ static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_p
     const char *reason = NULL;
     lua_pushcfunction(lua, note_line);
     int status = luaL_loadbufferx(lua, (const char *)text.bytes, text.length, "=" NAME, "t");
-    int line = status == LUA_OK ? gs_words_refused(text, &reason) : 0;
+    int line = status == LUA_OK ? gs_syntax_find_forbidden(text, &reason) : 0;
     if (line > 0) {
         return gs_problem_set(problem, GS_EINVAL, "/check", "line %d: %s", line, reason);
     }
@@ -223,14 +223,14 @@ static int name_event(void *context, const struct gs_path *path, struct gs_slice
 static int call_check(lua_State *lua) {
     const struct call *call = lua_touserdata(lua, 2);
     lua_settop(lua, 1);
-    gs_seen_push(lua, call->before);
-    gs_seen_push(lua, call->after);
-    gs_seen_push(lua, call->event);
+    gs_script_proxy_push(lua, call->before);
+    gs_script_proxy_push(lua, call->after);
+    gs_script_proxy_push(lua, call->event);
     lua_call(lua, 3, 1);
     return 1;
 }
 
-static int add_violation(lua_State *lua, struct gs_script_verdict *verdict, struct gs_problem *problem) {
+static int add_violation(lua_State *lua, struct gs_script_result *check_result, struct gs_problem *problem) {
     size_t length = 0;
     if (lua_type(lua, -1) != LUA_TSTRING) {
         return gs_problem_set(problem, GS_ECHECK, "/check",
@@ -238,7 +238,7 @@ static int add_violation(lua_State *lua, struct gs_script_verdict *verdict, stru
                               gs_room_type(lua, -1));
     }
     const char *text = lua_tolstring(lua, -1, &length);
-    if (verdict->count == GS_SCRIPT_VIOLATIONS_MAX) {
+    if (check_result->count == GS_SCRIPT_VIOLATIONS_MAX) {
         return gs_problem_set(problem, GS_ECHECK, "/check", "it returned more than %d strings",
                               GS_SCRIPT_VIOLATIONS_MAX);
     }
@@ -247,18 +247,18 @@ static int add_violation(lua_State *lua, struct gs_script_verdict *verdict, stru
                               "it returned a string that is not valid UTF-8 or is longer than %d bytes",
                               GS_SCRIPT_VIOLATION_BYTES_MAX);
     }
-    verdict->violations[verdict->count++] = gs_slice_make(text, length);
+    check_result->violations[check_result->count++] = gs_slice_make(text, length);
     return 0;
 }
 
 /* Reads what the check returned, on top of the stack. A list has the keys 1 to n and no others. */
-static int read_verdict(lua_State *lua, struct gs_script_verdict *verdict, struct gs_problem *problem) {
-    verdict->count = 0;
+static int read_result(lua_State *lua, struct gs_script_result *check_result, struct gs_problem *problem) {
+    check_result->count = 0;
     if (lua_isnil(lua, -1)) {
         return 0;
     }
     if (lua_type(lua, -1) == LUA_TSTRING) {
-        return add_violation(lua, verdict, problem);
+        return add_violation(lua, check_result, problem);
     }
     if (lua_type(lua, -1) != LUA_TTABLE) {
         return gs_problem_set(problem, GS_ECHECK, "/check",
@@ -271,7 +271,7 @@ static int read_verdict(lua_State *lua, struct gs_script_verdict *verdict, struc
     }
     for (lua_Integer i = 1; i <= count; i++) {
         lua_rawgeti(lua, -1, i);
-        int error = add_violation(lua, verdict, problem);
+        int error = add_violation(lua, check_result, problem);
         lua_pop(lua, 1);
         if (error != 0) {
             return error;
@@ -282,7 +282,7 @@ static int read_verdict(lua_State *lua, struct gs_script_verdict *verdict, struc
 
 int gs_script_run(const struct gs_script *script, const struct gs_script_source *before,
                   const struct gs_script_source *after, const struct gs_script_event *event,
-                  struct gs_script_verdict *ret_verdict, struct gs_problem *problem) {
+                  struct gs_script_result *ret_result, struct gs_problem *problem) {
     struct gs_scripts *scripts = script->scripts;
     struct event_source members = {.event = event};
     struct gs_script_source source = {.context = &members, .find = find_in_event, .names = name_event};
@@ -296,10 +296,10 @@ int gs_script_run(const struct gs_script *script, const struct gs_script_source 
     if (status != LUA_OK) {
         return report(scripts, status, GS_ECHECK, problem);
     }
-    struct gs_script_verdict verdict;
-    int error = read_verdict(lua, &verdict, problem);
+    struct gs_script_result check_result;
+    int error = read_result(lua, &check_result, problem);
     if (error == 0) {
-        *ret_verdict = verdict;
+        *ret_result = check_result;
     }
     return error;
 }

@@ -1,15 +1,13 @@
-/* A studio's `check` of a type: compiled once, run for each write.
+/* The Lua `check` of a type, which is compiled once and run for each write.
  *
  *   function check(before, after, event) … end
  *
- * The text is Lua 5.4 without what could make two machines differ or one run remember another: docs/checks.md says what
- * is there. A run has no clock, file, network or randomness, and every run begins with the same memory, byte by byte:
- * what a script leaves in a variable is gone. It reads the state through callbacks, and what it does not look at is
- * neither asked for nor converted. It takes at most GS_SCRIPT_STEPS_MAX steps and GS_SCRIPT_MEMORY bytes, whatever the
- * text says.
+ * The language is a deterministic subset of Lua 5.4 (docs/checks.md). A run has no clock, files, network or randomness.
+ * Every run starts with identical memory, so variables do not persist. It reads the state lazily, through callbacks,
+ * and uses at most GS_SCRIPT_STEPS_MAX steps and GS_SCRIPT_MEMORY bytes.
  *
- * Not thread-safe: one gs_scripts for each thread. A callback must not run a script of the same gs_scripts. This header
- * is all that the replica core knows of it: it calls through gs_script_calls, and links no Lua. */
+ * The module is not thread-safe, so use one gs_scripts for each thread. A callback must not run a script of the same
+ * gs_scripts. The replica core uses only this header: it calls through gs_script_calls, and does not link Lua. */
 #ifndef GS_NODE_SCRIPT_SCRIPT_H
 #define GS_NODE_SCRIPT_SCRIPT_H
 
@@ -17,33 +15,34 @@
 #include <globalstate/delta.h>
 
 enum {
-    GS_SCRIPT_TEXT_MAX = 16 * 1024,     /* bytes of a script */
-    GS_SCRIPT_STEPS_MAX = 100 * 1000,   /* of a run: an instruction of Lua is one, what takes longer counts more */
-    GS_SCRIPT_MEMORY = 2 * 1024 * 1024, /* bytes: all that a run makes counts, also what it no longer needs */
+    GS_SCRIPT_TEXT_MAX = 16 * 1024, /* bytes of a script */
+    /* The budget of a run. A Lua instruction costs one step, and slower operations cost more. */
+    GS_SCRIPT_STEPS_MAX = 100 * 1000,
+    GS_SCRIPT_MEMORY = 2 * 1024 * 1024, /* The bytes that a run may allocate, including garbage. */
     GS_SCRIPT_VIOLATIONS_MAX = 32,      /* texts that a check may return */
     GS_SCRIPT_VIOLATION_BYTES_MAX = 1024,
 };
 
-/* Room for scripts to run in, and the language that they share. */
+/* A sandbox for running scripts, with their shared global environment. */
 struct gs_scripts;
 /* A compiled script. It belongs to the gs_scripts that compiled it, and is freed before that. */
 struct gs_script;
 
 enum gs_script_kind {
     GS_SCRIPT_ABSENT, /* nil */
-    GS_SCRIPT_VALUE,  /* `value` is all of it: a scalar, a list, an object that was written as one value */
+    GS_SCRIPT_VALUE,  /* `value` holds a whole scalar, list, or object that was written as one value. */
     GS_SCRIPT_MAP,    /* its members are asked for one by one */
     GS_SCRIPT_LIST,   /* from `peek` only: a list whose value has not been read */
 };
 
 struct gs_script_found {
     enum gs_script_kind kind;
-    struct gs_slice value; /* canonical; VALUE only */
+    struct gs_slice value; /* The canonical value, only for GS_SCRIPT_VALUE. */
 };
 
-/* A state that a script looks into. What the callbacks yield stays valid, and the state unchanged, until the run is
- * over. They return 0 or an error, which ends the run and is what gs_script_run returns. `path` is borrowed for the
- * call; its depth is at least 1 for `find`, and 0 for `names` means the whole aggregate. */
+/* The callbacks through which a script reads a state. Their results must stay valid, and the state unchanged, until the
+ * run ends. They return 0, or an error that ends the run and that gs_script_run returns. `path` is borrowed for the
+ * call. Its depth is at least 1 for `find`; for `names`, depth 0 means the whole aggregate. */
 struct gs_script_source {
     void *context;
     int (*find)(void *context, const struct gs_path *path, struct gs_script_found *ret_found);
@@ -55,21 +54,21 @@ struct gs_script_source {
     int (*count)(void *context, const struct gs_path *path, uint32_t *ret_count);
 };
 
-/* The event that is judged, as canonical values; an empty slice is nil in the script. */
+/* The event to validate, as canonical values. An empty slice is nil in the script. */
 struct gs_script_event {
     struct gs_slice actor;
     struct gs_slice event_type; /* event.eventType */
-    struct gs_slice type, id;   /* event.aggregateType, event.aggregateId: of the aggregate that is judged */
+    struct gs_slice type, id;   /* event.aggregateType and event.aggregateId, for the validated aggregate */
     struct gs_slice region;
     struct gs_slice data;
     void *context;
-    /* event.ops, when a script asks for it: as the callbacks of a source. NULL: nil. */
+    /* Supplies event.ops on demand, under the contract of gs_script_source. If it is NULL, event.ops is nil. */
     int (*ops)(void *context, struct gs_slice *ret_ops);
 };
 
-/* What a check found wrong: nothing when `count` is 0. The texts are UTF-8 and stay valid until the next call with the
- * same gs_scripts. */
-struct gs_script_verdict {
+/* The violations that a check returned, if any. The texts are UTF-8 and stay valid until the next call with the same
+ * gs_scripts. */
+struct gs_script_result {
     uint32_t count;
     struct gs_slice violations[GS_SCRIPT_VIOLATIONS_MAX];
 };
@@ -78,21 +77,21 @@ struct gs_script_verdict {
 int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts);
 void gs_scripts_close(struct gs_scripts *scripts); /* NULL is allowed */
 
-/* Compiles `text` and runs what stands outside of `check`, once. GS_EINVAL when that fails or leaves no function
- * `check`, GS_ETOOBIG for a text past its cap: `problem` (may be NULL) has the line and the reason, and the field
+/* Compiles `text` and runs its top-level code once. Returns GS_EINVAL if that fails or defines no function `check`, and
+ * GS_ETOOBIG if the text is too long. `problem`, which may be NULL, then has the line, the reason and the field
  * "/check". */
 int gs_script_compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_script **ret_script,
                       struct gs_problem *problem);
 void gs_script_free(struct gs_script *script); /* NULL is allowed */
 
-/* Judges one event. `before` or `after` is NULL where the aggregate does not exist. 0 with a verdict; GS_ECHECK when
- * the script fails, by an error of its own, a cap, or a result that is neither nothing, a text, nor a list of texts:
- * `problem` (may be NULL) then has the line and the reason; or the error of a callback. */
+/* Validates one event. `before` or `after` is NULL if the aggregate does not exist then. Returns 0 with the violations,
+ * a callback's error, or GS_ECHECK if the script raises an error, exceeds a limit, or returns something other than
+ * nothing, a string or a list of strings. For GS_ECHECK, `problem` (may be NULL) has the line and the reason. */
 int gs_script_run(const struct gs_script *script, const struct gs_script_source *before,
                   const struct gs_script_source *after, const struct gs_script_event *event,
-                  struct gs_script_verdict *ret_verdict, struct gs_problem *problem);
+                  struct gs_script_result *ret_result, struct gs_problem *problem);
 
-/* The same for who must not link Lua. */
+/* Pointers to the functions above, for callers that must not link Lua. */
 struct gs_script_calls {
     int (*open)(struct gs_memory *memory, struct gs_scripts **ret_scripts);
     void (*close)(struct gs_scripts *scripts);
@@ -101,7 +100,7 @@ struct gs_script_calls {
     void (*free)(struct gs_script *script);
     int (*run)(const struct gs_script *script, const struct gs_script_source *before,
                const struct gs_script_source *after, const struct gs_script_event *event,
-               struct gs_script_verdict *ret_verdict, struct gs_problem *problem);
+               struct gs_script_result *ret_result, struct gs_problem *problem);
 };
 extern const struct gs_script_calls gs_script_calls;
 

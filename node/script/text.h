@@ -1,4 +1,4 @@
-/* The functions on texts that differ from Lua's own: they take steps for what they do. Private to node/script/. */
+/* Replacements for Lua's string functions that charge their work to the step budget. Private to node/script/. */
 #ifndef GS_NODE_SCRIPT_TEXT_H
 #define GS_NODE_SCRIPT_TEXT_H
 

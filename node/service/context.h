@@ -23,14 +23,14 @@ struct gs_lease;
 struct gs_queues;
 struct gs_script_calls;
 struct gs_seasons;
-struct gs_trial_jobs;
+struct gs_backtest_jobs;
 
 /* The numbers of requests in each kind of long wait. */
 struct gs_long_waits {
-    uint32_t max;          /* for each kind */
-    atomic_uint causal;    /* access/causal.h */
+    uint32_t max;          /* the limit for each kind of wait */
+    atomic_uint causal;    /* requests that wait for a causal token (access/causal.h) */
     atomic_uint followers; /* requests that wait for changes: request/event_stream.h */
-    atomic_uint indexes;   /* state/state_list.c */
+    atomic_uint indexes;   /* requests that wait for an index (state/state_list.c) */
 };
 
 enum { GS_PIPELINED_WAITS_MAX = 4096 };
@@ -49,8 +49,8 @@ struct gs_service {
     char version[32];
     char commit[48];
     uint64_t started_ms;         /* wall clock */
-    struct gs_priority priority; /* of the threads that serve requests */
-    atomic_uint stream_port;     /* of the WebSocket front; 0: there is none */
+    struct gs_priority priority; /* the priority of the threads that serve requests */
+    atomic_uint stream_port;     /* the port of the WebSocket front, or 0 if there is none */
 
     /* Access. */
     uint32_t handover_grace_ms;
@@ -59,15 +59,15 @@ struct gs_service {
     struct gs_provider *provider; /* NULL: there is no identity provider */
     struct gs_token_reports token_reports;
     struct gs_tickets *tickets;
-    struct gs_rate_limit *address_limit;      /* NULL: none */
-    struct gs_rate_limit *subject_limit;      /* NULL: none */
+    struct gs_rate_limit *address_limit;      /* NULL if there is no limit */
+    struct gs_rate_limit *subject_limit;      /* NULL if there is no limit */
     struct gs_rate_limit *reason_limit;       /* access/audit_reason.h */
     uint32_t player_rate;                     /* requests per second; 0: unlimited */
     struct gs_rate_limit *player_query_limit; /* for `subscribe` and `unsubscribe`; NULL: none */
-    struct gs_rate_limit *player_limit;       /* NULL: none */
+    struct gs_rate_limit *player_limit;       /* NULL if there is no limit */
     struct gs_player_quotas *player_quotas;
     struct gs_accounts *accounts; /* access/account.h */
-    uint32_t requests_max;        /* in progress over HTTP */
+    uint32_t requests_max;        /* the most HTTP requests in progress */
     struct gs_trusted_proxies trusted_proxies;
     struct gs_cors cors;
 
@@ -81,14 +81,14 @@ struct gs_service {
     void *front_metrics_context;
 
     /* Waits. */
-    struct gs_waits waits;
+    struct gs_request_waits waits;
     struct gs_disk_pool *disk_pool;
     struct gs_long_waits long_waits, pipelined_waits;
     atomic_uint sync_watchers; /* admin/sync_watch.h */
 
-    struct gs_trial_jobs *trials; /* backtests: rules/trial_jobs.h */
-    struct gs_queues *queues;     /* subscriptions/queues.h */
-    struct gs_seasons *seasons;   /* node/history/seasons.h */
+    struct gs_backtest_jobs *backtests; /* backtests: rules/backtest_jobs.h */
+    struct gs_queues *queues;           /* subscriptions/queues.h */
+    struct gs_seasons *seasons;         /* node/history/seasons.h */
 };
 
 /* Pipelined requests are counted separately, because they occupy none of the HTTP front's request slots. */

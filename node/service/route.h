@@ -1,4 +1,4 @@
-/* A route, as the API's document has it: node/service/openapi/routes.py makes the table at build time. */
+/* The route table, which node/service/openapi/routes.py generates from the OpenAPI document at build time. */
 #ifndef GS_NODE_SERVICE_ROUTE_H
 #define GS_NODE_SERVICE_ROUTE_H
 
@@ -8,9 +8,9 @@ enum gs_query_form {
     GS_QUERY_TEXT,
     GS_QUERY_INTEGER,         /* `min` to `max`, at most 18 digits */
     GS_QUERY_SCORE,           /* any integer of 64 bits */
-    GS_QUERY_WORD,            /* one of those in `wanted`, blanks between */
-    GS_QUERY_PATTERN,         /* as gs_route_patterns[pattern] has it */
-    GS_QUERY_TIME,            /* as gs_time_parse reads it */
+    GS_QUERY_WORD,            /* one of the space-separated words in `wanted` */
+    GS_QUERY_PATTERN,         /* a text that matches gs_route_patterns[pattern] */
+    GS_QUERY_TIME,            /* a time that gs_time_parse accepts */
     GS_QUERY_VERSION_OR_TIME, /* an integer, or a time */
 };
 
@@ -22,9 +22,9 @@ struct gs_query_parameter {
     bool required;
     bool for_players; /* it is listed in `x-players` */
     uint64_t min, max;
-    uint64_t absent; /* an integer's value where the parameter is not there */
+    uint64_t absent; /* the default value of an integer parameter */
     size_t pattern;
-    const char *wanted; /* for a person, too */
+    const char *wanted; /* describes the valid values, also in error messages */
 };
 
 /* How a route treats a token with aggregate patterns: `x-aggregates`, which access/patterns.h enforces. */
@@ -38,14 +38,14 @@ enum gs_pattern_policy {
     GS_PATTERNS_PUBLIC        /* it needs no token */
 };
 
-/* As the `scopes` of a route: every valid token is admitted. It is none of the bits of enum gs_scope. */
+/* A route with this value as its `scopes` accepts every valid token. It differs from all bits of enum gs_scope. */
 enum { GS_SCOPE_ANY = 1 << 30 };
 
 struct gs_route {
-    uint32_t methods; /* of enum gs_method */
+    uint32_t methods; /* a bit set of enum gs_method */
     const char *path; /* "{}" stands for any one segment */
-    uint32_t scopes;  /* one of these is needed; 0: no token either */
-    bool for_players; /* `x-players`: a player token is admitted without them (access/player.h) */
+    uint32_t scopes;  /* the token needs one of these scopes; 0 if the route needs no token */
+    bool for_players; /* `x-players`: a player token needs none of the scopes (access/player.h) */
     bool takes_body;  /* a body is read before the handler is called */
     bool may_lack_it; /* without a body the handler gets an empty object */
     enum gs_pattern_policy patterns;
@@ -57,10 +57,10 @@ struct gs_route {
     gs_step_fn handle; /* the first step; the query has been checked */
 };
 
-/* All of them; the first that fits a path and a method answers. */
+/* All routes. The first one that matches the path and the method handles a request. */
 extern const struct gs_route gs_routes[];
 extern const size_t gs_route_count;
-/* Every status that an answer may have, smallest first. */
+/* Every status that a response may have, in ascending order. */
 extern const uint16_t gs_status_codes[];
 extern const size_t gs_status_code_count;
 /* Extended regular expressions of POSIX; the last is NULL. */

@@ -13,7 +13,7 @@
 #include "node/service/request/encoding.h"
 #include "node/service/request/problem.h"
 #include "node/service/router.h"
-#include "node/service/rules/trial_jobs.h"
+#include "node/service/rules/backtest_jobs.h"
 #include "node/service/subscriptions/queues.h"
 
 #include <sodium.h>
@@ -69,14 +69,14 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     gs_shard_format(config->shard, service->shard_text);
     service->started_ms = gs_wall_ms();
     randombytes_buf(&service->request_id_seed, sizeof service->request_id_seed);
-    gs_waits_init(&service->waits);
+    gs_request_waits_init(&service->waits);
     service->disk_pool = gs_disk_pool_new(&service->priority);
-    service->trials = gs_trial_jobs_new();
+    service->backtests = gs_backtest_jobs_new();
     service->seasons = gs_seasons_new();
     service->tickets = gs_tickets_new();
     service->queues = gs_queues_new(service->gateway, service->region);
-    if (service->disk_pool == NULL || service->trials == NULL || service->tickets == NULL || service->queues == NULL ||
-        service->seasons == NULL) {
+    if (service->disk_pool == NULL || service->backtests == NULL || service->tickets == NULL ||
+        service->queues == NULL || service->seasons == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
@@ -115,14 +115,14 @@ int gs_service_new(const struct gs_service_config *config, struct gs_service **r
 
 void gs_service_stop(struct gs_service *service) {
     if (service != NULL) {
-        gs_waits_stop(&service->waits);
-        gs_trial_jobs_end(service->trials);
+        gs_request_waits_stop(&service->waits);
+        gs_backtest_jobs_end(service->backtests);
         gs_queues_end(service->queues);
     }
 }
 
 bool gs_service_drain(struct gs_service *service) {
-    gs_waits_stop(&service->waits);
+    gs_request_waits_stop(&service->waits);
     return atomic_load(&service->metrics.under_way) == 0;
 }
 
@@ -133,7 +133,7 @@ void gs_service_free(struct gs_service *service) {
     GS_ASSERT(atomic_load(&service->metrics.under_way) == 0);
     gs_service_stop(service);
     gs_disk_pool_free(service->disk_pool);
-    gs_trial_jobs_free(service->trials);
+    gs_backtest_jobs_free(service->backtests);
     gs_seasons_free(service->seasons);
     gs_queues_free(service->queues);
     gs_tickets_free(service->tickets);
@@ -147,7 +147,7 @@ void gs_service_free(struct gs_service *service) {
     gs_accounts_free(service->accounts);
     gs_keyring_close(&service->keyring);
     gs_query_patterns_close(&service->query_patterns);
-    gs_waits_destroy(&service->waits);
+    gs_request_waits_destroy(&service->waits);
     free(service);
 }
 

@@ -27,14 +27,14 @@ struct gs_provider_config {
     const char *url, *file;
     const char *ca_file; /* may be NULL */
     uint64_t refresh_ms;
-    const char *data_directory, *database_url; /* for the saved copies */
+    const char *data_directory, *database_url; /* where copies of the keys are saved */
 };
 
 /* Pointers to modules are borrowed until gs_service_free returns; everything else is copied. */
 struct gs_service_config {
     const char *region;
     struct gs_shard shard;        /* zeroed: there are no shards */
-    const char *version, *commit; /* of the program and of its sources; may be NULL */
+    const char *version, *commit; /* the program's version and source commit; may be NULL */
     struct gs_auth_config auth;
     struct gs_provider_config provider;
     uint32_t address_rate, subject_rate, player_rate; /* requests per second; 0: no limit */
@@ -44,7 +44,7 @@ struct gs_service_config {
     enum gs_access_log_level log;
     uint32_t waits_max; /* requests that may be suspended at once, for each kind of long wait; a quarter of the HTTP
                            requests in progress */
-    const struct gs_priority *priority; /* of threads that serve requests; may be NULL */
+    const struct gs_priority *priority; /* the priority of threads that serve requests; may be NULL */
     struct gs_gateway *gateway;
     struct gs_lease *lease;                /* NULL without GS_STANDBY: the process is always active */
     uint32_t handover_grace_ms;            /* access/role.h */
@@ -54,27 +54,27 @@ struct gs_service_config {
     const struct gs_retention *retention;  /* how long the region retains events; NULL: indefinitely */
 };
 
-/* GS_EINVAL, GS_EIO or GS_ENOMEM, with one line in `problem`. */
+/* On failure, returns GS_EINVAL, GS_EIO or GS_ENOMEM, with one line in `problem`. */
 int gs_service_new(const struct gs_service_config *config, struct gs_service **ret_service, struct gs_problem *problem);
 /* Ends every cancellable wait, now and in the future, and cancels all jobs. Fronts continue to resume their requests
  * until all are done. Any thread; may be repeated. NULL is allowed. */
 void gs_service_stop(struct gs_service *service);
-/* Ends every cancellable wait like gs_service_stop, but never blocks. True if no request is in progress. */
+/* Ends every cancellable wait like gs_service_stop, but never blocks. Returns true if no request is in progress. */
 bool gs_service_drain(struct gs_service *service);
 /* All requests must have been released. NULL is allowed. */
 void gs_service_free(struct gs_service *service);
 
-/* Replaces the keys that verify tokens, or changes nothing: GS_EINVAL, GS_ENOMEM. Any thread. */
+/* Replaces the keys that verify tokens, or changes nothing: GS_EINVAL, GS_ENOMEM. Any thread may call this function. */
 int gs_service_set_keys(struct gs_service *service, const struct gs_auth_config *auth, struct gs_problem *problem);
 /* Fetches the identity provider's keys again, if there is a provider. It waits briefly if they are in a file. */
 void gs_service_reload_provider(struct gs_service *service);
-/* False if tokens are not required. A front must then listen on loopback addresses only. */
+/* Returns false if tokens are not required. A front must then listen on loopback addresses only. */
 bool gs_service_authenticates(const struct gs_service *service);
 /* The value of the response header `Shard`, "I/N". Empty if the node has no shard and sends no such header. */
 const char *gs_service_shard(const struct gs_service *service);
 /* Gives the calling thread the scheduling priority of threads that serve requests. */
 void gs_service_adopt_thread(const struct gs_service *service);
-/* Publishes the port of the WebSocket front in /health and the dashboard. Any thread. */
+/* Publishes the port of the WebSocket front in /health and the dashboard. Any thread may call this function. */
 void gs_service_set_stream_port(struct gs_service *service, uint16_t port);
 /* Sets a function that appends a front's own metrics to /metrics. Call it before the first request. */
 void gs_service_set_front_metrics(struct gs_service *service, void (*write)(void *context, struct gs_buffer *out),
@@ -112,7 +112,7 @@ void gs_service_cancel(struct gs_request *request);
 void gs_service_expire(struct gs_request *request);
 /* When the front must call gs_service_expire, in monotonic milliseconds; 0: never. The service has no timer thread. */
 uint64_t gs_service_deadline(const struct gs_request *request);
-/* True if gs_service_cancel would end the current wait. Only such waits have a deadline. */
+/* Returns true if gs_service_cancel would end the current wait. Only such waits have a deadline. */
 bool gs_service_is_cancellable(const struct gs_request *request);
 
 /* Admits a connection that outlives its first request, such as a WebSocket. `request` is the handshake, prepared by

@@ -28,7 +28,7 @@ static int shown(struct gs_slice text, size_t most) {
     return (int)length;
 }
 
-static void note(struct gs_sheet_sight *sight, const struct gs_sheet_cell *cell, uint64_t line) {
+static void note(struct gs_sheet_example *sight, const struct gs_sheet_cell *cell, uint64_t line) {
     if (sight->line == 0) {
         sight->line = line;
         snprintf(sight->text, sizeof sight->text, "%.*s", shown(cell->text, sizeof sight->text - 1),
@@ -50,7 +50,7 @@ static bool is_plain_integer(struct gs_slice text) {
     return true;
 }
 
-/* What a cell may be by its characters: most are neither, and need no closer look. */
+/* A quick classification by characters, which spares most cells the number and date parsers. */
 struct glance {
     bool may_be_number; /* digits, and no more letters than a currency or an exponent has */
     bool may_be_date;   /* four digits in a row */
@@ -199,8 +199,7 @@ static bool has_addresses(const struct gs_sheet_column *column) {
     return column->addresses > 0 && column->addresses * 2 >= column->numbers;
 }
 
-/* A number from 30000 on, which is a day of 1982, up to 60000, which is one of 2064; what is behind a mark is a time.
- */
+/* Serial dates range from 30000 (in 1982) to 60000 (in 2064). A fraction is the time of day. */
 bool gs_sheet_is_serial(struct gs_slice text) {
     return text.length >= 5 && text.bytes[0] >= '3' && text.bytes[0] <= '5' &&
            (text.length == 5 || (text.length > 6 && gs_sheet_is_among(text.bytes[5], ".,")));
@@ -219,7 +218,7 @@ static void see_long(struct gs_sheet_column *column, struct gs_slice text) {
     column->rounded += text.length > KEPT_DIGITS && zeros >= text.length - KEPT_DIGITS;
 }
 
-/* A string of JSON is text; where something else is wanted, it is a spelling of that. */
+/* A JSON string is text, unless the column requests another type, as which it is then parsed. */
 static bool is_exact(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell) {
     bool wants_text = column->kind == GS_SHEET_ANY || column->kind == GS_SHEET_TEXT || column->is_guessed;
     return cell->kind == GS_SHEET_JSON || (cell->kind == GS_SHEET_STRING && wants_text) ||
@@ -272,23 +271,23 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
     }
 }
 
-void gs_sheet_column_tell(const struct gs_sheet_column *column, struct gs_sheet_said *said) {
+void gs_sheet_column_infer_locale(const struct gs_sheet_column *column, struct gs_sheet_locale *locale) {
     uint64_t open = column->filled - column->exact;
     bool are_numbers = column->numbers * 2 > open && !has_addresses(column);
     bool are_dates = column->dates == open;
     for (int i = 0; i < 2; i++) {
-        said->shows_mark[i] |= are_numbers && column->has_grouped[i];
-        said->has_mark[i] |= are_numbers && column->kind != GS_SHEET_TEXT && column->marks[i].line > 0;
-        said->shows_order[i] |= are_dates && column->orders[i].line > 0;
+        locale->shows_mark[i] |= are_numbers && column->has_grouped[i];
+        locale->has_mark[i] |= are_numbers && column->kind != GS_SHEET_TEXT && column->marks[i].line > 0;
+        locale->shows_order[i] |= are_dates && column->orders[i].line > 0;
     }
 }
 
-/* One of two readings: what a person says, else what the column has shown, else what others have, else the first. -1:
- * both were shown, or nothing but what may be either. */
-static int choose(int said, const struct gs_sheet_sight sights[2], const struct gs_sheet_sight *either,
+/* Chooses one of two conventions: the user's, else this column's, else that of other columns, else the first. Returns
+ * -1 if the evidence is contradictory or only ambiguous. */
+static int choose(int locale, const struct gs_sheet_example sights[2], const struct gs_sheet_example *either,
                   const bool shown[2]) {
-    if (said >= 0) {
-        return said;
+    if (locale >= 0) {
+        return locale;
     }
     if (sights[0].line > 0 && sights[1].line > 0) {
         return -1;
@@ -299,8 +298,8 @@ static int choose(int said, const struct gs_sheet_sight sights[2], const struct 
     return sights[0].line == 0 && sights[1].line == 0 && either->line > 0 ? -1 : sights[1].line > 0;
 }
 
-/* `sights` are two. */
-static int ask(const struct gs_sheet_sight *sights, const struct gs_sheet_sight *either, const char *readings,
+/* `sights` has two elements. */
+static int ask(const struct gs_sheet_example *sights, const struct gs_sheet_example *either, const char *readings,
                const char *flags, struct gs_problem *problem) {
     if (sights[0].line > 0 && sights[1].line > 0) {
         return gs_problem_set(problem, GS_EINVAL, "", "uses two formats: %s (line %llu) and %s (line %llu); specify %s",
@@ -312,14 +311,14 @@ static int ask(const struct gs_sheet_sight *sights, const struct gs_sheet_sight 
                           either->text, (unsigned long long)either->line, readings, flags);
 }
 
-static int decide_mark(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem) {
+static int decide_mark(struct gs_sheet_column *column, struct gs_sheet_locale locale, struct gs_problem *problem) {
     if (column->kind == GS_SHEET_INTEGER && column->has_whole[0] != column->has_whole[1]) {
-        /* 1,234 of a counter is no fraction, unless the file has such: then it is asked. */
+        /* In an integer column, 1,234 is not a fraction. If the file has such fractions, the user must decide. */
         int other = column->has_whole[0] ? 1 : 0;
-        said.shows_mark[other] = said.has_mark[other];
-        said.shows_mark[1 - other] = true;
+        locale.shows_mark[other] = locale.has_mark[other];
+        locale.shows_mark[1 - other] = true;
     }
-    int mark = choose(said.mark == 0 ? -1 : said.mark == ',', column->marks, &column->any_mark, said.shows_mark);
+    int mark = choose(locale.mark == 0 ? -1 : locale.mark == ',', column->marks, &column->any_mark, locale.shows_mark);
     if (mark < 0) {
         char readings[2 * GS_SPELLED_MAX + 8];
         struct gs_spelled_number numbers[2] = {0};
@@ -333,18 +332,18 @@ static int decide_mark(struct gs_sheet_column *column, struct gs_sheet_said said
     return 0;
 }
 
-static int decide_order(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem) {
-    const struct gs_sheet_sight *other = column->orders[0].line > 0   ? &column->orders[0]
-                                         : column->orders[1].line > 0 ? &column->orders[1]
-                                                                      : &column->any_order;
-    if (said.order < 0 && column->dots.line > 0 && other->line > 0) {
+static int decide_order(struct gs_sheet_column *column, struct gs_sheet_locale locale, struct gs_problem *problem) {
+    const struct gs_sheet_example *other = column->orders[0].line > 0   ? &column->orders[0]
+                                           : column->orders[1].line > 0 ? &column->orders[1]
+                                                                        : &column->any_order;
+    if (locale.order < 0 && column->dots.line > 0 && other->line > 0) {
         return gs_problem_set(problem, GS_EINVAL, "",
                               "uses two formats: %s (line %llu) and %s (line %llu); a spreadsheet may have swapped day "
                               "and month. Correct the dates, or specify --dates day-first or --dates month-first",
                               column->dots.text, (unsigned long long)column->dots.line, other->text,
                               (unsigned long long)other->line);
     }
-    column->order = choose(said.order, column->orders, &column->any_order, said.shows_order);
+    column->order = choose(locale.order, column->orders, &column->any_order, locale.shows_order);
     if (column->order < 0) {
         char readings[2][GS_SPELLED_MAX] = {"", ""};
         char both[2 * GS_SPELLED_MAX + 8];
@@ -357,7 +356,8 @@ static int decide_order(struct gs_sheet_column *column, struct gs_sheet_said sai
     return 0;
 }
 
-/* What the cells are, where nobody says. All of them, or, of numbers, most: the others are mistakes, and are named. */
+/* Infers an unspecified type. All cells must agree, except that a majority suffices for numbers; the other cells are
+ * then reported as errors. */
 static enum gs_sheet_kind guess(const struct gs_sheet_column *column) {
     uint64_t open = column->filled - column->exact;
     if (open == 0 || column->codes > 0 || column->phones == open || has_addresses(column)) {
@@ -379,7 +379,7 @@ static bool has_dates(const struct gs_sheet_column *column) {
     return dates * 2 > open && (dates == open || column->has_spelled_date || column->short_dates > 0);
 }
 
-int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem) {
+int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_locale locale, struct gs_problem *problem) {
     column->mark = '.';
     column->kind = column->is_likely && column->exact > 0 ? GS_SHEET_ANY : column->kind;
     if (column->kind == GS_SHEET_ANY) {
@@ -389,7 +389,7 @@ int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said 
     if (column->kind == GS_SHEET_TEXT && !column->is_literal && has_dates(column)) {
         column->kind = GS_SHEET_DATE;
     }
-    if (column->kind == GS_SHEET_DATE && column->short_dates > 0 && said.order < 0) {
+    if (column->kind == GS_SHEET_DATE && column->short_dates > 0 && locale.order < 0) {
         return gs_problem_set(problem, GS_EINVAL, "",
                               "%s (line %llu) has a two-digit year; specify --dates day-first or --dates month-first, "
                               "or import it unchanged with --text",
@@ -401,19 +401,20 @@ int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said 
             "%s (line %llu) may be text or a database null; specify --empty %s, or import it unchanged with --text",
             column->null.text, (unsigned long long)column->null.line, column->null.text);
     }
-    if (column->kind == GS_SHEET_NUMBER && column->is_guessed && said.mark == 0 && column->triples.line > 0 &&
+    if (column->kind == GS_SHEET_NUMBER && column->is_guessed && locale.mark == 0 && column->triples.line > 0 &&
         !column->has_thousands) {
         return gs_problem_set(problem, GS_EINVAL, "",
                               "%s (line %llu) may be one number or a list; specify --numbers COLUMN or --text COLUMN",
                               column->triples.text, (unsigned long long)column->triples.line);
     }
     if (column->kind == GS_SHEET_DATE) {
-        return decide_order(column, said, problem);
+        return decide_order(column, locale, problem);
     }
-    return column->kind == GS_SHEET_NUMBER || column->kind == GS_SHEET_INTEGER ? decide_mark(column, said, problem) : 0;
+    return column->kind == GS_SHEET_NUMBER || column->kind == GS_SHEET_INTEGER ? decide_mark(column, locale, problem)
+                                                                               : 0;
 }
 
-static int refuse(const struct gs_sheet_cell *cell, const char *what, struct gs_problem *problem) {
+static int reject(const struct gs_sheet_cell *cell, const char *what, struct gs_problem *problem) {
     return gs_problem_set(problem, GS_EINVAL, "", "\"%.*s\" %s", shown(cell->text, SHOWN),
                           (const char *)cell->text.bytes, what);
 }
@@ -444,33 +445,33 @@ static int write_number(const struct gs_sheet_column *column, const struct gs_sh
                                   (const char *)cell->text.bytes);
         }
         bool other = gs_spelled_number_read(cell->text, column->mark == '.' ? ',' : '.', &number);
-        return refuse(cell,
+        return reject(cell,
                       other && column->mark == '.' ? "is not a number with a decimal point"
                       : other                      ? "is not a number with a decimal comma"
                                                    : "is not a number",
                       problem);
     }
     if (number.is_cut) {
-        return refuse(
+        return reject(
             cell,
             "was shortened by a spreadsheet and has lost digits; format the column as a plain number and save again",
             problem);
     }
     if (number.is_percent) {
-        return refuse(cell, "is a percentage; format the column as a plain number and save again", problem);
+        return reject(cell, "is a percentage; format the column as a plain number and save again", problem);
     }
     if (number.currency[0] != '\0' && strcmp(number.currency, column->currency) != 0) {
-        return refuse(cell, "has a different currency than the first amount in the column", problem);
+        return reject(cell, "has a different currency than the first amount in the column", problem);
     }
     if (column->kind == GS_SHEET_INTEGER) {
         if (!number.is_whole) {
-            return refuse(cell, "is not a whole number", problem);
+            return reject(cell, "is not a whole number", problem);
         }
         number.text[strcspn(number.text, ".")] = '\0';
     }
     errno = 0;
     if (strpbrk(number.text, ".e") == NULL && (strtoll(number.text, NULL, 10), errno != 0)) {
-        return refuse(cell, "is outside the range of exact integers (-2^63 to 2^63 - 1)", problem);
+        return reject(cell, "is outside the range of exact integers (-2^63 to 2^63 - 1)", problem);
     }
     gs_buffer_text(out, number.text);
     return 0;
@@ -498,10 +499,10 @@ static int write_element(const struct gs_sheet_column *column, const struct gs_s
         return write_number(column, &(struct gs_sheet_cell){.kind = GS_SHEET_TYPED, .text = item}, out, problem);
     }
     if (item.bytes[0] == '"') {
-        return refuse(cell, "has a quoted element; write the list as JSON: [\"a, b\",\"c\"]", problem);
+        return reject(cell, "has a quoted element; write the list as JSON: [\"a, b\",\"c\"]", problem);
     }
     if (gs_spelled_needs_apostrophe(item)) {
-        return refuse(
+        return reject(
             cell,
             "has an element that may not be text; write the list as JSON, [\"7\"] or [7], or specify --numbers COLUMN",
             problem);
@@ -518,7 +519,7 @@ static int write_list(const struct gs_sheet_column *column, const struct gs_shee
         left = gs_slice_make(left.bytes + 1, left.length - 2);
     }
     if (separator == 1) {
-        return refuse(cell, "has several kinds of separator; write the list as JSON: [\"a\",\"b\"]", problem);
+        return reject(cell, "has several kinds of separator; write the list as JSON: [\"a\",\"b\"]", problem);
     }
     gs_buffer_byte(out, '[');
     while (left.length > 0) {
@@ -544,13 +545,13 @@ static int write_json(const struct gs_sheet_cell *cell, struct gs_buffer *out, s
         gs_json_write(gs_slice_make(value.bytes, value.length), out);
     }
     gs_buffer_close(&value);
-    return error == 0 ? 0 : refuse(cell, "is not valid JSON", problem);
+    return error == 0 ? 0 : reject(cell, "is not valid JSON", problem);
 }
 
 static int write_switch(const struct gs_sheet_cell *cell, struct gs_buffer *out, struct gs_problem *problem) {
     bool on = false;
     if (!gs_spelled_answer_read(cell->text, &on)) {
-        return refuse(cell, "is neither true nor false", problem);
+        return reject(cell, "is neither true nor false", problem);
     }
     gs_buffer_text(out, on ? "true" : "false");
     return 0;
@@ -561,7 +562,7 @@ static int write_date(const struct gs_sheet_column *column, const struct gs_shee
     char date[GS_SPELLED_MAX];
     enum gs_spelled_order order = (enum gs_spelled_order)column->order;
     if (!gs_spelled_date_read(cell->text, order, date) && !gs_spelled_short_date_read(cell->text, order, date)) {
-        return refuse(cell,
+        return reject(cell,
                       column->order == GS_DAY_FIRST ? "is not a day-first date (--text imports the column unchanged)"
                                                     : "is not a month-first date (--text imports the column unchanged)",
                       problem);
@@ -578,11 +579,11 @@ static int check_digits(const struct gs_sheet_column *column, const struct gs_sh
     bool has_plus = column->kind == GS_SHEET_TEXT && memchr(text.bytes, '+', text.length) != NULL;
     if (has_plus && text.length < GS_SPELLED_MAX &&
         (gs_spelled_number_read(text, '.', &number) || gs_spelled_number_read(text, ',', &number)) && number.is_cut) {
-        return refuse(cell, "is a long number that a spreadsheet has shortened: its digits are lost", problem);
+        return reject(cell, "is a long number that a spreadsheet has shortened: its digits are lost", problem);
     }
     bool is_long = column->long_numbers > 0 && column->long_numbers == column->filled - column->exact;
     if (is_long && column->rounded == column->long_numbers && (column->kind == GS_SHEET_TEXT || column->is_guessed)) {
-        return refuse(cell,
+        return reject(cell,
                       "seems to have lost digits: a spreadsheet keeps only 15 (--text imports the column unchanged)",
                       problem);
     }
@@ -617,7 +618,7 @@ int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_
         return 0;
     }
     if (gs_spelled_is_failure(text)) {
-        return refuse(cell, "is a formula that failed in the spreadsheet", problem);
+        return reject(cell, "is a formula that failed in the spreadsheet", problem);
     }
     if (cell->kind == GS_SHEET_TYPED && !column->is_literal && check_digits(column, cell, problem) != 0) {
         return GS_EINVAL;

@@ -1,6 +1,6 @@
-/* What the cells of a column are. A cell alone often does not say it ("1,234", "01/02/2026", "007"), the whole column
- * mostly does: first every cell is seen, then it is decided, then every cell is written as JSON. Where the column does
- * not tell either, the decision fails and names what to ask a person for. */
+/* Infers the type of a column. One cell is often ambiguous ("1,234", "01/02/2026", "007"), but a whole column rarely
+ * is. The caller first scans all cells, then decides the type, and then writes each cell as JSON. If the column is
+ * ambiguous too, the decision fails with a question for the user. */
 #ifndef GS_NODE_SHEET_COLUMN_H
 #define GS_NODE_SHEET_COLUMN_H
 
@@ -9,77 +9,79 @@
 #include <stdbool.h>
 
 enum gs_sheet_kind {
-    GS_SHEET_ANY, /* nobody says: the cells decide */
+    GS_SHEET_ANY, /* The type is unspecified, and is inferred from the cells. */
     GS_SHEET_TEXT,
     GS_SHEET_DATE, /* a text: 2026-01-31 */
     GS_SHEET_INTEGER,
     GS_SHEET_NUMBER,
     GS_SHEET_SWITCH, /* true or false */
-    GS_SHEET_LIST,   /* an array of JSON, or texts with one kind of separator between */
+    GS_SHEET_LIST,   /* A JSON array, or strings with one kind of separator. */
     GS_SHEET_VALUE   /* JSON as it is */
 };
 
-/* A cell that has shown something. */
-struct gs_sheet_sight {
-    uint64_t line; /* 0: there was none */
+/* An example cell that is evidence for a format. */
+struct gs_sheet_example {
+    uint64_t line; /* The cell's line, or 0 if no such cell was found. */
     char text[40];
 };
 
 struct gs_sheet_column {
-    enum gs_sheet_kind kind; /* what is wanted; then what was decided */
-    bool is_literal;         /* a text as it stands: dates and numbers in it are left alone */
-    bool is_likely;          /* the kind that is wanted is what others have: cells in which it is exact may say else */
-    bool has_numbers;        /* a person has said that the cells, or the elements of lists, are numbers */
-    bool is_guessed;         /* decided by the cells alone */
-    uint64_t filled;         /* cells with something in them */
-    uint64_t exact;          /* of these, values of JSON and texts behind an apostrophe: they need no decision */
+    enum gs_sheet_kind kind; /* The requested type, and after the decision the resulting type. */
+    bool is_literal;         /* The text is used verbatim, without converting dates or numbers. */
+    bool is_likely;   /* `kind` is only a hint from other aggregates, which explicitly typed cells can override. */
+    bool has_numbers; /* The user has declared the cells, or the list elements, to be numbers. */
+    bool is_guessed;  /* The type was inferred from the cells alone. */
+    uint64_t filled;  /* The number of nonempty cells. */
+    uint64_t exact;   /* The explicitly typed cells: JSON values, and text after an apostrophe. */
     uint64_t numbers, codes, dates, switches, values;
-    uint64_t short_dates;        /* 31.01.26 */
-    bool has_spelled_date;       /* one that is not written as 2026-01-31 */
-    uint64_t phones;             /* 612 345 678, all with blanks */
-    uint64_t addresses;          /* of `numbers`: 192.168.100.200, +4915112345678 */
-    uint64_t serials;            /* 46053: what a spreadsheet has for a day of our time */
-    uint64_t long_numbers;       /* of more digits than a spreadsheet keeps, which is 15 */
-    uint64_t rounded;            /* of these, with nothing but zeros behind the 15th */
-    struct gs_sheet_sight null;  /* a word that databases write for nothing; not counted above */
-    struct gs_sheet_sight first; /* of all */
+    uint64_t short_dates;          /* The dates with two-digit years, such as 31.01.26. */
+    bool has_spelled_date;         /* Some date is not in the format 2026-01-31. */
+    uint64_t phones;               /* The numbers that are grouped with spaces, such as 612 345 678. */
+    uint64_t addresses;            /* The `numbers` that resemble addresses: 192.168.100.200, +4915112345678. */
+    uint64_t serials;              /* The numbers that may be a spreadsheet's serial dates, such as 46053. */
+    uint64_t long_numbers;         /* The numbers that exceed a spreadsheet's precision of 15 digits. */
+    uint64_t rounded;              /* The long numbers with only zeros after the 15th digit. */
+    struct gs_sheet_example null;  /* A cell such as "NULL". The counts above exclude such cells. */
+    struct gs_sheet_example first; /* The column's first value. */
     enum gs_sheet_cell_kind first_kind;
-    struct gs_sheet_sight marks[2];  /* numbers that have a decimal point; a decimal comma */
-    struct gs_sheet_sight any_mark;  /* one that may have either: 1,234 */
-    bool has_grouped[2];             /* numbers that have a mark for thousands, too: 1,234.5; 1.234,5 */
-    bool has_whole[2];               /* such, and whole only if this is the decimal mark */
-    struct gs_sheet_sight orders[2]; /* dates whose day is first; whose month is */
-    struct gs_sheet_sight any_order; /* 01/02/2026 */
-    struct gs_sheet_sight dots;      /* 01.02.2026 */
-    struct gs_sheet_sight short_date;
-    struct gs_sheet_sight odd;       /* the first that is no number */
-    struct gs_sheet_sight zero;      /* a fraction that ends in a zero, which the number loses: 1.10 */
-    struct gs_sheet_sight respelled; /* a number with an exponent or with marks between thousands */
-    struct gs_sheet_sight triples;   /* 101,205,310, which may be a list */
-    bool has_thousands;              /* a number with commas that is unlike such a list: 1,205,310 */
-    char currency[8];                /* the first sign of one, which is left out */
-    char mark;                       /* decided: '.' or ',' */
-    int order;                       /* decided: enum gs_spelled_order */
+    struct gs_sheet_example marks[2]; /* A number with a decimal point, and one with a decimal comma. */
+    struct gs_sheet_example any_mark; /* A number with an ambiguous mark, such as 1,234. */
+    bool has_grouped[2]; /* For each decimal mark, whether a number also groups thousands: 1,234.5 or 1.234,5. */
+    bool has_whole[2];   /* For each decimal mark, whether an ambiguous number is an integer only with that mark. */
+    struct gs_sheet_example orders[2]; /* A date with the day first, and one with the month first. */
+    struct gs_sheet_example any_order; /* A date with an ambiguous order, such as 01/02/2026. */
+    struct gs_sheet_example dots;      /* A date with dots, such as 01.02.2026. */
+    struct gs_sheet_example short_date;
+    struct gs_sheet_example odd;       /* The first cell that is not a number. */
+    struct gs_sheet_example zero;      /* a fraction that ends in a zero, which the number loses: 1.10 */
+    struct gs_sheet_example respelled; /* a number with an exponent or with marks between thousands */
+    struct gs_sheet_example triples;   /* 101,205,310, which may be a list */
+    bool has_thousands;                /* a number with commas that is unlike such a list: 1,205,310 */
+    char currency[8];                  /* The first currency symbol, which is omitted from the values. */
+    char mark;                         /* The chosen decimal mark, '.' or ','. */
+    int order;                         /* The chosen enum gs_spelled_order. */
 };
 
-/* What a person has said of the whole file: '.' or ',', an enum gs_spelled_order; 0 and -1 if nothing. */
-struct gs_sheet_said {
+/* The locale of the whole file. The user sets `mark` ('.' or ',', or else 0) and `order` (an enum gs_spelled_order, or
+ * else -1). */
+struct gs_sheet_locale {
     char mark;
     int order;
-    /* What some column shows: a point or comma, the day or the month first. It decides for those that do not tell by
-     * themselves, because one program has mostly written them all. */
+    /* The decimal marks and date orders that some column proves. They resolve ambiguous columns, because one program
+     * usually wrote the whole file. */
     bool shows_mark[2];
     bool shows_order[2];
-    bool has_mark[2]; /* some number has it: too little to decide by, enough to doubt the other one */
+    bool has_mark[2]; /* Some number uses this mark, which does not prove it but makes the other one doubtful. */
 };
 
-/* Takes a cell into account. */
+/* Adds a cell to the column's statistics. */
 void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_cell *cell, uint64_t line);
-/* Adds to `said` what a column, all of which was seen, shows of the file. */
-void gs_sheet_column_tell(const struct gs_sheet_column *column, struct gs_sheet_said *said);
-/* Decides. GS_EINVAL if the cells do not tell, with the question in `problem->detail`. */
-int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_said said, struct gs_problem *problem);
-/* True for a cell that says nothing here: "NULL" where numbers are. */
+/* Adds a fully scanned column's evidence about the file's locale to `locale`. */
+void gs_sheet_column_infer_locale(const struct gs_sheet_column *column, struct gs_sheet_locale *locale);
+/* Decides the column's type and format. Returns GS_EINVAL if they are ambiguous, with a question for the user in
+ * `problem->detail`. */
+int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_locale locale, struct gs_problem *problem);
+/* True if the cell means "no value" in this column, as "NULL" does among numbers. */
 bool gs_sheet_column_is_nothing(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell);
 /* True for a cell that sets its field. Quoted blanks do so only in a column of texts. */
 bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell);
@@ -87,9 +89,9 @@ bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struc
  * hold part of it. */
 int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,
                           struct gs_problem *problem);
-/* True for a number that a spreadsheet may have written for a day of our time: 46053. */
+/* True if the number could be a spreadsheet's serial number for a contemporary date, such as 46053. */
 bool gs_sheet_is_serial(struct gs_slice text);
-/* "whole numbers", for people. */
+/* Returns the type's name for messages, such as "whole numbers". */
 const char *gs_sheet_kind_name(enum gs_sheet_kind kind);
 
 #endif

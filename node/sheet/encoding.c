@@ -15,8 +15,8 @@ enum { BLOCK = 64 * 1024, HEAD = 4096, WORD_BEFORE = 24, WORD_BYTES = 48 };
 
 /* What the bytes of a file are like. */
 struct looking {
-    uint64_t sequences;               /* of UTF-8, beyond ASCII */
-    uint64_t broken;                  /* bytes above 127 that are in none */
+    uint64_t sequences;               /* The number of valid multibyte UTF-8 sequences. */
+    uint64_t broken;                  /* The number of high bytes outside such sequences. */
     uint64_t word_latin, word_others; /* letters of the word that was begun */
     struct gs_sheet_bytes bytes;
 };
@@ -27,7 +27,7 @@ static int set(struct gs_sheet_encoding *encoding, const char *name, uint32_t ma
     return 1;
 }
 
-/* 1 if the first bytes say it, 0 if not; GS_EINVAL if this is no text. */
+/* Returns 1 if the first bytes determine the encoding, 0 if not, or GS_EINVAL if the file is not text. */
 static int from_head(const uint8_t *head, size_t length, struct gs_sheet_encoding *ret, struct gs_problem *problem) {
     static const struct {
         const char *bytes;
@@ -103,7 +103,7 @@ static void count_byte(struct gs_sheet_bytes *seen, uint8_t before, uint8_t byte
 }
 
 /* Counts what stands at `at`, a byte above 127; returns how many bytes were dealt with. */
-static size_t look_at(struct looking *looking, const uint8_t *bytes, size_t at, size_t end, uint64_t offset) {
+static size_t scan_byte(struct looking *looking, const uint8_t *bytes, size_t at, size_t end, uint64_t offset) {
     size_t length = bytes[at] >= 0xf0 ? 4 : bytes[at] >= 0xe0 ? 3 : 2;
     bool sequence = bytes[at] >= 0xc2 && at + length <= end && gs_utf8_valid(bytes + at, length);
     looking->sequences += sequence;
@@ -116,8 +116,8 @@ static size_t look_at(struct looking *looking, const uint8_t *bytes, size_t at, 
     return step;
 }
 
-/* Looks at the whole file, block by block; what a block ends with in the middle is looked at again with the next. */
-static int look(const struct gs_sheet_source *source, struct looking *looking) {
+/* Scans the file in blocks. An incomplete sequence at the end of a block is rescanned with the next one. */
+static int scan_file(const struct gs_sheet_source *source, struct looking *looking) {
     uint8_t *block = malloc(BLOCK);
     uint64_t offset = 0;
     ptrdiff_t got = block != NULL ? 1 : GS_ENOMEM;
@@ -128,7 +128,7 @@ static int look(const struct gs_sheet_source *source, struct looking *looking) {
         size_t at = 0;
         while (at < until) {
             if (block[at] >= 128) {
-                at += look_at(looking, block, at, end, offset);
+                at += scan_byte(looking, block, at, end, offset);
                 continue;
             }
             end_run(&looking->bytes);
@@ -263,13 +263,13 @@ int gs_sheet_encoding_find(const struct gs_sheet_source *source, const char *wan
         error = from_person(wanted, &encoding, &encoding, problem);
     } else if (known == 0) {
         struct looking *looking = calloc(1, sizeof *looking);
-        error = looking != NULL ? look(source, looking) : GS_ENOMEM;
+        error = looking != NULL ? scan_file(source, looking) : GS_ENOMEM;
         if (error != 0) {
             gs_problem_set(problem, error, "", "%s", gs_error_message(error));
         } else if (looking->broken > looking->sequences) {
             error = from_words(source, &looking->bytes, &encoding, problem);
         } else {
-            set(&encoding, "UTF-8", 0); /* bytes that are none are refused with their rows */
+            set(&encoding, "UTF-8", 0); /* Rows with invalid bytes are rejected later. */
         }
         free(looking);
     }

@@ -1,7 +1,6 @@
-/* In which encoding a file is written: by its byte-order mark, by its zeros, by what UTF-8 allows. A file of an old
- * code page says nothing of that kind. There, each page is asked whether its reading makes words of one alphabet:
- * "Müller" does, "Mьller" and "MŸller" do not. If several different readings do, nothing is guessed: the problem shows
- * them. */
+/* Detects a file's encoding from its byte-order mark, its zero bytes or its validity as UTF-8. Otherwise it tests which
+ * legacy code pages yield words in a single alphabet: "Müller" passes, but "Mьller" and "MŸller" do not. If several
+ * different decodings pass, it reports them instead of guessing. */
 #ifndef GS_NODE_SHEET_ENCODING_H
 #define GS_NODE_SHEET_ENCODING_H
 
@@ -10,14 +9,14 @@
 #include <stdbool.h>
 
 struct gs_sheet_encoding {
-    char name[32];  /* as iconv has it */
-    uint32_t mark;  /* bytes of the byte-order mark, which are no text */
+    char name[32];  /* The encoding's name for iconv. */
+    uint32_t mark;  /* The length of the byte-order mark. */
     bool is_utf8;   /* nothing to convert */
-    bool from_page; /* an old code page, known by its words alone */
+    bool from_page; /* The encoding is a legacy code page that was inferred from the words. */
 };
 
-/* Reads the whole source. `wanted`: the name that a person gave, or NULL. GS_EIO; GS_EINVAL, with what to do in
- * `problem->detail`: several pages fit, none does, or the file is no text (a workbook, an archive). */
+/* Reads the whole source to detect its encoding. `wanted` is the user's choice, or NULL. Returns GS_EIO, or GS_EINVAL
+ * with a remedy in `problem->detail` if no single code page fits or the file is not text (a workbook or archive). */
 int gs_sheet_encoding_find(const struct gs_sheet_source *source, const char *wanted,
                            struct gs_sheet_encoding *ret_encoding, struct gs_problem *problem);
 

@@ -38,7 +38,7 @@ static bool is_day(struct gs_slice id) {
     return gs_spelled_date_read(id, GS_DAY_FIRST, date) || gs_spelled_date_read(id, GS_MONTH_FIRST, date);
 }
 
-/* What programs may have changed: neither a string of JSON nor a text behind an apostrophe. */
+/* True if a spreadsheet may have converted the id. JSON strings and text after an apostrophe are safe. */
 static bool is_open(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell) {
     return cell->kind != GS_SHEET_STRING && cell->text.bytes[0] != '\'' && !ids->is_trusted;
 }
@@ -113,7 +113,7 @@ void gs_sheet_ids_decide(struct gs_sheet_ids *ids) {
     ids->hash_count = repeated;
 }
 
-static int refuse(struct gs_slice id, const char *why, struct gs_problem *problem) {
+static int reject(struct gs_slice id, const char *why, struct gs_problem *problem) {
     return gs_problem_set(problem, GS_EINVAL, "", "the id \"%.*s\" %s", (int)(id.length < 60 ? id.length : 60),
                           (const char *)id.bytes, why);
 }
@@ -167,7 +167,7 @@ int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cel
     }
     const char *why = is_open(ids, cell) ? why_changed(ids, id) : NULL;
     if (why != NULL) {
-        return refuse(id, why, problem);
+        return reject(id, why, problem);
     }
     bool is_valid = id.length <= ID_BYTES_MAX;
     for (size_t i = 0; is_valid && i < id.length; i++) {
@@ -175,11 +175,11 @@ int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cel
         is_valid = (c >= '0' && c <= '9') || ((c | 32) >= 'a' && (c | 32) <= 'z') || gs_sheet_is_among(c, "_.:-");
     }
     if (!is_valid) {
-        return refuse(id, "must have at most 128 characters from A-Z a-z 0-9 _ . : -", problem);
+        return reject(id, "must have at most 128 characters from A-Z a-z 0-9 _ . : -", problem);
     }
     uint64_t wanted = hash(id);
     if (ids->hash_count > 0 && bsearch(&wanted, ids->hashes, ids->hash_count, sizeof wanted, compare) != NULL) {
-        return refuse(id, "occurs several times in the file; none of its rows is imported", problem);
+        return reject(id, "occurs several times in the file; none of its rows is imported", problem);
     }
     return 0;
 }

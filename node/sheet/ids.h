@@ -1,5 +1,5 @@
-/* Ids in a sheet. A spreadsheet takes many of them for numbers or days, and saves what it made of them. What gives that
- * away is often the other ids, so all are seen before one is judged. Finds ids that are there more than once, too. */
+/* Detects duplicate ids, and ids that a spreadsheet has corrupted by converting them to numbers or dates. Often only
+ * the other ids reveal that, so all ids are scanned before any is validated. */
 #ifndef GS_NODE_SHEET_IDS_H
 #define GS_NODE_SHEET_IDS_H
 
@@ -7,18 +7,18 @@
 
 #include <stdbool.h>
 
-enum { GS_SHEET_IDS_MAX = 1 << 25 /* so many are compared with each other: 256 MiB */ };
+enum { GS_SHEET_IDS_MAX = 1 << 25 /* The limit on ids checked for duplicates, which take 256 MiB. */ };
 
 struct gs_sheet_ids {
     uint64_t count;
-    uint64_t days;         /* that are spelled as a day */
-    uint64_t long_numbers; /* of more digits than a spreadsheet keeps, which is 15 */
-    uint64_t rounded;      /* of these, with nothing but zeros behind the 15th */
-    size_t padded_length;  /* of numbers that begin with zeros; 0: none, or of different lengths */
+    uint64_t days;         /* The number of ids that look like dates. */
+    uint64_t long_numbers; /* The numbers that exceed a spreadsheet's precision of 15 digits. */
+    uint64_t rounded;      /* The long numbers with only zeros after the 15th digit. */
+    size_t padded_length;  /* The length of zero-padded ids, or 0 if there are none or their lengths differ. */
     bool has_padded;
-    size_t shortest;  /* of the numbers without zeros in front that are in use already; 0: none */
-    bool is_trusted;  /* a person has said that they are right as they stand */
-    uint64_t *hashes; /* owned; after gs_sheet_ids_decide those that are there more than once, in order */
+    size_t shortest;  /* The length of the shortest existing numeric id without leading zeros, or 0. */
+    bool is_trusted;  /* The user has confirmed that the ids are correct. */
+    uint64_t *hashes; /* The ids' hashes; owned. gs_sheet_ids_decide leaves only the sorted duplicates. */
     uint32_t hash_count, hash_capacity;
 };
 
@@ -26,9 +26,9 @@ struct gs_sheet_ids {
 struct gs_slice gs_sheet_id(const struct gs_sheet_cell *cell);
 /* Takes an id into account. 0 or GS_ENOMEM. */
 int gs_sheet_ids_see(struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell);
-/* An id that is in use already: if such numbers begin with zeros, those of the sheet do, too. */
+/* Records an existing id. If existing ids are zero-padded, the sheet's ids are expected to be too. */
 void gs_sheet_ids_know(struct gs_sheet_ids *ids, struct gs_slice id);
-/* To be called when all were seen. */
+/* Call this after all ids have been scanned. */
 void gs_sheet_ids_decide(struct gs_sheet_ids *ids);
 /* 0, or GS_EINVAL with the reason why the row cannot be taken. */
 int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell, struct gs_problem *problem);

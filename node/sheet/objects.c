@@ -80,7 +80,7 @@ static size_t measure(const struct gs_sheet_text *text, uint64_t *ret_lines) {
     return 0;
 }
 
-/* One line, or all that is left of an array, in which nobody knows where the next object begins. */
+/* Skips one line, or the rest of an array, where the start of the next object cannot be found. */
 static int give_up(struct gs_sheet_objects *objects) {
     struct gs_sheet_text *text = objects->text;
     int error = 0;
@@ -95,7 +95,7 @@ static int give_up(struct gs_sheet_objects *objects) {
     return error;
 }
 
-static int refuse(struct gs_sheet_objects *objects, struct gs_sheet_row *row, const char *why) {
+static int reject(struct gs_sheet_objects *objects, struct gs_sheet_row *row, const char *why) {
     gs_problem_set(&row->problem, GS_EJSON, "", "%s%s", why,
                    objects->in_array ? "; the rest of the array cannot be read" : "");
     int error = give_up(objects);
@@ -117,7 +117,7 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
         return error;
     }
     if (text->bytes[text->at] != '{') {
-        return refuse(objects, ret_row, "is not a JSON object");
+        return reject(objects, ret_row, "is not a JSON object");
     }
     uint64_t lines = 0;
     size_t length = measure(text, &lines);
@@ -129,7 +129,7 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
         return error;
     }
     if (length == 0 || length > GS_SHEET_ROW_BYTES_MAX) {
-        return refuse(objects, ret_row,
+        return reject(objects, ret_row,
                       text->ended && length == 0 ? "the object is not closed: the file may be truncated"
                                                  : "is longer than 1 MiB, or is not closed");
     }
@@ -141,7 +141,7 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
         return GS_ENOMEM;
     }
     if (error != 0 && memchr(text->bytes + text->at, '\n', length) != NULL && !objects->in_array) {
-        return refuse(objects, ret_row, problem.detail); /* a line that is cut off has taken the next ones with it */
+        return reject(objects, ret_row, problem.detail); /* a line that is cut off has taken the next ones with it */
     }
     text->at += length;
     objects->line += lines;

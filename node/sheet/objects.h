@@ -1,6 +1,5 @@
-/* Reads objects of JSON one after the other, however they are put into a file: a line each, over several lines, in one
- * long array, with commas between them or behind the last one, with lines of remarks. Memory follows the largest
- * object, not the file. */
+/* Reads a sequence of JSON objects: one per line, spanning lines, or in one array. It tolerates separating and trailing
+ * commas, and comment lines. Memory use depends on the largest object, not on the file. */
 #ifndef GS_NODE_SHEET_OBJECTS_H
 #define GS_NODE_SHEET_OBJECTS_H
 
@@ -11,17 +10,17 @@
 
 struct gs_sheet_objects {
     struct gs_sheet_text *text; /* borrowed */
-    uint64_t line;              /* of what comes next, from 1 on */
+    uint64_t line;              /* The 1-based line number of the read position. */
     bool in_array;
     bool array_ended;
     struct gs_buffer value; /* the object, as gs_json_parse gives it */
 };
 
-/* The next object: 1, with a canonical map in `*ret_object`, valid until the next call, or a problem in `ret_row`; 0 at
- * the end; GS_EIO, GS_ENOMEM. Behind a broken object reading goes on with the next line, or, in an array, not at all.
- */
+/* Reads the next object. Returns 1 with either a canonical map in `*ret_object`, valid until the next call, or a
+ * problem in `ret_row`. Returns 0 at the end, GS_EIO or GS_ENOMEM. After a malformed object, reading resumes at the
+ * next line, or ends if the object is in an array. */
 int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row *ret_row, struct gs_slice *ret_object);
-/* True if a line begins here that is not JSON, but often stands beside it: "# …", "// …", "```". */
+/* True if the text starts a comment or code fence: "# …", "// …" or "```". */
 bool gs_sheet_objects_is_remark(struct gs_slice text);
 void gs_sheet_objects_close(struct gs_sheet_objects *objects);
 

@@ -4,8 +4,8 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Pages whose readings of a file are the same are no doubt, so that near relatives (ISO 8859-1, -15) need no line of
- * their own: for letters they agree with one of these. */
+/* Code pages that decode a file identically are not ambiguous. Close relatives (ISO 8859-1, -15) need no entry, because
+ * their letters match one of these. */
 static const char *const names[GS_SHEET_PAGES] = {
     "WINDOWS-1252", "WINDOWS-1250", "WINDOWS-1251", "WINDOWS-1253", "WINDOWS-1254", "WINDOWS-1255", "WINDOWS-1256",
     "WINDOWS-1257", "WINDOWS-874",  "ISO-8859-2",   "KOI8-U",       "MACINTOSH",    "CP850",

@@ -1,44 +1,45 @@
-/* The old code pages, and what tells them apart: alphabets, and where in a word a character may stand. */
+/* Distinguishes legacy code pages by their alphabets and by where characters can occur in a word. */
 #ifndef GS_NODE_SHEET_PAGES_H
 #define GS_NODE_SHEET_PAGES_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How the bytes above 127 are used in a file. Letters are those from A to Z, and all such bytes. */
+/* Statistics of a file's high bytes (above 127). A letter here is an ASCII letter or any high byte. */
 struct gs_sheet_bytes {
-    uint64_t begins[128];        /* times that it stands behind no letter */
-    uint64_t within[128];        /* times that it does */
-    uint64_t with_latin[128];    /* times that a letter from A to Z stands beside it */
-    uint64_t between_latin[128]; /* on both sides */
-    uint64_t beside_small[128];  /* times that it stands in a word, and one from a to z beside it */
-    uint64_t before_digit[128];  /* times that a digit stands behind it */
-    uint64_t first[128];         /* offset of the first one */
-    uint32_t pairs[128][128];    /* times that the second stands behind the first */
-    uint64_t latin;              /* letters from A to Z in words that have such bytes */
-    uint64_t others;             /* such bytes in words that have letters from A to Z */
-    uint64_t run, odd_runs;      /* length of the run of such bytes that was begun; runs of an odd length */
-    uint64_t leads, far_leads;   /* every second byte of a run; of these, the ones that begin a common Chinese, Japanese
-                                    or Korean character */
+    uint64_t begins[128];        /* The occurrences of each byte that do not follow a letter. */
+    uint64_t within[128];        /* The occurrences that follow a letter. */
+    uint64_t with_latin[128];    /* The occurrences next to an ASCII letter. */
+    uint64_t between_latin[128]; /* The occurrences between two ASCII letters. */
+    uint64_t beside_small[128];  /* The occurrences inside a word and next to a lowercase ASCII letter. */
+    uint64_t before_digit[128];  /* The occurrences before a digit. */
+    uint64_t first[128];         /* The offset of each byte's first occurrence. */
+    uint32_t pairs[128][128];    /* pairs[a][b] counts how often b follows a. */
+    uint64_t latin;              /* The number of ASCII letters in words that have high bytes. */
+    uint64_t others;             /* The number of high bytes in words that have ASCII letters. */
+    uint64_t run, odd_runs;      /* The length of the current run of high bytes, and the number of odd-length runs. */
+    /* The number of possible lead bytes (every second byte of a run), and how many of them start a common Chinese,
+     * Japanese or Korean character. */
+    uint64_t leads, far_leads;
 };
 
 enum { GS_SHEET_PAGES = 13 };
 
 enum gs_sheet_fit {
     GS_SHEET_UNFIT,
-    GS_SHEET_ODD,  /* possible, but capitals prevail, or signs join words */
-    GS_SHEET_CLEAN /* words and signs as people write them */
+    GS_SHEET_ODD,  /* The text is possible, but is mostly uppercase or has symbols inside words. */
+    GS_SHEET_CLEAN /* The words and symbols look natural. */
 };
 
 /* Name of a page, for iconv and for people. */
 const char *gs_sheet_page_name(int page);
-/* True for pages of systems that nobody has used for long, which are thought of only if no other is clean. */
+/* True for an obsolete code page, which is considered only if no other page is GS_SHEET_CLEAN. */
 bool gs_sheet_page_is_old(int page);
-/* What the page makes of a byte above 127; 0 if nothing. */
+/* Returns the code point of a high byte in this code page, or 0 if it is undefined. */
 uint32_t gs_sheet_page_read(int page, uint8_t byte);
-/* Whether the page's reading of these bytes is words of one alphabet, with signs that stand where signs stand. */
+/* Rates whether the code page decodes the bytes to words of one alphabet, with symbols in plausible positions. */
 enum gs_sheet_fit gs_sheet_page_fit(int page, const struct gs_sheet_bytes *bytes);
-/* The encoding of two bytes a character that the bytes may be in, or NULL. */
+/* Returns the name of a double-byte encoding that fits the bytes, or NULL. */
 const char *gs_sheet_far_name(const struct gs_sheet_bytes *bytes);
 
 #endif

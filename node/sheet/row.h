@@ -10,7 +10,7 @@
 
 enum gs_sheet_cell_kind {
     GS_SHEET_EMPTY,  /* nothing, or blanks */
-    GS_SHEET_TYPED,  /* as a person or a spreadsheet spells a value */
+    GS_SHEET_TYPED,  /* Text from a user or spreadsheet, whose type must be inferred. */
     GS_SHEET_STRING, /* a string of JSON: text, whatever it looks like */
     GS_SHEET_JSON    /* another value of JSON, as text */
 };
@@ -18,18 +18,18 @@ enum gs_sheet_cell_kind {
 struct gs_sheet_cell {
     enum gs_sheet_cell_kind kind;
     struct gs_slice text;   /* UTF-8; valid until the next row is read */
-    struct gs_slice padded; /* of a quoted cell with blanks at its ends: the text with them; else empty */
+    struct gs_slice padded; /* The untrimmed text of a quoted cell with surrounding spaces; otherwise empty. */
 };
 
 struct gs_sheet_row {
-    uint64_t line;               /* on which it begins, from 1 on */
-    uint32_t count;              /* of cells */
+    uint64_t line;               /* The 1-based line on which the row begins. */
+    uint32_t count;              /* The number of cells. */
     struct gs_sheet_cell *cells; /* borrowed, valid until the next row is read */
-    struct gs_problem problem;   /* with a code: the row cannot be read, and why; it has no cells then */
+    struct gs_problem problem;   /* If it has a code, the row is unreadable and has no cells. */
 };
 
 enum {
-    GS_SHEET_ROW_BYTES_MAX = 1024 * 1024, /* as much as an event may have */
+    GS_SHEET_ROW_BYTES_MAX = 1024 * 1024, /* This equals the size limit of an event. */
     GS_SHEET_COLUMNS_MAX = 4096
 };
 

@@ -51,8 +51,8 @@ static int start(struct gs_sheet *sheet) {
     return error != 0 ? error : gs_sheet_text_more(&sheet->text);
 }
 
-/* "sep=;" in the first line: how Excel is told, and tells. */
-static char told_separator(const struct gs_sheet_text *text) {
+/* Reads Excel's separator declaration, such as "sep=;", from the first line. */
+static char declared_separator(const struct gs_sheet_text *text) {
     struct gs_slice rest = gs_slice_make(text->bytes + text->at, text->end - text->at);
     size_t at = rest.length > 0 && rest.bytes[0] == '"';
     bool is_told = rest.length >= at + 5 && strncasecmp((const char *)rest.bytes + at, "sep=", 4) == 0;
@@ -227,7 +227,7 @@ static int find_width(struct gs_sheet *sheet) {
 
 /* The separator whose reading has a header, and the most columns in it. */
 static int find_header(struct gs_sheet *sheet, const struct gs_sheet_options *options, struct gs_problem *problem) {
-    char told = options->separator != '\0' ? options->separator : told_separator(&sheet->text);
+    char told = options->separator != '\0' ? options->separator : declared_separator(&sheet->text);
     const char candidates[] = {told != '\0' ? told : ',', ';', '\t', '|'};
     size_t count = told != '\0' ? 1 : sizeof candidates;
     struct header best = {0};
@@ -412,7 +412,7 @@ static enum header_again compare_header(const struct gs_sheet *sheet, const stru
     return same == filled ? SAME_HEADER : OTHER_HEADER;
 }
 
-/* True for a row that is none: empty, drawn, or the header again, as where printed pages or files were joined. */
+/* True for a row to skip: an empty row, a divider, or a header that repeats after a page break or concatenation. */
 static bool is_passed(struct gs_sheet *sheet, struct gs_sheet_row *row) {
     enum header_again header = row->count > 0 ? compare_header(sheet, row) : NO_HEADER;
     if (header == OTHER_HEADER) {

@@ -1,5 +1,5 @@
-/* Where a sheet's bytes come from: a file, or memory in tests. It can be read again from any place, because what a
- * column means is known only when all of it was seen. */
+/* The input of a sheet: a file, or memory in tests. It must support random access, because inferring column types takes
+ * a separate pass. */
 #ifndef GS_NODE_SHEET_SOURCE_H
 #define GS_NODE_SHEET_SOURCE_H
 
@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 struct gs_sheet_source {
-    /* Copies `size` bytes from offset `at` on. How many there were: fewer only at the end; GS_EIO. */
+    /* Copies `size` bytes from offset `at`. Returns their number, which is smaller only at the end, or GS_EIO. */
     ptrdiff_t (*read)(void *context, uint64_t at, void *out, size_t size);
     void *context; /* borrowed */
 };

@@ -1,6 +1,5 @@
-/* Values as people and spreadsheets spell them: numbers with either decimal mark and thousands in groups, dates in any
- * order, words for true and false. What a spelling means may depend on where it was written: "1,234" and "01/02/2026"
- * are two things. So a reader says which it takes, and tries both to see whether it matters. */
+/* Parses localized numbers, dates and booleans. Texts such as "1,234" and "01/02/2026" have two meanings, so the caller
+ * specifies the convention, and can try both to detect ambiguity. */
 #ifndef GS_NODE_SHEET_SPELLED_H
 #define GS_NODE_SHEET_SPELLED_H
 
@@ -12,13 +11,13 @@
 enum { GS_SPELLED_MAX = 64 /* bytes of a number or date as JSON writes it, with the NUL */ };
 
 struct gs_spelled_number {
-    char text[GS_SPELLED_MAX]; /* as JSON has it: "-1234.5" */
-    bool is_whole;             /* no fraction but zeros, which `text` does not have */
-    bool is_coded;             /* zeros in front, as codes have them: 007 */
+    char text[GS_SPELLED_MAX]; /* The number in JSON syntax, such as "-1234.5". */
+    bool is_whole;             /* The fraction is absent or zero, and `text` omits it. */
+    bool is_coded;             /* The number has leading zeros, like the code 007. */
     bool is_cut;               /* a spreadsheet has left digits out: 1.23E+15 */
     bool is_percent;
     bool has_bare_exponent; /* 1234e5, which is more often a code than a number */
-    char currency[8];       /* the sign that stood beside it, or "" */
+    char currency[8];       /* The number's currency symbol, or "". */
 };
 
 /* Reads a number whose decimal mark is `mark`, '.' or ','. The other one, blanks or apostrophes may stand between
@@ -32,34 +31,32 @@ enum gs_spelled_order { GS_DAY_FIRST, GS_MONTH_FIRST };
  * the text is none. */
 bool gs_spelled_date_read(struct gs_slice text, enum gs_spelled_order order, char ret_date[GS_SPELLED_MAX]);
 
-/* The same of "31.01.26", "1/31/26", "31-Jan-26": with a year of two digits, which is one from 1930 to 2029, as
- * spreadsheets have it. */
+/* Like gs_spelled_date_read, for two-digit years: "31.01.26", "1/31/26", "31-Jan-26". As in spreadsheets, the year is
+ * between 1930 and 2029. */
 bool gs_spelled_short_date_read(struct gs_slice text, enum gs_spelled_order order, char ret_date[GS_SPELLED_MAX]);
 
-/* What spreadsheets write for true and false in their languages. */
+/* Parses the localized words that spreadsheets write for true and false. */
 bool gs_spelled_switch_read(struct gs_slice text, bool *ret_on);
-/* The same, and what people type: yes, no, on, off, t, f, 1, 0, x. */
+/* Like gs_spelled_switch_read, but also accepts yes, no, on, off, t, f, 1, 0 and x. */
 bool gs_spelled_answer_read(struct gs_slice text, bool *ret_on);
 
 /* "#REF!", "#N/A", "#NV": a formula that failed. */
 bool gs_spelled_is_failure(struct gs_slice text);
 
-/* "NULL" and "null": what databases write for nothing, and what may be a text. */
+/* True for "NULL" and "null", which can be a database's missing value or ordinary text. */
 bool gs_spelled_is_null(struct gs_slice text);
 
-/* UTF-8 that some program has read as an old code page, and saved so: "MÃ¼ller". False if the text makes sense; else
- * what it was, cut to fit. */
+/* True for mojibake such as "MÃ¼ller": UTF-8 that was decoded as a legacy code page. `ret_right` then has the original
+ * text, truncated to fit. */
 bool gs_spelled_is_garbled(struct gs_slice text, char ret_right[GS_SPELLED_MAX]);
 
-/* A text that a spreadsheet would take for something else is written with an apostrophe in front, as one types it
- * there:
- * '=1+1, '007, '1-2. True if `text` needs one, because it begins like a formula or reads like a number, a date, true or
- * false, a value of JSON; because it is garbled; or because blanks at its ends would go. */
+/* True if `text` needs a leading apostrophe ('=1+1, '007, '1-2) to stop a spreadsheet from converting it. That applies
+ * if it resembles a formula, number, date, boolean or JSON value, is mojibake, or has surrounding spaces. */
 bool gs_spelled_needs_apostrophe(struct gs_slice text);
 /* True if the text, with an apostrophe before it, would read as a quotation ('-' means none), which keeps its
  * apostrophe. */
 bool gs_spelled_closes_quotation(struct gs_slice text);
-/* True if the text begins with an apostrophe that was put there for that reason; the rest is the text. */
+/* True if the text begins with an escaping apostrophe, which is not part of the value. */
 bool gs_spelled_has_apostrophe(struct gs_slice text);
 
 #endif

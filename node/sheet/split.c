@@ -150,7 +150,7 @@ static enum outcome take_row(struct attempt *attempt, int *ret_error) {
     }
 }
 
-/* Doubled quotes become one, where the text stands: the window is ours, and what lies before its next row is free. */
+/* Replaces doubled quotes in place, which is safe because the window's text before the next row is already consumed. */
 static void unescape(struct gs_sheet_cell *cell) {
     uint8_t *to = (uint8_t *)(uintptr_t)cell->text.bytes;
     const uint8_t *from = cell->text.bytes;
@@ -208,7 +208,7 @@ static void finish(struct gs_sheet_splitter *splitter, const struct attempt *att
         bool is_quoted = cell->kind == GS_SHEET_STRING;
         bool was_escaped = !is_quoted && undo_escapes(splitter, cell, row->line);
         struct gs_slice whole = cell->text;
-        /* An apostrophe in front keeps a text as it is (text.h of the spelled values says when it goes). */
+        /* A leading apostrophe preserves the text. spelled.h defines when it is removed. */
         cell->text = cell->text.length > 0 && cell->text.bytes[0] == '\'' ? cell->text : gs_sheet_trim(cell->text);
         bool is_null = !was_escaped && gs_slice_is(cell->text, "\\N"); /* as databases write it */
         bool is_nothing = is_null || (splitter->nothing != NULL && gs_slice_is(cell->text, splitter->nothing));
@@ -248,7 +248,8 @@ static int skip_line(struct gs_sheet_splitter *splitter) {
 }
 
 /* Why the row that was tried cannot be taken; 0 if it can. */
-static int judge(const struct attempt *attempt, enum outcome outcome, struct gs_slice row, struct gs_problem *problem) {
+static int validate(const struct attempt *attempt, enum outcome outcome, struct gs_slice row,
+                    struct gs_problem *problem) {
     if (outcome == MORE || row.length > GS_SHEET_ROW_BYTES_MAX) {
         return gs_problem_set(problem, GS_ETOOBIG, "", "%s",
                               attempt->why != NULL ? attempt->why : "is longer than 1 MiB");
@@ -296,7 +297,7 @@ int gs_sheet_split(struct gs_sheet_splitter *splitter, struct gs_sheet_row *ret_
         return error;
     }
     struct gs_slice row = gs_slice_make(text->bytes + text->at, (size_t)(attempt.at - (text->bytes + text->at)));
-    error = judge(&attempt, outcome, row, &ret_row->problem);
+    error = validate(&attempt, outcome, row, &ret_row->problem);
     if (outcome != ROW || error == GS_ETOOBIG) {
         error = skip_line(splitter);
         return error != 0 ? error : 1;

@@ -17,7 +17,7 @@ enum gs_sheet_dialect {
 struct gs_sheet_splitter {
     struct gs_sheet_text *text; /* borrowed */
     uint8_t separator;
-    uint64_t line;       /* of what comes next, from 1 on */
+    uint64_t line;       /* The 1-based line number of the read position. */
     const char *nothing; /* a word that stands for an empty cell, or NULL; borrowed */
     struct gs_sheet_cell *cells;
     uint32_t capacity;
@@ -26,11 +26,11 @@ struct gs_sheet_splitter {
     uint64_t escape_line; /* the first line with what would be an escape in GS_SHEET_DATABASE; 0: none */
 };
 
-/* The next row: 1; 0 at the end; GS_EIO, GS_ENOMEM. Lines without any text are rows of no cells. */
+/* Reads the next row. Returns 1, 0 at the end, GS_EIO or GS_ENOMEM. An empty line is a row without cells. */
 int gs_sheet_split(struct gs_sheet_splitter *splitter, struct gs_sheet_row *ret_row);
 void gs_sheet_splitter_close(struct gs_sheet_splitter *splitter);
 
-/* Without the blanks around it, of which no-break spaces are some. */
+/* Removes surrounding whitespace, including no-break spaces. */
 struct gs_slice gs_sheet_trim(struct gs_slice text);
 
 #endif

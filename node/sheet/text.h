@@ -1,5 +1,5 @@
-/* A file as UTF-8 text, whatever its encoding: a window that moves forward over it. Bytes that are no text in the
- * file's encoding become 0xff, which no UTF-8 has, so that who reads a row can refuse it. */
+/* A sliding window over a file, converted to UTF-8. Bytes that are invalid in the file's encoding become 0xff, which
+ * never occurs in UTF-8, so that the parser can reject their row. */
 #ifndef GS_NODE_SHEET_TEXT_H
 #define GS_NODE_SHEET_TEXT_H
 
@@ -9,13 +9,13 @@
 
 struct gs_sheet_text {
     const struct gs_sheet_source *source; /* borrowed */
-    uint8_t *bytes;                       /* the window: what was read, and not yet done with, is [at, end) */
+    uint8_t *bytes;                       /* The window. The unconsumed text is at [at, end). */
     size_t at, end, capacity;
-    uint64_t offset; /* in the file, of what is read next */
-    bool ended;      /* the file has no more */
+    uint64_t offset; /* The file offset of the next read. */
+    bool ended;      /* The end of the file was reached. */
     bool is_utf8;
-    void *converter; /* of iconv */
-    uint8_t *raw;    /* what it has not taken yet */
+    void *converter; /* The iconv descriptor. */
+    uint8_t *raw;    /* The input that iconv has not converted yet. */
     size_t raw_length;
 };
 
@@ -23,8 +23,7 @@ struct gs_sheet_text {
 int gs_sheet_text_open(struct gs_sheet_text *text, const struct gs_sheet_source *source,
                        const struct gs_sheet_encoding *encoding);
 void gs_sheet_text_close(struct gs_sheet_text *text);
-/* Reads on: afterwards there is more between `at` and `end`, or `ended` is set. The window may have moved. 0, GS_EIO or
- * GS_ENOMEM. */
+/* Reads more text into the window, which may move, or sets `ended`. Returns 0, GS_EIO or GS_ENOMEM. */
 int gs_sheet_text_more(struct gs_sheet_text *text);
 
 #endif

@@ -15,14 +15,14 @@ struct gs_books;
 
 enum gs_book {
     GS_BOOK_JOBS,         /* a note as the core writes it: the start's milliseconds, a newline, the job's JSON */
-    GS_BOOK_CONFLICTS,    /* gs_core_write_conflicts */
-    GS_BOOK_NO_CONFLICTS, /* the number of the last entry of the ledger: what has a greater one is of another life */
-    GS_BOOK_PEERS,        /* gs_core_write_peers */
+    GS_BOOK_CONFLICTS,    /* The output of gs_core_write_conflicts. */
+    GS_BOOK_NO_CONFLICTS, /* The ledger's last entry number. Later rows belong to another incarnation. */
+    GS_BOOK_PEERS,        /* The output of gs_core_write_peers. */
     GS_BOOKS
 };
 
 enum {
-    GS_BOOKS_WAITING_MAX = 1024, /* rows, or lists of them; the oldest give way */
+    GS_BOOKS_WAITING_MAX = 1024, /* The limit on queued rows or row lists. The oldest are dropped. */
     GS_BOOKS_CONFLICTS_KEPT = 1000000
 };
 

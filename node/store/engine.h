@@ -27,7 +27,7 @@ struct gs_store;
 
 struct gs_store_engine {
     const char *name;        /* as recorded in the manifest of a backup */
-    const char *prefixes[2]; /* of its URLs; the second one is optional */
+    const char *prefixes[2]; /* The engine's URL prefixes. The second one is optional. */
     bool is_server;          /* the URL names a database server, and may contain a password */
     /* For an embedded engine: the suffixes of all files that belong to the database file, terminated by NULL. */
     const char *const *file_suffixes;

@@ -36,7 +36,7 @@ struct gs_lease_row {
     bool is_too_new;    /* this program does not support the schema */
     bool has_shard;     /* a node has used the store, which belongs to `shard` since then */
     struct gs_shard shard;
-    const char *profile; /* the last that a holder has recorded, or empty; borrowed until the next `read` */
+    const char *profile; /* The last profile that a holder recorded, or ""; borrowed until the next `read`. */
 };
 
 struct gs_lease_store;

@@ -48,7 +48,7 @@ struct gs_aside_removal {
 /* Zero-initialize it. */
 struct gs_aside_cursor {
     uint64_t made_ms;  /* earlier copies are finished */
-    uint64_t position; /* of the last finished record in the copy of that time */
+    uint64_t position; /* The position of the last finished record in the copy made at `made_ms`. */
 };
 
 enum { GS_ASIDE_ROWS_AT_ONCE = 4096, GS_ASIDE_BYTES_AT_ONCE = 4 * 1024 * 1024 };

@@ -80,10 +80,10 @@ struct gs_note_place {
     struct gs_shared *shared; /* NULL: the notes are files in `directory` */
 };
 
-/* As gs_notes_visit, and GS_ESTORE. */
+/* Like gs_notes_visit, but may also return GS_ESTORE. */
 int gs_note_place_visit(const struct gs_note_place *place, gs_notes_fn visit, void *context,
                         struct gs_problem *problem);
-/* As gs_notes_put, and GS_ESTORE. Empty `bytes` remove the note. */
+/* Like gs_notes_put, but may also return GS_ESTORE. Empty `bytes` remove the note. */
 int gs_note_place_put(const struct gs_note_place *place, const char *name, struct gs_slice bytes);
 /* Removes all notes except GS_NOTE_WARM. */
 int gs_note_place_clear(const struct gs_note_place *place, struct gs_problem *problem);

@@ -3,7 +3,7 @@
 #include "node/history/rollback_plan.h"
 #include "node/model/op_properties.h"
 #include "node/verdicts/evaluate.h"
-#include "node/verdicts/verdict.h"
+#include "node/verdicts/violation_record.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/rights.h>
@@ -16,7 +16,7 @@ enum {
     WAITS_MAX = 1000
 };
 
-/* Refuses an event that more than GS_ROLLBACK_NAMED_MAX others have followed, as a rollback does. */
+/* Rejects an event that more than GS_ROLLBACK_NAMED_MAX others have followed, as a rollback does. */
 static int check_distance(const struct gs_compensation *compensation, const struct gs_event_change *change,
                           uint64_t current, struct gs_problem *problem) {
     struct gs_history_reader *reader = compensation->past->reader;
@@ -29,7 +29,7 @@ static int check_distance(const struct gs_compensation *compensation, const stru
     uint32_t count = 0;
     int error =
         reader->methods->entries(reader, change->aggregate_type, change->aggregate_id, &range, &oldest, 1, &count);
-    if (error == 0 && count == 1 && oldest.position > compensation->breach->position) {
+    if (error == 0 && count == 1 && oldest.position > compensation->violating->position) {
         return gs_problem_set(problem, GS_ENOTFOUND, NULL, "the event is not among the last %d events of %.*s/%.*s",
                               GS_ROLLBACK_NAMED_MAX, (int)change->aggregate_type.length,
                               (const char *)change->aggregate_type.bytes, (int)change->aggregate_id.length,
@@ -65,8 +65,8 @@ static int has_rights(void *context, const struct gs_rights *rights) {
     return rights->value != rights->bound;
 }
 
-/* Applies an unset only to what `delta` wrote: the rest of the field belongs to breaches that may turn out to stay. The
- * field itself goes if nothing is left in it. */
+/* Applies an unset only to what `delta` wrote: the rest of the field belongs to violations that may turn out to stay.
+ * The field itself goes if nothing is left in it. */
 static int unset_written(struct gs_survivors *target, const struct gs_op *unset, const struct gs_delta *delta) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
@@ -103,23 +103,23 @@ static int apply_where_written(struct gs_survivors *target, const struct gs_op *
     return op->kind == GS_OP_UNSET ? unset_written(target, op, delta) : gs_survivors_apply_op(target, op, delta->clock);
 }
 
-/* The breaches on the aggregate of `change` that are to be compensated. */
+/* The violations on the aggregate of `change` that are to be compensated. */
 static struct gs_exclusion list_episode(const struct gs_compensation *compensation,
                                         const struct gs_event_change *change,
-                                        struct gs_breach *members[GS_EPISODE_MAX]) {
-    const struct gs_episode *episode = gs_breaches_episode(compensation->breaches, change);
-    struct gs_exclusion all = {.breaches = members};
+                                        struct gs_violating_event *members[GS_EPISODE_MAX]) {
+    const struct gs_episode *episode = gs_violation_set_episode(compensation->violation_set, change);
+    struct gs_exclusion all = {.violation_set = members};
     for (uint32_t i = 0; episode != NULL && episode->count > 1 && i < episode->count; i++) {
-        if (!episode->members[i]->was_refused) {
+        if (!episode->members[i]->was_rejected) {
             members[all.count++] = episode->members[i];
         }
     }
     return all;
 }
 
-/* Where the breach wrote, `target` gets the values that the aggregate has without the whole episode. */
-static int drop_other_breaches(const struct gs_compensation *compensation, const struct gs_survivors_range *range,
-                               const struct gs_exclusion *all, struct gs_survivors *target) {
+/* Where the violation wrote, `target` gets the values that the aggregate has without the whole episode. */
+static int drop_other_violations(const struct gs_compensation *compensation, const struct gs_survivors_range *range,
+                                 const struct gs_exclusion *all, struct gs_survivors *target) {
     if (all->count == 0) {
         return 0;
     }
@@ -145,10 +145,10 @@ static int drop_other_breaches(const struct gs_compensation *compensation, const
 static int plan(const struct gs_compensation *compensation, const struct gs_event_change *change,
                 struct gs_arena *arena, struct gs_write_change *ret_back, struct gs_problem *problem) {
     const struct gs_survivors_range range = {.of = change, .earlier_position = compensation->earlier_position};
-    struct gs_breach *members[GS_EPISODE_MAX];
+    struct gs_violating_event *members[GS_EPISODE_MAX];
     const struct gs_exclusion all = list_episode(compensation, change, members);
     const struct gs_exclusion alone = {
-        .breaches = &compensation->breach, .count = 1, .others = &all, .grants = &change->delta};
+        .violation_set = &compensation->violating, .count = 1, .others = &all, .grants = &change->delta};
     struct gs_history_reader *reader = compensation->past->reader;
     struct gs_past_point head = {.kind = GS_POINT_VERSION};
     struct gs_survivors target = {0};
@@ -159,7 +159,7 @@ static int plan(const struct gs_compensation *compensation, const struct gs_even
     error = error != 0 ? error : check_distance(compensation, change, head.version, problem);
     error = error != 0 ? error : gs_survivors_build(&target, compensation->past, &range, &alone);
     if (error == 0 && !target.met_rollback) {
-        error = drop_other_breaches(compensation, &range, &all, &target);
+        error = drop_other_violations(compensation, &range, &all, &target);
         if (error == 0) {
             error =
                 gs_past_rebuild(compensation->past, change->aggregate_type, change->aggregate_id, &head, &now, problem);
@@ -181,10 +181,10 @@ static int plan(const struct gs_compensation *compensation, const struct gs_even
     return error == 0 && (type == NULL || id == NULL) ? GS_ENOMEM : error;
 }
 
-/* Names the event and the rules, for whoever finds the compensation in an aggregate's history. */
-static int describe(const struct gs_breach *breach, const struct gs_finding *finding, uint64_t version,
+/* Names the event and the rules, for an operator who finds the compensation in an aggregate's history. */
+static int describe(const struct gs_violating_event *violating, const struct gs_rule_finding *finding, uint64_t version,
                     struct gs_arena *arena, struct gs_write *write) {
-    struct gs_cancelled cancelled = {.origin = breach->event.origin, .seq = breach->event.seq};
+    struct gs_cancelled cancelled = {.origin = violating->event.origin, .seq = violating->event.seq};
     const struct gs_rollback_plan rollback = {.current = version, .count = 1, .cancelled = &cancelled, .picks = true};
     struct gs_buffer reason = {0};
     struct gs_buffer data = {0};
@@ -199,8 +199,8 @@ static int describe(const struct gs_breach *breach, const struct gs_finding *fin
     return copy != NULL ? 0 : GS_ENOMEM;
 }
 
-/* The first `verdicts` of the changes are verdicts. Leaves out those for which the event has no room, if one remains.
- */
+/* The first `verdicts` of the changes are violation records. Leaves out those for which the event has no room, if one
+ * remains. */
 static void fit_verdicts(struct gs_write *write, struct gs_write_change *changes, uint32_t verdicts) {
     uint32_t excess = write->change_count > GS_EVENT_AGGREGATES_MAX ? write->change_count - GS_EVENT_AGGREGATES_MAX : 0;
     if (excess < verdicts) {
@@ -212,24 +212,25 @@ static void fit_verdicts(struct gs_write *write, struct gs_write_change *changes
 int gs_compensation_command(const struct gs_compensation *compensation, struct gs_command **ret_command,
                             struct gs_problem *problem) {
     const struct gs_event *event = compensation->event;
-    const struct gs_breach *breach = compensation->breach;
+    const struct gs_violating_event *violating = compensation->violating;
     struct gs_write *write = NULL;
     struct gs_write_change *changes = NULL;
-    struct gs_command *command = gs_verdict_command(compensation->past, breach, event, true, NULL, &write, &changes);
+    struct gs_command *command =
+        gs_violation_record_command(compensation->past, violating, event, true, NULL, &write, &changes);
     if (command == NULL) {
         return GS_ENOMEM;
     }
-    struct gs_finding first = {0};
+    struct gs_rule_finding first = {0};
     struct gs_reader reader;
-    gs_reader_init(&reader, breach->findings.bytes, breach->findings.length);
-    (void)gs_finding_read(&reader, &first);
+    gs_reader_init(&reader, violating->findings.bytes, violating->findings.length);
+    (void)gs_rule_finding_read(&reader, &first);
     uint32_t verdicts = write->change_count;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         struct gs_write_change *back = &changes[write->change_count];
         error = plan(compensation, &event->changes[i], &command->arena, back, problem);
         if (error == 0 && i == first.change) {
-            error = describe(breach, &first, back->precondition.version, &command->arena, write);
+            error = describe(violating, &first, back->precondition.version, &command->arena, write);
         }
         if (back->op_count > 0) {
             write->change_count++;

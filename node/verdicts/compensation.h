@@ -1,21 +1,21 @@
-/* Compensating a breach: one event of type gs.rollback has the verdicts, and leads every aggregate that the breach
- * changed to the state without it.
+/* Compensates a violating event. One gs.rollback event creates the violation records, and reverts the event in every
+ * aggregate that it changed.
  *
- * Regions compensate their own breaches at the same time, and wait for each other only where node/core/turns requires
- * it. So amounts and list elements are reversed only by the region that wrote them, while a value that several breaches
- * overwrote goes back to what it is without all of them: any order of the compensations gives the same state. */
+ * Regions compensate their own violations concurrently, and wait for each other only where node/core/turns requires it.
+ * Amounts and list elements are therefore reverted only by the region that wrote them, while a value that several
+ * violations overwrote returns to its value without all of them. Any order of compensations gives the same state. */
 #ifndef GS_NODE_VERDICTS_COMPENSATION_H
 #define GS_NODE_VERDICTS_COMPENSATION_H
 
 #include "node/history/past.h"
-#include "node/verdicts/breaches.h"
+#include "node/verdicts/violation_set.h"
 
 struct gs_compensation {
     const struct gs_past *past;
-    struct gs_breaches *breaches;
-    struct gs_breach *breach;
-    const struct gs_event *event; /* of the breach */
-    uint64_t earlier_position;    /* the records up to this one precede every breach */
+    struct gs_violation_set *violation_set;
+    struct gs_violating_event *violating;
+    const struct gs_event *event; /* The violating event. */
+    uint64_t earlier_position;    /* The records up to this position precede every violation. */
 };
 
 /* The write command, which borrows nothing, and fails with GS_EVERSIONCONFLICT if an aggregate has changed since

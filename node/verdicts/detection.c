@@ -1,16 +1,16 @@
 #include "node/verdicts/detection.h"
 
 #include "node/verdicts/evaluate.h"
-#include "node/verdicts/verdict.h"
+#include "node/verdicts/violation_record.h"
 
 #include <stdlib.h>
 
 enum {
     EVENTS_MAX = 8192,       /* that one run passes */
-    WORK_MAX = 8192,         /* of the evaluator, after which a run judges no further event */
-    DAMAGED_ROUNDS_MAX = 60, /* time for the log to be healed; then the event is passed unjudged */
-    PATIENCE_MS = 3600000,   /* for the verdict of another region that is running */
-    LOOK_BACK_MS = 3600000,  /* before the sweep began; older breaches are only flagged */
+    WORK_MAX = 8192,         /* of the evaluator, after which a run validates no further event */
+    DAMAGED_ROUNDS_MAX = 60, /* time for the log to be repaired; then the event is passed without validation */
+    PATIENCE_MS = 3600000,   /* for the violation record of another region that is running */
+    LOOK_BACK_MS = 3600000,  /* before the sweep began; older violations are only flagged */
     PAGE = 64
 };
 
@@ -22,46 +22,47 @@ struct run {
     struct gs_evaluator evaluator;
 };
 
-static int judge(struct run *run, const struct gs_logged_event *logged, bool is_next) {
-    struct gs_breaches *breaches = &run->detection->breaches;
-    struct gs_breach breach = {.event = {.origin = logged->record->head.origin, .seq = logged->event->seq},
-                               .clock = logged->event->clock,
-                               .position = logged->record->position,
-                               .found_ms = run->now_ms};
-    if (gs_breaches_find(breaches, &breach.event.origin, breach.event.seq) != NULL) {
+static int validate(struct run *run, const struct gs_logged_event *logged, bool is_next) {
+    struct gs_violation_set *violation_set = &run->detection->violation_set;
+    struct gs_violating_event violating = {.event = {.origin = logged->record->head.origin, .seq = logged->event->seq},
+                                           .clock = logged->event->clock,
+                                           .position = logged->record->position,
+                                           .found_ms = run->now_ms};
+    if (gs_violation_set_find(violation_set, &violating.event.origin, violating.event.seq) != NULL) {
         return 0;
     }
-    int error = gs_evaluate(&run->evaluator, logged, is_next, &breach);
-    /* A sweep without saved progress, as after an upgrade, meets breaches that people have since corrected or built on.
-     * Their compensation would also undo the later events that depend on them. */
-    if (gs_hlc_ms(breach.clock) + LOOK_BACK_MS < gs_hlc_ms(run->detection->sweep.began)) {
-        breach.compensates = false;
+    int error = gs_evaluate(&run->evaluator, logged, is_next, &violating);
+    /* A sweep without saved progress, as after an upgrade, meets violations that people have since corrected or built
+     * on. Their compensation would also undo the later events that depend on them. */
+    if (gs_hlc_ms(violating.clock) + LOOK_BACK_MS < gs_hlc_ms(run->detection->sweep.began)) {
+        violating.compensates = false;
     }
-    if (error == 0 && breach.findings.length > 0) {
-        error = gs_breaches_add(breaches, &breach, logged->event);
+    if (error == 0 && violating.findings.length > 0) {
+        error = gs_violation_set_add(violation_set, &violating, logged->event);
     }
-    gs_buffer_close(&breach.findings);
+    gs_buffer_close(&violating.findings);
     return error;
 }
 
-static int judge_again(struct run *run, const struct gs_history_entry *entry) {
+static int validate_again(struct run *run, const struct gs_history_entry *entry) {
     struct gs_past_record record = {0};
     struct gs_problem problem;
     int error = gs_past_record_load(run->past, entry->position, &record, &problem);
     if (error == 0 && entry->event < record.head.count) {
         const struct gs_logged_event logged = {.record = &record, .event = &record.events[entry->event]};
         const struct gs_sweep_cursor *cursor = gs_sweep_find(&run->detection->sweep, &record.head.origin);
-        if (cursor != NULL && logged.event->seq <= cursor->seq && !gs_breaches_are_full(&run->detection->breaches)) {
+        if (cursor != NULL && logged.event->seq <= cursor->seq &&
+            !gs_violation_set_is_full(&run->detection->violation_set)) {
             gs_evaluator_clear(&run->evaluator);
-            error = judge(run, &logged, false);
+            error = validate(run, &logged, false);
         }
     }
     gs_past_record_close(&record);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* Judges the passed events again that `change` has overtaken, among the aggregate's last GS_EPISODE_MAX. */
-static int judge_overtaken(struct run *run, const struct gs_event_change *change) {
+/* Validates the passed events again that `change` has overtaken, among the aggregate's last GS_EPISODE_MAX. */
+static int validate_overtaken(struct run *run, const struct gs_event_change *change) {
     struct gs_history_reader *reader = run->past->reader;
     struct gs_history_entry entries[PAGE];
     struct gs_history_range range = {0};
@@ -73,7 +74,7 @@ static int judge_overtaken(struct run *run, const struct gs_event_change *change
                                          &count);
         for (uint32_t i = 0; error == 0 && i < count; i++) {
             bool overtaken = entries[i].clock >= change->delta.clock && entries[i].clock <= run->detection->sweep.clock;
-            error = overtaken ? judge_again(run, &entries[i]) : 0;
+            error = overtaken ? validate_again(run, &entries[i]) : 0;
             range.first = entries[i].version + 1;
         }
     }
@@ -82,32 +83,33 @@ static int judge_overtaken(struct run *run, const struct gs_event_change *change
 
 /* An event is late if later ones have been passed: its origin was unknown then, and had not yet caught up. That is a
  * new region, or one that lost its disk. */
-static int judge_late(struct run *run, const struct gs_logged_event *late) {
+static int validate_late(struct run *run, const struct gs_logged_event *late) {
     run->evaluator.earlier_position = 0;
     gs_evaluator_clear(&run->evaluator);
-    int error = judge(run, late, true);
+    int error = validate(run, late, true);
     for (uint32_t i = 0; error == 0 && i < late->event->change_count; i++) {
-        error = judge_overtaken(run, &late->event->changes[i]);
+        error = validate_overtaken(run, &late->event->changes[i]);
     }
     gs_evaluator_clear(&run->evaluator);
     return error;
 }
 
-static void close_breach(struct run *run, const struct gs_event *event) {
-    struct gs_breaches *breaches = &run->detection->breaches;
+static void close_violation(struct run *run, const struct gs_event *event) {
+    struct gs_violation_set *violation_set = &run->detection->violation_set;
     struct gs_event_name name;
-    enum gs_breach_state state = gs_verdict_read(event, &name);
-    struct gs_breach *breach = state != GS_BREACH_OPEN ? gs_breaches_find(breaches, &name.origin, name.seq) : NULL;
-    if (breach != NULL && breach->state == GS_BREACH_OPEN) {
-        breach->state = state;
-        gs_breaches_mark_decided(breaches, breach);
-        if (breach->compensates) {
+    enum gs_violation_state state = gs_violation_record_read(event, &name);
+    struct gs_violating_event *violating =
+        state != GS_VIOLATION_OPEN ? gs_violation_set_find(violation_set, &name.origin, name.seq) : NULL;
+    if (violating != NULL && violating->state == GS_VIOLATION_OPEN) {
+        violating->state = state;
+        gs_violation_set_mark_decided(violation_set, violating);
+        if (violating->compensates) {
             gs_evaluator_clear(&run->evaluator);
         }
     }
 }
 
-/* True if `error` is damage that has had its time to be healed. */
+/* True if `error` is damage that has had its time to be repaired. */
 static bool is_lasting_damage(struct run *run, int error) {
     run->met_damage = run->met_damage || error == GS_ECORRUPT;
     return error == GS_ECORRUPT && run->detection->damaged_rounds >= DAMAGED_ROUNDS_MAX;
@@ -116,39 +118,39 @@ static bool is_lasting_damage(struct run *run, int error) {
 static int pass(struct run *run, const struct gs_logged_event *next) {
     struct gs_detection *detection = run->detection;
     bool is_late = next->event->change_count > 0 && next->event->clock < detection->sweep.clock;
-    int error = is_late ? judge_late(run, next) : judge(run, next, true);
+    int error = is_late ? validate_late(run, next) : validate(run, next, true);
     if (error != 0 && !is_lasting_damage(run, error)) {
         return error;
     }
     detection->changed = true;
     gs_evaluator_pass(&run->evaluator, next->event);
-    close_breach(run, next->event);
+    close_violation(run, next->event);
     gs_sweep_pass(&detection->sweep, next);
     return 0;
 }
 
-/* Gives up the open breaches that need not, or cannot, be waited for. Another region may never write a verdict: it
- * runs an older version, or no longer has the past. And a full list cannot wait until the sweep reaches the verdicts.
- */
+/* Gives up the open violations that need not, or cannot, be waited for. Another region may never write a violation
+ * record: it runs an older version, or no longer has the past. And a full list cannot wait until the sweep reaches the
+ * violation records. */
 static int give_up(struct run *run, gs_hlc final_clock) {
     struct gs_detection *detection = run->detection;
-    bool full = gs_breaches_are_full(&detection->breaches);
+    bool full = gs_violation_set_is_full(&detection->violation_set);
     int error = 0;
-    for (uint32_t i = 0; error == 0 && i < detection->breaches.count; i++) {
-        struct gs_breach *breach = detection->breaches.items[i];
-        const struct gs_sweep_cursor *writer = gs_sweep_find(&detection->sweep, &breach->event.origin);
-        bool decided = breach->findings.length == 0;
+    for (uint32_t i = 0; error == 0 && i < detection->violation_set.count; i++) {
+        struct gs_violating_event *violating = detection->violation_set.items[i];
+        const struct gs_sweep_cursor *writer = gs_sweep_find(&detection->sweep, &violating->event.origin);
+        bool decided = violating->findings.length == 0;
         bool owed = !decided && writer != NULL && writer->facts->is_ours;
-        bool overdue = !owed && !detection->is_behind && gs_hlc_ms(final_clock) > breach->found_ms + PATIENCE_MS;
+        bool overdue = !owed && !detection->is_behind && gs_hlc_ms(final_clock) > violating->found_ms + PATIENCE_MS;
         if (full && !decided) {
-            error = gs_verdict_exists(run->past, breach, &decided);
+            error = gs_violation_record_exists(run->past, violating, &decided);
         }
-        if ((overdue && breach->state == GS_BREACH_OPEN) || (full && decided)) {
-            breach->state = GS_BREACH_STAYS;
+        if ((overdue && violating->state == GS_VIOLATION_OPEN) || (full && decided)) {
+            violating->state = GS_VIOLATION_STAYS;
             detection->changed = true;
         }
     }
-    gs_breaches_collect(&detection->breaches);
+    gs_violation_set_collect(&detection->violation_set);
     return error;
 }
 
@@ -174,7 +176,8 @@ static int sweep_on(struct run *run, gs_hlc final_clock) {
             error = gs_sweep_peek(&detection->sweep, run->past, final_clock, &next);
         }
         detection->is_behind = next.event != NULL && (passed >= EVENTS_MAX || run->evaluator.work >= WORK_MAX);
-        if (error != 0 || next.event == NULL || detection->is_behind || gs_breaches_are_full(&detection->breaches)) {
+        if (error != 0 || next.event == NULL || detection->is_behind ||
+            gs_violation_set_is_full(&detection->violation_set)) {
             return error;
         }
         error = pass(run, &next);
@@ -187,8 +190,8 @@ static int sweep_on(struct run *run, gs_hlc final_clock) {
 /* Records that arrived after the core described the origins may lie anywhere after `facts->stored_position`. */
 static void update_position(struct gs_detection *detection, const struct gs_verdict_exchange *facts) {
     uint64_t position = gs_sweep_position(&detection->sweep, facts->stored_position);
-    for (uint32_t i = 0; i < detection->breaches.count; i++) {
-        uint64_t needed = detection->breaches.items[i]->position;
+    for (uint32_t i = 0; i < detection->violation_set.count; i++) {
+        uint64_t needed = detection->violation_set.items[i]->position;
         position = needed <= position ? needed - 1 : position;
     }
     detection->changed = detection->changed || position != detection->position;
@@ -206,7 +209,7 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
     run->now_ms = facts->now_ms;
     run->evaluator.past = past;
     run->evaluator.sweep = &detection->sweep;
-    run->evaluator.breaches = &detection->breaches;
+    run->evaluator.violation_set = &detection->violation_set;
     run->evaluator.calls = detection->calls;
     run->evaluator.scripts = detection->scripts;
     run->evaluator.earlier_position = detection->position;
@@ -226,6 +229,6 @@ int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
 
 void gs_detection_reset(struct gs_detection *detection) {
     gs_sweep_close(&detection->sweep);
-    gs_breaches_close(&detection->breaches);
+    gs_violation_set_close(&detection->violation_set);
     *detection = (struct gs_detection){.calls = detection->calls, .scripts = detection->scripts};
 }

@@ -85,8 +85,8 @@ static int find_rules(struct gs_evaluator *evaluator, const struct gs_event_chan
 }
 
 static struct gs_exclusion exclusion_on(const struct gs_evaluator *evaluator, const struct gs_event_change *change) {
-    const struct gs_episode *episode = gs_breaches_episode(evaluator->breaches, change);
-    return episode != NULL ? (struct gs_exclusion){.breaches = episode->members, .count = episode->count}
+    const struct gs_episode *episode = gs_violation_set_episode(evaluator->violation_set, change);
+    return episode != NULL ? (struct gs_exclusion){.violation_set = episode->members, .count = episode->count}
                            : (struct gs_exclusion){0};
 }
 
@@ -100,7 +100,7 @@ static struct gs_cached_state *cached_state(struct gs_evaluator *evaluator, cons
     return NULL;
 }
 
-/* The state that the change is judged against. */
+/* The state that the change is validated against. */
 static int find_state(struct gs_evaluator *evaluator, const struct gs_event_change *change,
                       const struct gs_exclusion *exclusion, const struct gs_aggregate **ret_state) {
     struct gs_cached_state *cached = cached_state(evaluator, change);
@@ -147,21 +147,21 @@ static int run_check(const struct gs_evaluator *evaluator, const struct gs_event
                      const struct gs_event_change *change, const struct gs_rules *rules,
                      const struct gs_aggregate *state, struct gs_violations *violations) {
     const char *region = gs_past_region(evaluator->past, &change->delta.origin);
-    const struct gs_check_case judged = {.aggregate = state,
-                                         .schema = &rules->schema,
-                                         .delta = &change->delta,
-                                         .type = change->aggregate_type,
-                                         .id = change->aggregate_id,
-                                         .actor = event->actor,
-                                         .event_type = event->event_type,
-                                         .region = gs_slice_make(region, strlen(region)),
-                                         .detached = event->detached};
-    int error = gs_check_run(evaluator->calls, rules->script, &judged, violations, NULL);
+    const struct gs_check_case validated = {.aggregate = state,
+                                            .schema = &rules->schema,
+                                            .delta = &change->delta,
+                                            .type = change->aggregate_type,
+                                            .id = change->aggregate_id,
+                                            .actor = event->actor,
+                                            .event_type = event->event_type,
+                                            .region = gs_slice_make(region, strlen(region)),
+                                            .detached = event->detached};
+    int error = gs_check_run(evaluator->calls, rules->script, &validated, violations, NULL);
     return error == GS_ECHECK ? 0 : error;
 }
 
-/* A bounded counter is never below its bound. It seems to be if a breach that is left out gave what was spent; then the
- * spending stays, and the breach cannot be compensated. */
+/* A bounded counter is never below its bound. It seems to be if a violation that is left out gave what was spent; then
+ * the spending stays, and the violation cannot be compensated. */
 static void drop_spent_bounds(const struct gs_rules *rules, struct gs_violations *violations) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < violations->count; i++) {
@@ -207,7 +207,7 @@ static int write_finding(const struct gs_event *event, uint32_t change, const st
     return failed ? GS_ENOMEM : 0;
 }
 
-bool gs_finding_read(struct gs_reader *reader, struct gs_finding *ret_finding) {
+bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_finding) {
     if (reader->at == reader->end) {
         return false;
     }
@@ -228,12 +228,13 @@ static void omit_values(struct gs_violations *violations) {
 }
 
 static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
-                       const struct gs_rules *rules, const struct gs_aggregate *state, struct gs_breach *breach) {
+                       const struct gs_rules *rules, const struct gs_aggregate *state,
+                       struct gs_violating_event *violating) {
     const struct gs_event_change *change = &event->changes[index];
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
     struct gs_past_gains gains = {.past = evaluator->past,
-                                  .breaches = evaluator->breaches,
+                                  .violation_set = evaluator->violation_set,
                                   .change = change,
                                   .earlier_position = evaluator->earlier_position};
     int error = gs_schema_judge_accepted(&rules->schema, state, &change->delta, gs_past_gains_sum, &gains, &violations);
@@ -247,15 +248,15 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
         omit_values(&violations);
     }
     if (error == 0 && violations.count > 0) {
-        breach->compensates = breach->compensates || rules->compensates;
-        error = write_finding(event, index, &violations, &breach->findings);
+        violating->compensates = violating->compensates || rules->compensates;
+        error = write_finding(event, index, &violations, &violating->findings);
     }
     gs_arena_close(&arena);
     return error;
 }
 
 static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index, bool is_next,
-                           struct gs_breach *breach) {
+                           struct gs_violating_event *violating) {
     const struct gs_event_change *change = &event->changes[index];
     const gs_origin *writer = &change->delta.origin;
     const struct gs_exclusion exclusion = exclusion_on(evaluator, change);
@@ -275,18 +276,18 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
         (is_next && !in_episode && !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(state)))) {
         return error;
     }
-    return apply_rules(evaluator, event, index, rules, state, breach);
+    return apply_rules(evaluator, event, index, rules, state, violating);
 }
 
-int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *judged, bool is_next,
-                struct gs_breach *breach) {
-    const struct gs_event *event = judged->event;
+int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *validated, bool is_next,
+                struct gs_violating_event *violating) {
+    const struct gs_event *event = validated->event;
     int error = 0;
     if (event->event_type.length >= 3 && memcmp(event->event_type.bytes, "gs.", 3) == 0) {
         return 0; /* the node's own events, rollbacks among them, break no rule */
     }
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        error = evaluate_change(evaluator, event, i, is_next, breach);
+        error = evaluate_change(evaluator, event, i, is_next, violating);
         error = error == GS_EGONE || error == GS_ENOTFOUND ? 0 : error;
     }
     return error;

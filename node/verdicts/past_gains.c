@@ -3,7 +3,7 @@
 #include "node/model/claims.h"
 #include "node/model/import.h"
 #include "node/verdicts/survivors.h"
-#include "node/verdicts/verdict.h"
+#include "node/verdicts/violation_record.h"
 
 enum { PAGE = 64 };
 
@@ -26,8 +26,9 @@ static bool same_path(const struct gs_path *a, const struct gs_path *b) {
 }
 
 static bool is_compensated(const struct summing *summing, const struct gs_delta *delta) {
-    const struct gs_breach *breach = gs_breaches_find(summing->gains->breaches, &delta->origin, delta->seq);
-    bool found = breach != NULL && breach->compensates && breach->state != GS_BREACH_STAYS;
+    const struct gs_violating_event *violating =
+        gs_violation_set_find(summing->gains->violation_set, &delta->origin, delta->seq);
+    bool found = violating != NULL && violating->compensates && violating->state != GS_VIOLATION_STAYS;
     for (uint32_t i = 0; !found && i < summing->count; i++) {
         const struct gs_event_name *name = &summing->compensated[i];
         found = name->seq == delta->seq && gs_origin_equal(&name->origin, &delta->origin);
@@ -36,12 +37,12 @@ static bool is_compensated(const struct summing *summing, const struct gs_delta 
 }
 
 static int add_event(struct summing *summing, const struct gs_event *event, const struct gs_delta *delta) {
-    struct gs_event_name breach;
-    if (gs_verdict_read(event, &breach) == GS_BREACH_COMPENSATED) {
-        int error =
-            gs_arena_grow(&summing->arena, &summing->compensated, summing->count, &summing->capacity, 8, sizeof breach);
+    struct gs_event_name violating;
+    if (gs_violation_record_read(event, &violating) == GS_VIOLATION_COMPENSATED) {
+        int error = gs_arena_grow(&summing->arena, &summing->compensated, summing->count, &summing->capacity, 8,
+                                  sizeof violating);
         if (error == 0) {
-            summing->compensated[summing->count++] = breach;
+            summing->compensated[summing->count++] = violating;
         }
         return error;
     }

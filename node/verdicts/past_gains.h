@@ -4,15 +4,15 @@
 #define GS_NODE_VERDICTS_PAST_GAINS_H
 
 #include "node/history/past.h"
-#include "node/verdicts/breaches.h"
+#include "node/verdicts/violation_set.h"
 
 /* Everything is borrowed. */
 struct gs_past_gains {
-    const struct gs_past *past; /* with `records` */
-    const struct gs_breaches *breaches;
-    const struct gs_event_change *change; /* that is judged */
-    uint64_t earlier_position;            /* the records up to this one precede it */
-    uint64_t events_read;                 /* counts up */
+    const struct gs_past *past; /* Its member `records` must be set. */
+    const struct gs_violation_set *violation_set;
+    const struct gs_event_change *change; /* The change being validated. */
+    uint64_t earlier_position;            /* The records up to this position precede the change. */
+    uint64_t events_read;                 /* A running count of the events read. */
     int error;                            /* set if the log could not be read: then the sum has no meaning */
 };
 

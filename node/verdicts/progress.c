@@ -14,17 +14,18 @@ static void write_cursor(const struct gs_sweep_cursor *cursor, struct gs_buffer 
     }
 }
 
-static void write_breach(const struct gs_breach *breach, struct gs_buffer *out) {
+static void write_violation(const struct gs_violating_event *violating, struct gs_buffer *out) {
     gs_write_array(out, 6);
-    gs_write_bin(out, breach->event.origin.bytes, GS_ORIGIN_SIZE);
-    gs_write_uint(out, breach->event.seq);
-    gs_write_uint(out, breach->found_ms);
-    gs_write_bool(out, breach->compensates);
-    gs_write_uint(out, breach->state);
-    gs_write_bin(out, breach->findings.bytes, breach->findings.length);
+    gs_write_bin(out, violating->event.origin.bytes, GS_ORIGIN_SIZE);
+    gs_write_uint(out, violating->event.seq);
+    gs_write_uint(out, violating->found_ms);
+    gs_write_bool(out, violating->compensates);
+    gs_write_uint(out, violating->state);
+    gs_write_bin(out, violating->findings.bytes, violating->findings.length);
 }
 
-void gs_progress_write(const struct gs_sweep *sweep, const struct gs_breaches *breaches, struct gs_buffer *out) {
+void gs_validator_progress_write(const struct gs_sweep *sweep, const struct gs_violation_set *violation_set,
+                                 struct gs_buffer *out) {
     gs_write_array(out, 5);
     gs_write_uint(out, PROGRESS_VERSION);
     gs_write_uint(out, sweep->clock);
@@ -33,9 +34,9 @@ void gs_progress_write(const struct gs_sweep *sweep, const struct gs_breaches *b
     for (uint32_t i = 0; i < sweep->count; i++) {
         write_cursor(&sweep->cursors[i], out);
     }
-    gs_write_array(out, breaches->count);
-    for (uint32_t i = 0; i < breaches->count; i++) {
-        write_breach(breaches->items[i], out);
+    gs_write_array(out, violation_set->count);
+    for (uint32_t i = 0; i < violation_set->count; i++) {
+        write_violation(violation_set->items[i], out);
     }
 }
 
@@ -59,35 +60,36 @@ static int read_cursor(struct gs_reader *reader, struct gs_sweep *sweep) {
     return error;
 }
 
-/* A breach whose event is no longer stored is left out. */
-static int read_breach(struct gs_reader *reader, const struct gs_past *past, struct gs_past_record *record,
-                       struct gs_breaches *breaches) {
-    struct gs_breach breach = {0};
+/* A violation whose event is no longer stored is left out. */
+static int read_violation(struct gs_reader *reader, const struct gs_past *past, struct gs_past_record *record,
+                          struct gs_violation_set *violation_set) {
+    struct gs_violating_event violating = {0};
     struct gs_logged_event logged;
     gs_read_array_exact(reader, 6);
-    gs_read_bin_exact(reader, breach.event.origin.bytes, GS_ORIGIN_SIZE);
-    breach.event.seq = gs_read_uint(reader);
-    breach.found_ms = gs_read_uint(reader);
-    breach.compensates = gs_read_bool(reader);
-    breach.state = (enum gs_breach_state)gs_read_u32(reader, GS_BREACH_STAYS);
+    gs_read_bin_exact(reader, violating.event.origin.bytes, GS_ORIGIN_SIZE);
+    violating.event.seq = gs_read_uint(reader);
+    violating.found_ms = gs_read_uint(reader);
+    violating.compensates = gs_read_bool(reader);
+    violating.state = (enum gs_violation_state)gs_read_u32(reader, GS_VIOLATION_STAYS);
     struct gs_slice findings = gs_read_bin(reader, SIZE_MAX);
-    if (reader->error != 0 || gs_breaches_find(breaches, &breach.event.origin, breach.event.seq) != NULL) {
+    if (reader->error != 0 ||
+        gs_violation_set_find(violation_set, &violating.event.origin, violating.event.seq) != NULL) {
         return GS_EFORMAT;
     }
-    int error = gs_sweep_load(past, &breach.event.origin, breach.event.seq, record, &logged);
+    int error = gs_sweep_load(past, &violating.event.origin, violating.event.seq, record, &logged);
     if (error != 0) {
         return error == GS_EGONE ? 0 : error;
     }
-    breach.clock = logged.event->clock;
-    breach.position = record->position;
-    gs_buffer_append(&breach.findings, findings.bytes, findings.length);
-    error = breach.findings.failed != 0 ? GS_ENOMEM : gs_breaches_add(breaches, &breach, logged.event);
-    gs_buffer_close(&breach.findings);
+    violating.clock = logged.event->clock;
+    violating.position = record->position;
+    gs_buffer_append(&violating.findings, findings.bytes, findings.length);
+    error = violating.findings.failed != 0 ? GS_ENOMEM : gs_violation_set_add(violation_set, &violating, logged.event);
+    gs_buffer_close(&violating.findings);
     return error;
 }
 
-int gs_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
-                     struct gs_breaches *breaches) {
+int gs_validator_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
+                               struct gs_violation_set *violation_set) {
     struct gs_past_record record = {0};
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
@@ -99,8 +101,8 @@ int gs_progress_read(struct gs_slice bytes, const struct gs_past *past, struct g
     for (uint32_t left = gs_read_array(&reader, GS_VECTOR_MAX); left > 0 && error == 0; left--) {
         error = read_cursor(&reader, sweep);
     }
-    for (uint32_t left = gs_read_array(&reader, 2 * GS_BREACHES_MAX); left > 0 && error == 0; left--) {
-        error = read_breach(&reader, past, &record, breaches);
+    for (uint32_t left = gs_read_array(&reader, 2 * GS_VIOLATION_SET_MAX); left > 0 && error == 0; left--) {
+        error = read_violation(&reader, past, &record, violation_set);
     }
     gs_past_record_close(&record);
     return error == 0 && gs_reader_finish(&reader) != 0 ? GS_EFORMAT : error;

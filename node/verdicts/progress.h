@@ -1,19 +1,20 @@
-/* The judge's progress as bytes, which the core saves in a note: where the sweep stands, and the breaches. It is
- * derived state. Without it the judge sweeps the log from its beginning, and finds the verdicts that exist.
+/* Encodes the validator's progress, which the core saves in a note: the sweep's position and the violations. It is
+ * derived state. Without it, the validator sweeps the whole log and finds the existing violation records.
  *
- *   progress := [1, clock, [cursor, ...], [breach, ...]]
- *   cursor   := [origin, seq, floor, [origin, seq, ...]]
- *   breach   := [origin, seq, found_ms, compensates, state, findings] */
+ *   progress  := [1, clock, [cursor, ...], [violation, ...]]
+ *   cursor    := [origin, seq, floor, [origin, seq, ...]]
+ *   violation := [origin, seq, found_ms, compensates, state, findings] */
 #ifndef GS_NODE_VERDICTS_PROGRESS_H
 #define GS_NODE_VERDICTS_PROGRESS_H
 
-#include "node/verdicts/breaches.h"
 #include "node/verdicts/sweep.h"
+#include "node/verdicts/violation_set.h"
 
-void gs_progress_write(const struct gs_sweep *sweep, const struct gs_breaches *breaches, struct gs_buffer *out);
-/* Fills an empty sweep and empty breaches; the events of the breaches are read from `past`. After an error both must be
- * closed. GS_EFORMAT: the bytes are not progress of this version. GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
-int gs_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
-                     struct gs_breaches *breaches);
+void gs_validator_progress_write(const struct gs_sweep *sweep, const struct gs_violation_set *violation_set,
+                                 struct gs_buffer *out);
+/* Decodes the progress into an empty sweep and violation set, reading the violating events from `past`. Close both
+ * after an error: GS_EFORMAT (malformed, or from another version), GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
+int gs_validator_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
+                               struct gs_violation_set *violation_set);
 
 #endif

@@ -88,7 +88,7 @@ static int include(struct gs_survivors *survivors, const struct gs_delta *delta)
 
 static bool is_excluded(const struct gs_exclusion *exclusion, const gs_origin *origin, uint64_t seq) {
     for (uint32_t i = 0; i < exclusion->count; i++) {
-        const struct gs_event_name *name = &exclusion->breaches[i]->event;
+        const struct gs_event_name *name = &exclusion->violation_set[i]->event;
         if (name->seq == seq && gs_origin_equal(&name->origin, origin)) {
             return true;
         }
@@ -125,7 +125,7 @@ static int include_without_grants(struct gs_survivors *survivors, const struct g
     return error;
 }
 
-/* True for a rollback that cancels excluded breaches and nothing else. */
+/* True for a rollback that cancels excluded violations and nothing else. */
 static bool cancels_excluded(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
                              const struct gs_event *event) {
     struct gs_slice ids = exclusion->count > 0 ? gs_planning_cancels(event) : (struct gs_slice){0};
@@ -207,7 +207,7 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
     struct replay replay = {.survivors = survivors, .exclusion = exclusion, .range = range};
     gs_hlc clock = range->only_earlier ? range->of->delta.clock : UINT64_MAX;
     for (uint32_t i = 0; i < exclusion->count; i++) {
-        clock = exclusion->breaches[i]->clock < clock ? exclusion->breaches[i]->clock : clock;
+        clock = exclusion->violation_set[i]->clock < clock ? exclusion->violation_set[i]->clock : clock;
     }
     survivors->replay.arena = &survivors->arena;
     uint64_t current = 0;

@@ -1,30 +1,30 @@
-/* The state that an aggregate's events make without some breaches, and without the rollbacks that cancel these.
+/* Rebuilds an aggregate's state without some violating events, and without the rollbacks that cancel them.
  *
- * A change that replaces or removes something is left out, so that what it replaced is there again with its original
- * dots, and other events still apply to it. A change on which later ones build (an amount of a counter, a place in a
- * list) is applied and then reversed. */
+ * A change that replaces or removes a value is omitted, so the old value retains its dots and other events still apply
+ * to it. A change on which later ones depend, such as a counter's amount or a list position, is applied and then
+ * reverted. */
 #ifndef GS_NODE_VERDICTS_SURVIVORS_H
 #define GS_NODE_VERDICTS_SURVIVORS_H
 
 #include "node/history/rollback_attempts.h"
-#include "node/verdicts/breaches.h"
 #include "node/verdicts/sweep.h"
+#include "node/verdicts/violation_set.h"
 
-/* Zero-initialise; gs_survivors_close. */
+/* Zero-initialize this struct, and free it with gs_survivors_close. */
 struct gs_survivors {
     struct gs_replay replay; /* its state is the result, and is owned */
-    bool met_rollback;       /* a rollback has already cancelled one of the excluded breaches */
+    bool met_rollback;       /* A rollback has already canceled one of the excluded events. */
     struct gs_arena arena;
     struct gs_vector replaced; /* covers the dots that excluded events superseded */
     struct gs_attempts attempts;
-    struct gs_vector aware; /* of each origin, the first event that was excluded or knew of an excluded one */
+    struct gs_vector aware; /* Each origin's first event that is excluded or causally follows an excluded one. */
 };
 
-/* What is left out; borrowed. */
+/* The events to exclude. All pointers are borrowed. */
 struct gs_exclusion {
-    struct gs_breach *const *breaches;
+    struct gs_violating_event *const *violation_set;
     uint32_t count;
-    /* Optional. These breaches stay, except for their grants to counters that `grants` makes too. */
+    /* Optional violations that are applied, except for the counter grants that also occur in `grants`. */
     const struct gs_exclusion *others;
     const struct gs_delta *grants;
 };
@@ -32,7 +32,7 @@ struct gs_exclusion {
 /* Which of an aggregate's events are replayed. */
 struct gs_survivors_range {
     const struct gs_event_change *of; /* names the aggregate */
-    bool only_earlier;                /* only the events before the one of `of`; else all */
+    bool only_earlier;                /* Only the events before the change `of` are replayed. */
     uint64_t earlier_position;        /* the records up to this one precede `of` and all that is excluded */
 };
 
@@ -42,7 +42,7 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
 /* Applies one more event, whose change of the aggregate is `delta`. 0 or GS_ENOMEM. */
 int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
                        const struct gs_event *event, const struct gs_delta *delta);
-/* Applies an operation. One that the state refuses is ignored. 0 or GS_ENOMEM. */
+/* Applies an operation, or ignores it if the state rejects it. Returns 0 or GS_ENOMEM. */
 int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock);
 void gs_survivors_close(struct gs_survivors *survivors);
 

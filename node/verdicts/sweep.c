@@ -124,7 +124,7 @@ int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc fin
         }
         if (first.event == NULL || next.event->clock < first.event->clock) { /* of equal clocks, the least origin */
             first = next;
-            /* Nobody acknowledges an acknowledgement, and its place in the order does not matter. */
+            /* No region acknowledges an acknowledgement, and its place in the order does not matter. */
             is_final = next.event->change_count == 0 || next.event->clock <= final_clock ||
                        next.event->seq <= cursor->facts->acknowledged;
         }

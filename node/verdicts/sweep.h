@@ -10,21 +10,21 @@
 
 struct gs_sweep_cursor {
     gs_origin origin;
-    uint64_t seq;          /* its events up to this one are passed */
-    uint64_t floor;        /* those up to this one were skipped, and count as applied by every writer */
-    struct gs_vector seen; /* what it had applied of others when it wrote the batch that was loaded last; owned */
-    /* By hash of the aggregate: no passed event of it that changed such an aggregate is later than this seq. Owned;
-     * NULL: `seq` stands for all. */
+    uint64_t seq;          /* The origin's last event that the sweep has passed. */
+    uint64_t floor;        /* Events up to this one were skipped, and count as applied by every writer. */
+    struct gs_vector seen; /* The events of other origins that the last loaded batch depends on; owned. */
+    /* For each aggregate hash, an upper bound on the seq of the origin's passed events that changed such an aggregate.
+     * The array is owned. If it is NULL, the bound is `seq`. */
     uint64_t *latest;
-    const struct gs_verdict_origin *facts; /* of this round */
-    struct gs_past_record record;          /* that holds its next event, if it is loaded */
+    const struct gs_verdict_origin *facts; /* The core's data on the origin for this round. */
+    struct gs_past_record record;          /* The record with the origin's next event, if it is loaded. */
 };
 
-/* Zero-initialise; gs_sweep_close. */
+/* Zero-initialize this struct, and free it with gs_sweep_close. */
 struct gs_sweep {
     struct gs_sweep_cursor *cursors; /* sorted by origin; owned */
     uint32_t count, capacity;
-    gs_hlc clock; /* the greatest of the events with changes that are passed */
+    gs_hlc clock; /* The greatest clock of a passed event that has changes. */
     gs_hlc began; /* the clock that was final when the sweep began; 0: none was yet */
 };
 
@@ -37,7 +37,7 @@ struct gs_logged_event {
 /* The cursor of an origin, or NULL; gs_sweep_obtain adds one, and returns NULL only when out of memory. */
 struct gs_sweep_cursor *gs_sweep_find(const struct gs_sweep *sweep, const gs_origin *origin);
 struct gs_sweep_cursor *gs_sweep_obtain(struct gs_sweep *sweep, const gs_origin *origin);
-/* Begins a round with the answered command, which is borrowed until the next one begins. 0 or GS_ENOMEM. */
+/* Begins a round with the completed command, which is borrowed until the next round. Returns 0 or GS_ENOMEM. */
 int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command);
 /* Moves a cursor past the events up to `seq` without reading them. */
 void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq);
@@ -56,7 +56,7 @@ void gs_sweep_end(struct gs_sweep *sweep);
  * and may be true although it had. */
 bool gs_sweep_may_be_overtaken(const struct gs_sweep *sweep, const gs_origin *writer,
                                const struct gs_event_change *change);
-/* The exact answer, from the context of the state that the earlier events make. */
+/* The exact form of gs_sweep_may_be_overtaken. `earlier` is the causal context after all earlier events. */
 bool gs_sweep_is_overtaken(const struct gs_sweep *sweep, const gs_origin *writer, const struct gs_context *earlier);
 
 /* Loads the record that holds an event into `record`. GS_EGONE, or errors of the reader. */

@@ -55,11 +55,12 @@ struct load_link {
 
 struct load_client {
     struct load_link links[LOAD_LINKS_MAX];
-    struct load_request *slots; /* options.depth of them */
+    struct load_request *slots; /* an array of options.depth requests */
     const char *token;
     uint32_t index, in_flight;
     uint64_t due, sent; /* fixed rate: requests that have become due, and those sent */
-    /* --listen: its player's version in responses, and in notifications. --listener: the numbers of those writes. */
+    /* With --listen, the player's version in responses and in notifications. With --listener, the numbers of those
+     * writes. */
     uint64_t written_version, notified_version;
     bool ready, closed;
 };
@@ -76,10 +77,10 @@ enum load_message_kind {
 struct load_message {
     enum load_message_kind kind;
     size_t length;                /* bytes consumed */
-    struct load_request *request; /* of a response */
+    struct load_request *request; /* the request to which a response belongs */
     bool success;                 /* the response has the expected status and content */
     uint64_t merged;              /* the writes that a change notification covers */
-    uint64_t version;             /* of the player, if the client listens */
+    uint64_t version;             /* the player's version, if the client listens */
 };
 
 /* Each function may append to link->out. */

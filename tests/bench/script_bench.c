@@ -48,7 +48,7 @@ static double now_us(void) {
 static void measure(struct gs_scripts *scripts, const struct example *example, struct script_state states[2],
                     int runs) {
     struct gs_script *script = NULL;
-    struct gs_script_verdict verdict;
+    struct gs_script_result verdict;
     struct gs_problem problem = {0};
     const struct gs_script_event event = {0};
     double compile_us = now_us();

@@ -3,8 +3,8 @@
  * Standard input has a step a line. For each whose event is odd a line comes out: the number of the step, "new" or
  * "more" (of an oddity that is known), what was measured, the field, what was seen and what is usual; and for each that
  * the core refuses its number and "refused". */
-#include "node/insight/oddities.h"
 #include "node/core/core.h"
+#include "node/insight/anomalies.h"
 
 #include <globalstate/json.h>
 
@@ -16,7 +16,7 @@ enum { BEGIN_S = 1772323200 /* of game.py: 2026-03-01 */, CHANGES_MAX = 8 };
 
 struct player {
     struct gs_core *core;
-    struct gs_oddities *oddities;
+    struct gs_anomalies *oddities;
     struct gs_update update;
     uint64_t now_ms;
     uint64_t step;
@@ -32,11 +32,11 @@ static void fail(const char *what, int error) {
 static void look(struct player *player, const struct gs_event *event) {
     static const char *const measures[] = {"size", "sum", "speed"};
     struct gs_event_names names;
-    uint64_t before = gs_oddities_count(player->oddities);
+    uint64_t before = gs_anomalies_count(player->oddities);
     gs_event_names_hash(secret, event, &names);
-    if (gs_oddities_see(player->oddities, event, &names, true)) {
-        bool is_new = gs_oddities_count(player->oddities) > before;
-        const struct gs_oddity *item = gs_oddities_at(player->oddities, 0);
+    if (gs_anomalies_evaluate(player->oddities, event, &names, true)) {
+        bool is_new = gs_anomalies_count(player->oddities) > before;
+        const struct gs_anomaly *item = gs_anomalies_at(player->oddities, 0);
         printf("%llu %s %s %s%s %.0f %.0f\n", (unsigned long long)player->step, is_new ? "new" : "more",
                measures[item->measure], item->event_type, item->path, item->seen, item->expected);
     }
@@ -142,7 +142,7 @@ int main(void) {
                                     .now_ms = player.now_ms};
     gs_key_pair_from_seed(seed, &config.keys);
     home.key = config.keys.public_key;
-    player.oddities = gs_oddities_new(NULL, secret);
+    player.oddities = gs_anomalies_new(NULL, secret);
     int error = gs_core_new(&config, &player.core);
     if (error != 0 || player.oddities == NULL) {
         fail("a new core", error);
@@ -164,6 +164,6 @@ int main(void) {
     }
     free(line);
     gs_core_free(player.core);
-    gs_oddities_free(player.oddities);
+    gs_anomalies_free(player.oddities);
     return 0;
 }

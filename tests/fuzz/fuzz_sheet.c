@@ -31,7 +31,7 @@ static void require_kept(struct gs_slice text) {
     gs_buffer_append(&marked, text.bytes, text.length);
     struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(marked.bytes, marked.length)};
     gs_sheet_column_see(&column, &cell, 1);
-    FUZZ_REQUIRE(gs_sheet_column_decide(&column, (struct gs_sheet_said){.order = -1}, &problem) == 0);
+    FUZZ_REQUIRE(gs_sheet_column_decide(&column, (struct gs_sheet_locale){.order = -1}, &problem) == 0);
     FUZZ_REQUIRE(gs_sheet_column_write(&column, &cell, &out, &problem) == 0);
     gs_json_write_string(text.bytes, text.length, &expected);
     fuzz_require_equal(&out, expected.bytes, expected.length);

@@ -7,7 +7,7 @@
 
 #include "tests/simulation/world.h"
 
-/* After each step of the node's core. */
+/* Call this after each step of the node's core. */
 void sim_catch_up_check(struct sim_world *world, struct sim_node *node, const struct gs_core_event *event);
 
 #endif

@@ -14,7 +14,7 @@ int sim_drain_request(struct sim_world *world, struct sim_node *node, const stru
 void sim_drains_act(struct sim_world *world);
 /* The check `one-actor`: no two running nodes may spend the rights of the same origin. */
 void sim_drains_check(struct sim_world *world);
-/* True if no node has an open drain. */
+/* Returns true if no node has an open drain. */
 bool sim_drains_done(const struct sim_world *world);
 
 #endif

@@ -11,7 +11,7 @@
 
 /* Makes one call and schedules the next, until the faults end. */
 void sim_grants_act(struct sim_world *world);
-/* True if the command was one of these calls; the caller frees it. */
+/* Returns true if the command was one of these calls; the caller frees it. */
 bool sim_grants_answered(struct sim_world *world, const struct gs_command *command);
 void sim_grants_crashed(struct sim_world *world, const struct sim_node *node);
 /* Why a region may spend although no client asks it to, or NULL. The text is an exemption for sim_judges. */

@@ -12,15 +12,15 @@
 void sim_items_stored(struct sim_world *world, const struct sim_node *node, const struct gs_event *event);
 /* The call is repeated at this node from now on: its region was retired. */
 void sim_items_moved(struct sim_world *world, struct sim_call *call, const struct sim_node *node);
-/* The node has put its log aside: it may not recognise a repeated call. No accepted item may be lost by that. */
+/* Records that the node has set its log aside, so it may not recognize a retry. This must not lose an accepted item. */
 void sim_items_log_shrank(struct sim_world *world, const struct sim_node *node);
-/* The same after a fault, which may also have taken the last copy of an accepted item. */
+/* Works like sim_items_log_shrank, for a fault that may also have destroyed the last copy of an accepted item. */
 void sim_items_disk_lost(struct sim_world *world, const struct sim_node *node);
 /* Exempts from "kept" the accepted items that only the retired region holds. */
 void sim_items_retired(struct sim_world *world);
 /* The node's lost disk is back: the items that the node accepted and lost with it must be kept again. */
 void sim_items_disk_found(struct sim_world *world, const struct sim_node *node);
-/* Judges all items against the final log, which this node holds. Sets their `in_log`. */
+/* Validates all items against the final log, which this node holds. Sets their `in_log`. */
 void sim_check_items(struct sim_world *world, const struct sim_node *node);
 
 #endif

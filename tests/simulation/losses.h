@@ -1,12 +1,12 @@
-/* Which batches each disk has held and then lost. Checks ask here, so that they exempt only the node and the batches
- * that a fault touched. A copy of a region (clones.c) counts as the region. */
+/* Tracks the batches that each disk has lost, so that checks exempt only the node and the batches that a fault
+ * affected. A copy of a region (clones.c) counts as the region. */
 #ifndef GS_TESTS_SIMULATION_LOSSES_H
 #define GS_TESTS_SIMULATION_LOSSES_H
 
 #include "tests/simulation/world.h"
 
 enum sim_loss_cause {
-    SIM_LOSS_FAULT,    /* the disk was wiped, restored, replaced or switched off, or it lied */
+    SIM_LOSS_FAULT,    /* the disk was wiped, restored, replaced or switched off, or lost acknowledged writes */
     SIM_LOSS_CUT,      /* the node cut a branch out of its log, after a decision about a fork */
     SIM_LOSS_SET_ASIDE /* the node put its log aside to start from a snapshot */
 };
@@ -28,7 +28,7 @@ const struct sim_loss *sim_loss_find(const struct sim_world *world, uint32_t reg
                                      uint64_t seq);
 /* Returns the reason under which a check counts an exemption for this loss. */
 const char *sim_loss_reason(const struct sim_loss *loss);
-/* True if a disk of the region holds the event, as a record or as part of a stored state. */
+/* Returns true if a disk of the region holds the event, as a record or as part of a stored state. */
 bool sim_region_holds(const struct sim_world *world, uint32_t region, const gs_origin *origin, uint64_t seq);
 
 #endif

@@ -1,7 +1,7 @@
 #include "tests/simulation/rollbacks.h"
 
 #include "node/history/rollback_plan.h"
-#include "node/verdicts/judge.h"
+#include "node/verdicts/validator.h"
 #include "tests/simulation/homes.h"
 #include "tests/simulation/log_reader.h"
 #include "tests/simulation/sessions.h"
@@ -149,14 +149,14 @@ void sim_rollbacks_run(struct sim_world *world, struct sim_rollback *rollbacks, 
 
 bool sim_compensator_step(struct sim_world *world, struct sim_compensator *compensator) {
     struct gs_command *next = NULL;
-    compensator->judge = compensator->judge != NULL ? compensator->judge : gs_judge_new(NULL);
+    compensator->judge = compensator->judge != NULL ? compensator->judge : gs_validator_new(NULL);
     if (compensator->command != NULL && compensator->command->owner == NULL) {
         struct gs_history_reader *reader = open_reader(world, compensator->node);
-        compensator->command = next = gs_judge_step(compensator->judge, reader);
+        compensator->command = next = gs_validator_step(compensator->judge, reader);
         reader->methods->close(reader);
     } else if (compensator->command == NULL && world->now_ms >= compensator->round_ms) {
         compensator->round_ms = world->now_ms + ROUND_MS;
-        compensator->command = next = gs_judge_begin(compensator->judge);
+        compensator->command = next = gs_validator_begin(compensator->judge);
     }
     if (next != NULL) {
         send(world, compensator->node, next);
@@ -168,7 +168,7 @@ void sim_compensator_close(struct sim_world *world, struct sim_compensator *comp
     while (compensator->command != NULL && compensator->command->owner != NULL && !world->failed) {
         sim_run(world, 1);
     }
-    gs_judge_free(compensator->judge);
+    gs_validator_free(compensator->judge);
 }
 
 struct search {

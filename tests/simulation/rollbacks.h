@@ -1,12 +1,12 @@
-/* Actors that undo events while virtual time passes: clients that plan with the product's planner and repeat after a
- * version conflict, as the service does, and the product's judge. They work on aggregates of the type SIM_THING, in a
- * world of sessions.h. Failures are cmocka's. */
+/* Actors that undo events in virtual time: the product's rule validator, and clients that use the product's planner and
+ * retry after a version conflict, as the service does. They work on aggregates of the type SIM_THING, in a simulation
+ * from sessions.h. Failures are reported through cmocka. */
 #ifndef GS_TESTS_SIMULATION_ROLLBACKS_H
 #define GS_TESTS_SIMULATION_ROLLBACKS_H
 
 #include "tests/simulation/world.h"
 
-struct gs_judge;
+struct gs_validator;
 struct gs_rollback_plan;
 
 enum { SIM_ROLLBACK_ATTEMPTS = 5 };
@@ -15,7 +15,7 @@ enum sim_rollback_outcome {
     SIM_ROLLBACK_RUNNING,
     SIM_ROLLBACK_WRITTEN,
     SIM_ROLLBACK_NOTHING_TO_DO,
-    SIM_ROLLBACK_REJECTED, /* with `error` */
+    SIM_ROLLBACK_REJECTED, /* `error` has the reason */
     SIM_ROLLBACK_LOST      /* its node crashed */
 };
 
@@ -25,7 +25,7 @@ struct sim_rollback {
     const char *id;
     struct gs_head event; /* its origin and sequence number */
     uint64_t due_ms;      /* virtual time of its next action */
-    uint32_t plan_ms;     /* passes between each plan and its write */
+    uint32_t plan_ms;     /* the delay between each plan and its write */
     bool is_impatient;    /* it sends `Wait: 0` */
 
     enum sim_rollback_outcome outcome;
@@ -44,17 +44,17 @@ bool sim_rollback_step(struct sim_world *world, struct sim_rollback *rollback);
 /* Steps all clients every millisecond until they have ended. */
 void sim_rollbacks_run(struct sim_world *world, struct sim_rollback *rollbacks, uint32_t count);
 
-/* The judge of one node, which must not crash. */
+/* The rule validator of one node. That node must not crash. */
 struct sim_compensator {
     uint32_t node;
-    struct gs_judge *judge;
-    struct gs_command *command; /* the judge's command that was sent last, or NULL between rounds */
+    struct gs_validator *judge;
+    struct gs_command *command; /* the validator's last command, or NULL between rounds */
     uint64_t round_ms;          /* when the next round begins */
 };
 
-/* Does what is due now. Returns true while the core has a write of the judge. */
+/* Performs the work that is due. Returns true while the core is processing a write of the validator. */
 bool sim_compensator_step(struct sim_world *world, struct sim_compensator *compensator);
-/* Waits for the response to its last command, and frees the judge. */
+/* Waits for the response to the last command, and frees the validator. */
 void sim_compensator_close(struct sim_world *world, struct sim_compensator *compensator);
 
 /* The newest event in a node's log that changes the aggregate. */

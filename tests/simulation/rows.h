@@ -6,12 +6,12 @@
 
 /* A zeroed value is no damage. The pointers are borrowed from the node's disk. */
 struct sim_row_damage {
-    const struct gs_keep_state *state;     /* this aggregate has lost its rows … */
-    uint32_t first_lost;                   /* … of this checkpoint and all later ones */
+    const struct gs_keep_state *state;     /* the aggregate that has lost rows */
+    uint32_t first_lost;                   /* its rows are lost from this checkpoint on */
     const struct gs_keep_entries *entries; /* a lost row of a journal */
 };
 
-/* keeps.c: passes the remaining rows of a disk that has a checkpoint to a new core. */
+/* Passes the undamaged checkpoint rows of the node's disk to a new core. */
 void sim_keep_restore_rows(struct sim_world *world, const struct sim_node *node, struct gs_core *core,
                            const struct sim_row_damage *damage, bool states);
 

@@ -1,5 +1,5 @@
-/* A client for staged tests: it reads and writes sessions, one command at a time, while virtual time passes. The
- * sessions have the type SIM_THING, which the checks of the ordinary workload pass over. Failures are cmocka's. */
+/* A client for scripted tests. It reads and writes sessions, one command at a time, in virtual time. The sessions have
+ * the type SIM_THING, which the checks of the ordinary workload ignore. Failures are reported through cmocka. */
 #ifndef GS_TESTS_SIMULATION_SESSIONS_H
 #define GS_TESTS_SIMULATION_SESSIONS_H
 
@@ -16,12 +16,13 @@ struct sim_session {
     char state[SIM_SESSION_TEXT_MAX]; /* JSON with ' for "; empty if it does not exist */
 };
 
-/* A world without faults of its own, whose clocks agree and whose nodes have met. With `cold`, every state that may
- * leave memory does. Closed by sim_sessions_close, which asserts that no check has failed. */
+/* Starts a simulation without random faults, with synchronized clocks and connected nodes. With `cold`, every evictable
+ * state is evicted. sim_sessions_close ends it, and asserts that no check has failed. */
 struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold);
 void sim_sessions_close(struct sim_world *world);
 
-/* `ops` is a JSON array with ' for ". Returns 0, or why the write was refused. The node must be running. */
+/* `ops` is a JSON array with ' in place of ". Returns 0, or the error with which the write was rejected. The node must
+ * be running. */
 int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops);
 /* Gives the sessions a schema, which is a JSON object with ' for ". */
 void sim_sessions_set_schema(struct sim_world *world, uint32_t node, const char *schema);
@@ -33,7 +34,7 @@ uint64_t sim_sessions_count(struct sim_world *world, uint32_t node);
 void sim_sessions_isolate(struct sim_world *world, uint32_t node, bool cut);
 /* Kills the node and starts it again. */
 void sim_sessions_restart(struct sim_world *world, uint32_t node);
-/* Restores all links and runs until every deletion has had its turn. Asserts that all nodes agree. */
+/* Restores all links and runs until all pending deletions are done. Asserts that all nodes agree. */
 void sim_sessions_settle(struct sim_world *world);
 
 #endif

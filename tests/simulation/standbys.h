@@ -23,7 +23,7 @@ void sim_standbys_act(struct sim_world *world);
 bool sim_replaced_survives(const struct sim_node *node);
 /* Carries out an event of the type SIM_REPLACED. */
 void sim_replaced_act(struct sim_world *world, struct sim_node *node, const struct sim_event *event);
-/* True if the node's end of the link belongs to its replaced process. */
+/* Returns true if the node's end of the link belongs to its replaced process. */
 bool sim_replaced_has_link(const struct sim_node *node, uint64_t link);
 /* Passes a message of such a link, or the end of the link if `message` is NULL, to the replaced process. */
 void sim_replaced_receive(struct sim_world *world, const struct sim_node *node, uint64_t link,

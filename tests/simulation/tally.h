@@ -1,9 +1,9 @@
-/* Counts the cases that each check of the simulator judged and the cases that it exempted, by reason.
+/* Counts the cases that each check of the simulator validated, and the cases that it exempted, by reason.
  *
- * A world *covers* a check if the check judged at least one case in it, and at least as many as it exempted. A check's
- * floor is the share of worlds that must cover it. A run is below the floor when so few worlds cover the check that
- * chance explains it less than once in 10^9 runs. A floor therefore applies to any number of seeds, and a single seed
- * is never below it.
+ * A simulation run *covers* a check if the check validated at least one case in it, and at least as many as it
+ * exempted. A check's *floor* is the share of runs that must cover it. A set of runs is below the floor if its coverage
+ * is so low that chance explains it with a probability under 10^-9. A floor therefore applies to any number of seeds,
+ * and a single seed is never below it.
  *
  * A tally owns no memory and refers only to string literals, so forked processes can share it. */
 #ifndef GS_TESTS_SIMULATION_TALLY_H
@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* The kinds of world that `simulate` can be asked for. Each has its own floors. */
+/* The kinds of simulation run that `simulate` offers. Each has its own coverage floors. */
 enum sim_kind {
     KIND_ANY,
     KIND_FORKS,
@@ -93,7 +93,7 @@ enum { SIM_REASONS_MAX = 8 };
 
 struct sim_floor {
     const char *name;
-    uint8_t percent[SIM_KINDS]; /* of worlds, at most 99; 0: this kind of world need not cover the check */
+    uint8_t percent[SIM_KINDS]; /* the share of runs that must cover the check, from 0 to 99 */
     bool has_own_worlds;        /* another program runs the check, and applies a floor of its own */
 };
 
@@ -101,7 +101,7 @@ extern const struct sim_floor sim_floors[SIM_CHECKS];
 
 struct sim_counts {
     uint64_t judged;
-    uint64_t covered; /* worlds */
+    uint64_t covered; /* the number of simulation runs that cover the check */
     struct sim_exempted {
         const char *reason; /* NULL: this entry and all later ones are unused */
         uint64_t cases;
@@ -113,10 +113,10 @@ struct sim_tally {
     struct sim_counts checks[SIM_CHECKS];
 };
 
-/* Counts one case. `exemption` is NULL if the case is judged, or else a string literal that says why it is not.
- * Returns true if the case is judged. Aborts if a check has more than SIM_REASONS_MAX reasons. */
+/* Counts one case. `exemption` is NULL if the case is validated, or else a string literal with the reason why not.
+ * Returns true if the case is validated. Aborts if a check has more than SIM_REASONS_MAX reasons. */
 bool sim_tally_case(struct sim_tally *tally, enum sim_check check, const char *exemption);
-/* Ends the tally of a single world: records which checks the world covers. */
+/* Ends the tally of one simulation run, and records which checks the run covers. */
 void sim_tally_end_world(struct sim_tally *tally);
 void sim_tally_add(struct sim_tally *sum, const struct sim_tally *part);
 /* Returns how many of `worlds` must cover a check whose floor is `percent`. */

@@ -3,7 +3,7 @@
 #include "node/core/replica.h"
 #include "node/core/rules/gains_recall.h"
 #include "node/core/rules/rules.h"
-#include "node/verdicts/judge.h"
+#include "node/verdicts/validator.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/log_reader.h"
 
@@ -25,7 +25,7 @@ enum {
 
 struct sim_verdicts {
     struct actor {
-        struct gs_judge *judge;
+        struct gs_validator *judge;
         struct gs_history_reader *reader;
         struct gs_command *asked; /* the judge's command that the core has */
         bool is_answered;
@@ -148,18 +148,18 @@ static void write_one(struct sim_world *world, struct sim_node *node, uint64_t a
 static void run_judge(struct sim_world *world, struct sim_node *node) {
     struct actor *actor = &world->verdicts->actors[node->index];
     if (actor->judge == NULL) {
-        actor->judge = gs_judge_new(NULL);
+        actor->judge = gs_validator_new(NULL);
         actor->reader = sim_log_reader_new(&node->disk);
     }
     if (actor->is_answered) {
-        bool lent = gs_judge_needs_log(actor->judge) && (world->healed || !sim_chance(&world->rng, 5)) &&
+        bool lent = gs_validator_needs_log(actor->judge) && (world->healed || !sim_chance(&world->rng, 5)) &&
                     actor->reader->methods->begin(actor->reader) == 0;
-        actor->asked = gs_judge_step(actor->judge, lent ? actor->reader : NULL);
+        actor->asked = gs_validator_step(actor->judge, lent ? actor->reader : NULL);
         actor->asked = sim_chance(&world->rng, 5) ? NULL : actor->asked;
     } else if (actor->asked == NULL &&
-               (world->now_ms >= actor->round_ms + ROUND_MS || gs_judge_is_behind(actor->judge))) {
+               (world->now_ms >= actor->round_ms + ROUND_MS || gs_validator_is_behind(actor->judge))) {
         actor->round_ms = world->now_ms;
-        actor->asked = gs_judge_begin(actor->judge);
+        actor->asked = gs_validator_begin(actor->judge);
     } else {
         return;
     }
@@ -219,7 +219,7 @@ void sim_verdicts_recovered(struct sim_world *world, const struct sim_node *node
 }
 
 static void close_actor(struct actor *actor) {
-    gs_judge_free(actor->judge);
+    gs_validator_free(actor->judge);
     gs_command_free(actor->write);
     if (actor->reader != NULL) {
         actor->reader->methods->close(actor->reader);
@@ -237,7 +237,7 @@ static bool are_idle(const struct sim_world *world) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         const struct actor *actor = &world->verdicts->actors[i];
         if (!sim_is_out(world, i) &&
-            (actor->judge == NULL || actor->write != NULL || !gs_judge_is_idle(actor->judge))) {
+            (actor->judge == NULL || actor->write != NULL || !gs_validator_is_idle(actor->judge))) {
             return false;
         }
     }

@@ -1,5 +1,5 @@
-/* A state for scripts to look into, written as JSON: objects are maps that are asked for member by member, all else are
- * values. Counts what was asked for. Tests only: a mistake ends the process. */
+/* A mock state for scripts, defined in JSON. Objects become maps that a script reads member by member, and everything
+ * else is a plain value. The mock counts lookups, and ends the process on misuse. */
 #ifndef GS_TESTS_SCRIPT_STATE_H
 #define GS_TESTS_SCRIPT_STATE_H
 
@@ -11,7 +11,7 @@ struct script_state {
     struct gs_arena arena;
     uint32_t finds;
     uint32_t names;
-    int fails_with; /* what the callbacks return, 0 for what they should */
+    int fails_with; /* an error that the callbacks return, or 0 for normal behavior */
 };
 
 void script_state_open(struct script_state *state, const char *json);

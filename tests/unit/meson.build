@@ -126,7 +126,7 @@ unit_tests = [
   ['digest_tree', files('test_digest_tree.c'), [core]],
   ['lag', files('test_lag.c'), [core]],
   ['moment', files('test_moment.c'), [backup, test_batches]],
-  ['trial', files('test_trial.c', '../../node/service/rules/trial_jobs.c', '../../node/runtime/gateway/signal.c', '../../node/base/system/priority.c'), [history, test_batches, sodium, dependency('threads')]],
+  ['trial', files('test_trial.c', '../../node/service/rules/backtest_jobs.c', '../../node/runtime/gateway/signal.c', '../../node/base/system/priority.c'), [history, test_batches, sodium, dependency('threads')]],
   ['sheet', files('test_sheet.c'), [sheet]],
   ['insight', files('test_insight.c'), [insight, test_batches]],
   ['insight_odd', files('test_insight_odd.c'), [insight]],

@@ -69,13 +69,13 @@ static bool covers_all(const void *context, struct gs_slice type) {
 
 /* A number of an answer. */
 static int64_t ask(struct world *world, bool cluster, const char *member) {
-    const struct gs_insight_question question = {
+    const struct gs_insight_query question = {
         .window = GS_WINDOW_DAY, .cluster = cluster, .covers = covers_all, .now_ms = world->now_ms};
     struct gs_buffer json = {0};
     struct gs_buffer value = {0};
     struct gs_problem problem = {0};
-    assert_int_equal(gs_insight_write_state(gs_insight_feed_look(world->feed), &question, &json), 0);
-    gs_insight_feed_end(world->feed);
+    assert_int_equal(gs_insight_write_state(gs_insight_feed_lock(world->feed), &question, &json), 0);
+    gs_insight_feed_unlock(world->feed);
     assert_int_equal(gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX, &value, &problem), 0);
     struct gs_slice found = gs_map_get(gs_slice_make(value.bytes, value.length), member);
     int64_t number = -1;
@@ -184,7 +184,7 @@ static void test_memory_is_bounded(void **state) {
     (void)state;
     open_world(&world);
     start(&world);
-    struct gs_insight *insight = gs_insight_feed_look(world.feed);
+    struct gs_insight *insight = gs_insight_feed_lock(world.feed);
     for (uint32_t i = 0; i < FLOOD; i++) {
         char type[GS_ID_BYTES_MAX + 1];
         char id[GS_ID_BYTES_MAX + 1];
@@ -194,7 +194,7 @@ static void test_memory_is_bounded(void **state) {
         see_one(insight, type, id, world.now_ms);
         most = gs_insight_bytes(insight) > most ? gs_insight_bytes(insight) : most;
     }
-    gs_insight_feed_end(world.feed);
+    gs_insight_feed_unlock(world.feed);
     assert_true(most <= GS_INSIGHT_BYTES_MAX);
     assert_int_equal(ask(&world, true, "changed"), FLOOD);
     gs_insight_feed_free(world.feed);
@@ -207,7 +207,7 @@ static void test_old_types_make_room(void **state) {
     (void)state;
     open_world(&world);
     start(&world);
-    struct gs_insight *insight = gs_insight_feed_look(world.feed);
+    struct gs_insight *insight = gs_insight_feed_lock(world.feed);
     for (uint32_t i = 0; i < TYPES; i++) {
         snprintf(name, sizeof name, "t%u", i);
         see_one(insight, name, "a", world.now_ms);
@@ -215,7 +215,7 @@ static void test_old_types_make_room(void **state) {
     for (int day = 0; day < 2; day++) {
         see_one(insight, "player", "ada", world.now_ms);
         struct gs_buffer json = {0};
-        const struct gs_insight_question question = {
+        const struct gs_insight_query question = {
             .type = gs_slice_make("player", 6), .covers = covers_all, .now_ms = world.now_ms};
         assert_int_equal(gs_insight_write_state(insight, &question, &json), 0);
         gs_buffer_byte(&json, '\0');
@@ -224,7 +224,7 @@ static void test_old_types_make_room(void **state) {
         gs_buffer_close(&json);
         world.now_ms += UINT64_C(25) * 3600 * 1000;
     }
-    gs_insight_feed_end(world.feed);
+    gs_insight_feed_unlock(world.feed);
     gs_insight_feed_free(world.feed);
 }
 

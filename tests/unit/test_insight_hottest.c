@@ -63,7 +63,7 @@ static bool covers_all(const void *context, struct gs_slice type) {
 /* Both answers, as canonical values. */
 static void ask(const struct stream *stream, struct gs_buffer ret_answers[2]) {
     struct gs_insight *insight = feed(stream);
-    const struct gs_insight_question question = {
+    const struct gs_insight_query question = {
         .window = stream->window, .cluster = true, .covers = covers_all, .now_ms = START_MS + stream->span_ms};
     for (int i = 0; i < 2; i++) {
         struct gs_buffer json = {0};

@@ -1,6 +1,6 @@
 /* What is odd, and what is not: a cheat that is repeated stays odd, a game that changes does not. */
 #include "crdt/types/once.h"
-#include "node/insight/oddities.h"
+#include "node/insight/anomalies.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,12 +16,12 @@ static const uint8_t secret[GS_SECRET_SIZE] = {1};
 enum { PLAYERS = 60, SERVER = 1000 };
 
 struct world {
-    struct gs_oddities *oddities;
+    struct gs_anomalies *oddities;
     uint64_t now_ms;
 };
 
 static struct world open_world(void) {
-    struct world world = {.oddities = gs_oddities_new(NULL, secret), .now_ms = BEGIN_MS};
+    struct world world = {.oddities = gs_anomalies_new(NULL, secret), .now_ms = BEGIN_MS};
     assert_non_null(world.oddities);
     return world;
 }
@@ -56,7 +56,7 @@ static bool act(struct world *world, const char *event_type, uint32_t actor, uin
                                    .changes = changed};
     struct gs_event_names hashes;
     gs_event_names_hash(secret, &event, &hashes);
-    return gs_oddities_see(world->oddities, &event, &hashes, true);
+    return gs_anomalies_evaluate(world->oddities, &event, &hashes, true);
 }
 
 /* The actor gains gold for a player. */
@@ -92,13 +92,13 @@ static void test_a_cheat_stays_odd(void **state) {
             world.now_ms += 1000;
             assert_false(gain(&world, by_server != 0 ? SERVER : 8, 8, 9));
         }
-        const struct gs_oddity *item = gs_oddities_at(world.oddities, 0);
-        assert_int_equal(gs_oddities_count(world.oddities), 1);
+        const struct gs_anomaly *item = gs_anomalies_at(world.oddities, 0);
+        assert_int_equal(gs_anomalies_count(world.oddities), 1);
         assert_string_equal(item->id, "p7");
         assert_string_equal(item->path, "/gold");
         assert_int_equal(item->since_ms, since_ms);
         assert_true(item->seen >= 5049 && item->expected >= 9);
-        gs_oddities_free(world.oddities);
+        gs_anomalies_free(world.oddities);
     }
 }
 
@@ -111,7 +111,7 @@ static void test_cheaters_of_a_year(void **state) {
         world.now_ms += UINT64_C(14) * 24 * 3600 * 1000;
         assert_true(gain(&world, i, i, 5000));
     }
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 /* A new reward for everybody: noticed at first, and soon usual. */
@@ -126,7 +126,7 @@ static void test_a_game_that_changes(void **state) {
     }
     assert_in_range(odd, 5, 12);
     assert_true(gain(&world, 3, 3, 300000));
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 /* Forty in two seconds, half of them before the ten seconds are over that others are counted in. */
@@ -137,15 +137,15 @@ static void test_speed_over_a_border(void **state) {
     for (int i = 0; i < 4; i++) {
         play(&world, false);
     }
-    world.now_ms = (world.now_ms / GS_ODD_SPEED_MS + 2) * GS_ODD_SPEED_MS - 1000;
+    world.now_ms = (world.now_ms / GS_ANOMALY_SPEED_MS + 2) * GS_ANOMALY_SPEED_MS - 1000;
     for (int i = 0; i < 40; i++) {
         odd += gain(&world, 5, 5, 1) ? 1 : 0;
         world.now_ms += 50;
     }
     assert_in_range(odd, 5, 35);
-    assert_int_equal(gs_oddities_at(world.oddities, 0)->measure, GS_ODD_SPEED);
-    assert_string_equal(gs_oddities_at(world.oddities, 0)->path, "");
-    gs_oddities_free(world.oddities);
+    assert_int_equal(gs_anomalies_at(world.oddities, 0)->measure, GS_ANOMALY_SPEED);
+    assert_string_equal(gs_anomalies_at(world.oddities, 0)->path, "");
+    gs_anomalies_free(world.oddities);
 }
 
 /* Scripts that stop right behind such a border: what is left of each within it is no more than some do by hand. */
@@ -157,14 +157,14 @@ static void test_scripts_are_not_learned(void **state) {
     }
     for (uint32_t player = 0; player < 8; player++) {
         uint32_t odd = 0;
-        world.now_ms = (world.now_ms / GS_ODD_SPEED_MS + 4) * GS_ODD_SPEED_MS - 900;
+        world.now_ms = (world.now_ms / GS_ANOMALY_SPEED_MS + 4) * GS_ANOMALY_SPEED_MS - 900;
         for (int i = 0; i < 40; i++) {
             odd += gain(&world, player, player, 1) ? 1 : 0;
             world.now_ms += 50;
         }
         assert_true(odd > 0);
     }
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 /* Savings may move at once, but nobody has as much from nothing. */
@@ -180,7 +180,7 @@ static void test_what_moves_is_not_made(void **state) {
     assert_true(give(&world, 5, 0, 300));
     assert_true(give(&world, 6, 3, 300));
     assert_true(give(&world, 7, 30000, 30000));
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 /* The rarest thing is worth far more than what is sold every day. */
@@ -193,7 +193,7 @@ static void test_a_rare_thing_is_sold(void **state) {
     assert_false(act(&world, "fight.won", 4, 4, &(struct gs_delta){.count = 2, .changes = changes}, NULL));
     changes[0].by = 30000;
     assert_true(act(&world, "fight.won", 5, 5, &(struct gs_delta){.count = 2, .changes = changes}, NULL));
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 /* A day's sum: everybody fights ten times a day. Then all rewards are three times as great, and one player fights twice
@@ -213,13 +213,13 @@ static void test_sums_in_a_festival(void **state) {
         world.now_ms += 60000;
         odd += gain(&world, 7, 7, 250) ? 1 : 0;
     }
-    const struct gs_oddity *item = gs_oddities_at(world.oddities, 0);
+    const struct gs_anomaly *item = gs_anomalies_at(world.oddities, 0);
     assert_in_range(odd, 20, 90);
-    assert_int_equal(gs_oddities_count(world.oddities), 1);
-    assert_int_equal(item->measure, GS_ODD_SUM);
+    assert_int_equal(gs_anomalies_count(world.oddities), 1);
+    assert_int_equal(item->measure, GS_ANOMALY_SUM);
     assert_in_range(item->seen, 25000, 28000);
     assert_in_range(item->expected, 1000, 4000);
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 static void test_a_grant_is_summed_once(void **state) {
@@ -246,7 +246,7 @@ static void test_a_grant_is_summed_once(void **state) {
     assert_int_equal(odd[0], 0);
     assert_true(odd[1] > 0);
     gs_arena_close(&arena);
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 /* Fifty things at once, whatever else the event does between them. */
@@ -268,9 +268,9 @@ static void test_elements_are_counted(void **state) {
             act(&world, "found", i % PLAYERS, i % PLAYERS, &(struct gs_delta){.count = 1, .changes = changes}, NULL));
     }
     assert_true(act(&world, "found", 3, 3, &(struct gs_delta){.count = 2 * THINGS + 1, .changes = changes}, NULL));
-    assert_string_equal(gs_oddities_at(world.oddities, 0)->path, "/bag");
-    assert_true(gs_oddities_at(world.oddities, 0)->seen == THINGS);
-    gs_oddities_free(world.oddities);
+    assert_string_equal(gs_anomalies_at(world.oddities, 0)->path, "/bag");
+    assert_true(gs_anomalies_at(world.oddities, 0)->seen == THINGS);
+    gs_anomalies_free(world.oddities);
 }
 
 static void test_nothing_is_odd_at_first(void **state) {
@@ -279,8 +279,8 @@ static void test_nothing_is_odd_at_first(void **state) {
     for (uint32_t i = 0; i < 24; i++) {
         assert_false(gain(&world, i, i, i % 2 == 0 ? 1 : 1000000));
     }
-    assert_null(gs_oddities_at(world.oddities, 0));
-    gs_oddities_free(world.oddities);
+    assert_null(gs_anomalies_at(world.oddities, 0));
+    gs_anomalies_free(world.oddities);
 }
 
 /* Adds to the counter /FIELD of the aggregate hero/ID. */
@@ -299,7 +299,7 @@ static bool count(struct world *world, const char *actor, uint32_t id, uint32_t 
                                    .changes = &changed};
     struct gs_event_names hashes;
     gs_event_names_hash(secret, &event, &hashes);
-    return gs_oddities_see(world->oddities, &event, &hashes, true);
+    return gs_anomalies_evaluate(world->oddities, &event, &hashes, true);
 }
 
 static void establish(struct world *world, const char *actor_prefix, uint32_t field) {
@@ -315,36 +315,36 @@ static void test_a_player_cannot_fill_the_baselines(void **state) {
     (void)state;
     establish(&world, "server", 0);
     world.now_ms += 2 * 3600 * 1000;
-    for (uint32_t i = 0; i < 5 * GS_ODD_USUALS; i++) {
+    for (uint32_t i = 0; i < 5 * GS_ANOMALY_BASELINES; i++) {
         (void)count(&world, "player:bob", i, 100 + i, 1);
     }
     establish(&world, "server", 1);
     establish(&world, "player:", 2);
-    world.now_ms += 3 * GS_ODD_SPEED_MS;
+    world.now_ms += 3 * GS_ANOMALY_SPEED_MS;
     for (uint32_t field = 0; field < 3; field++) {
         assert_false(count(&world, "player:bob", 7, field, 10));
         assert_true(count(&world, "player:bob", 7, field, 9000000));
     }
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 static void test_a_player_cannot_flush_the_anomalies(void **state) {
     struct world world = open_world();
     (void)state;
-    for (uint32_t field = 0; field <= GS_ODD_KEPT; field++) {
+    for (uint32_t field = 0; field <= GS_ANOMALY_RETAINED; field++) {
         establish(&world, "server", field);
     }
     assert_true(count(&world, "player:eve", 1, 0, 50000));
-    for (uint32_t field = 0; field <= GS_ODD_KEPT; field++) {
+    for (uint32_t field = 0; field <= GS_ANOMALY_RETAINED; field++) {
         assert_true(count(&world, "player:bob", 2, field, field == 100 ? 9000000 : 50000));
     }
-    assert_string_equal(gs_oddities_at(world.oddities, GS_ODD_PLAYER_KEPT)->actor, "player:eve");
+    assert_string_equal(gs_anomalies_at(world.oddities, GS_ANOMALY_PLAYER_RETAINED)->actor, "player:eve");
     uint32_t worst = 0;
-    for (uint32_t i = 0; i < GS_ODD_PLAYER_KEPT; i++) {
-        worst += gs_oddities_at(world.oddities, i)->seen == 9000000;
+    for (uint32_t i = 0; i < GS_ANOMALY_PLAYER_RETAINED; i++) {
+        worst += gs_anomalies_at(world.oddities, i)->seen == 9000000;
     }
     assert_int_equal(worst, 1);
-    gs_oddities_free(world.oddities);
+    gs_anomalies_free(world.oddities);
 }
 
 int main(void) {

@@ -40,7 +40,7 @@ static void test_each_event_counts_once(void **state) {
         uint64_t late =
             random_below(&random, 3) == 0 ? random_next(&random) % (DAY_MS >> random_below(&random, 16)) : 0;
         came[i] = now - 2 * late;
-        gs_windows_turn(&windows, now);
+        gs_windows_advance(&windows, now);
         struct gs_change_tally *tally = gs_windows_at(&windows, came[i]);
         assert_true((tally != NULL) == (came[i] >= gs_windows_begin(GS_WINDOW_DAY, now)));
         if (tally != NULL) {
@@ -56,7 +56,7 @@ static void test_each_event_counts_once(void **state) {
             assert_in_range(now - begin, gs_window_ms[window], gs_window_ms[window] * 13 / 12);
         }
     }
-    gs_windows_turn(&windows, now + 2 * DAY_MS);
+    gs_windows_advance(&windows, now + 2 * DAY_MS);
     assert_int_equal(count_changes(&windows, GS_WINDOW_DAY), 0);
     gs_windows_close(&windows);
 }
@@ -73,14 +73,14 @@ static void test_rates(void **state) {
         }
     }
     gs_rates_add(&rates, begin + 3 * HOUR_MS, 5); /* late */
-    gs_rates_turn(&rates, begin + 30 * HOUR_MS + 1);
+    gs_rates_advance(&rates, begin + 30 * HOUR_MS + 1);
     double counts[GS_FORECAST_HISTORY_MAX] = {0};
     assert_int_equal(gs_rates_read(&rates, GS_WINDOW_DAY, begin + 1, counts, &next), 29); /* the first is not whole */
     assert_int_equal(next, begin + 30 * HOUR_MS);
     for (uint32_t i = 0; i < 29; i++) {
         assert_true(counts[i] == 2.0 * (i + 2) + (i == 2 ? 5 : 0));
     }
-    gs_rates_turn(&rates, begin + 60 * DAY_MS);
+    gs_rates_advance(&rates, begin + 60 * DAY_MS);
     double later[GS_FORECAST_HISTORY_MAX] = {0};
     assert_int_equal(gs_rates_read(&rates, GS_WINDOW_DAY, 0, later, &next), GS_RATES_LONG - 1);
     for (uint32_t i = 0; i < GS_RATES_LONG; i++) {

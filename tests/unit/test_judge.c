@@ -1,5 +1,5 @@
 /* The judge over a log whose records cannot be read. */
-#include "node/verdicts/judge.h"
+#include "node/verdicts/validator.h"
 
 #include "node/model/verdicts.h"
 
@@ -28,12 +28,12 @@ static int read_damage(struct gs_history_reader *reader, const gs_origin *origin
 }
 
 /* Answers as a core would. Returns the position up to which the judge has released the log. */
-static uint64_t run_round(struct gs_judge *judge, uint64_t now_ms) {
+static uint64_t run_round(struct gs_validator *judge, uint64_t now_ms) {
     static const struct gs_history_methods methods = {.base = read_no_base, .origin_record = read_damage};
     static const struct gs_verdict_origin facts = {.seq = EVENTS, .acknowledged = EVENTS};
     static struct gs_origin_name name = {.origin.bytes = {1}};
     struct gs_history_reader reader = {.methods = &methods};
-    struct gs_command *command = gs_judge_begin(judge);
+    struct gs_command *command = gs_validator_begin(judge);
     assert_non_null(command);
     command->result.origins.names = &name;
     command->result.origins.count = 1;
@@ -42,23 +42,23 @@ static uint64_t run_round(struct gs_judge *judge, uint64_t now_ms) {
     command->request.origins.verdicts->now_ms = now_ms;
     command->request.origins.verdicts->stored_position = RECORDS;
     command->request.origins.verdicts->origins = &facts;
-    assert_null(gs_judge_step(judge, &reader));
+    assert_null(gs_validator_step(judge, &reader));
     return command->request.origins.verdicts->position;
 }
 
 static void test_lasting_damage_is_reported_once_and_passed(void **state) {
-    struct gs_judge *judge = gs_judge_new(NULL);
+    struct gs_validator *judge = gs_validator_new(NULL);
     uint64_t position = run_round(judge, 0);
     (void)state;
-    assert_true(gs_judge_found_damage(judge));
-    assert_false(gs_judge_is_idle(judge));
+    assert_true(gs_validator_found_damage(judge));
+    assert_false(gs_validator_is_idle(judge));
     for (uint64_t round = 1; round < ROUNDS; round++) {
         position = run_round(judge, round * 1000);
-        assert_false(gs_judge_found_damage(judge));
+        assert_false(gs_validator_found_damage(judge));
     }
-    assert_true(gs_judge_is_idle(judge));
+    assert_true(gs_validator_is_idle(judge));
     assert_int_equal(position, RECORDS);
-    gs_judge_free(judge);
+    gs_validator_free(judge);
 }
 
 int main(void) {

@@ -1,5 +1,5 @@
 /* A log as it was at a moment: what is past it goes, and whatever depends on that, wherever it stands. */
-#include "node/backup/moment.h"
+#include "node/backup/point_in_time.h"
 #include "tests/support/batches.h"
 
 #include <setjmp.h>
@@ -44,11 +44,11 @@ static void test_what_depends_on_what_goes(void **state) {
     write(store, &b, start + 30, &late);  /* its clock is behind: it has seen what goes */
     write(store, &b, start + 40, NULL);   /* continues what goes */
     write(store, &c, start + 50, NULL);   /* stays */
-    assert_int_equal(gs_moment_return(store, start + 100, &dropped, &(struct gs_problem){0}), 0);
+    assert_int_equal(gs_point_in_time_restore(store, start + 100, &dropped, &(struct gs_problem){0}), 0);
     assert_int_equal(dropped, 3);
     assert_int_equal(store->methods->replay(store, count, &left), 0);
     assert_int_equal(left, 3);
-    assert_int_equal(gs_moment_return(store, start + 100, &dropped, &(struct gs_problem){0}), 0);
+    assert_int_equal(gs_point_in_time_restore(store, start + 100, &dropped, &(struct gs_problem){0}), 0);
     assert_int_equal(dropped, 0);
     store->methods->close(store);
 }

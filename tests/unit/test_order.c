@@ -74,7 +74,7 @@ static void check_ends(const struct world *world, uint32_t at) {
 }
 
 static void check_guess(const struct world *world, uint32_t from, uint32_t last) {
-    size_t guess = gs_order_guess(&world->order, world->entries[from].key, world->entries[last].key);
+    size_t guess = gs_order_estimate(&world->order, world->entries[from].key, world->entries[last].key);
     size_t exact = gs_order_count(&world->order, world->entries[from].key, world->entries[last].key);
     assert_true(guess + 2 * (size_t)GS_ORDER_BLOCK >= exact / 2 && guess <= 2 * exact + 2 * (size_t)GS_ORDER_BLOCK);
 }

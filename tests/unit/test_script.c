@@ -33,7 +33,7 @@ static struct gs_slice text_of(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
 
-static struct answer join(const struct gs_script_verdict *verdict) {
+static struct answer join(const struct gs_script_result *verdict) {
     struct answer answer = {0};
     for (uint32_t i = 0; i < verdict->count; i++) {
         size_t length = strlen(answer.text);
@@ -52,7 +52,7 @@ static int list_ops(void *context, struct gs_slice *ret_ops) {
 
 static struct answer run(const struct gs_script *script, struct script_state *before, struct script_state *after) {
     struct gs_buffer data = {0};
-    struct gs_script_verdict verdict;
+    struct gs_script_result verdict;
     struct gs_problem problem = {0};
     struct answer answer = {0};
     assert_int_equal(gs_json_parse(DATA, strlen(DATA), 8, &data, NULL), 0);

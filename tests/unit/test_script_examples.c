@@ -35,7 +35,7 @@ static void play(const struct gs_script *script, const char *line) {
     struct gs_buffer said = {0};
     struct script_state before;
     struct script_state after;
-    struct gs_script_verdict verdict;
+    struct gs_script_result verdict;
     struct gs_problem problem = {0};
     if (gs_json_parse(line, strlen(line), GS_VALUE_DEPTH_MAX, &write, &problem) != 0) {
         fail_msg("%s: %s", line, problem.detail);

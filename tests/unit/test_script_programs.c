@@ -134,7 +134,7 @@ static void write_check(struct random *random, struct gs_buffer *out) {
 /* What became of a run, as text. */
 static int describe(struct gs_scripts *scripts, struct gs_slice text, char *ret_said, size_t size) {
     struct gs_script *script = NULL;
-    struct gs_script_verdict verdict;
+    struct gs_script_result verdict;
     struct gs_problem problem = {0};
     struct script_state state;
     struct gs_script_event event = {.actor = gs_slice_make("\xA1"

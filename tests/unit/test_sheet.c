@@ -342,7 +342,7 @@ static void check_column(enum gs_sheet_kind kind, const char *cells, const char 
             gs_buffer_text(&out, turn == 1 ? "|" : "");
         }
         if (turn == 0) {
-            gs_sheet_column_decide(&column, (struct gs_sheet_said){.order = -1}, &problem);
+            gs_sheet_column_decide(&column, (struct gs_sheet_locale){.order = -1}, &problem);
         }
     }
     gs_buffer_byte(&out, '\0');

@@ -18,7 +18,7 @@ static const gs_origin here = {.bytes = {1}};
 
 /* Event `seq`, which changed the aggregate `key`, and `other` if that is not 0. */
 static void add(struct gs_work *work, uint64_t seq, uint64_t key, uint64_t other) {
-    struct gs_under_way item = {.origin = here, .seq = seq, .position = seq, .key_count = other != 0 ? 2 : 1};
+    struct gs_work_item item = {.origin = here, .seq = seq, .position = seq, .key_count = other != 0 ? 2 : 1};
     item.keys = malloc(2 * sizeof *item.keys);
     assert_non_null(item.keys);
     item.keys[0] = key;
@@ -162,7 +162,7 @@ static void test_statement(void **state) {
     assert_int_equal(read.count, work.count);
     assert_int_equal(read.lease_count, 1);
     for (uint32_t i = 0; i < work.count; i++) {
-        const struct gs_under_way *item = gs_work_find(&read, &here, work.items[i].seq);
+        const struct gs_work_item *item = gs_work_find(&read, &here, work.items[i].seq);
         assert_non_null(item);
         assert_true((item->lease != 0) == (work.items[i].lease != 0));
         assert_true(item->due_ms == work.items[i].due_ms && item->attempts == work.items[i].attempts);

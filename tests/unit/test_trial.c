@@ -1,6 +1,6 @@
 /* Rules tried on a past that the test writes: where a span begins, what the state of a moment was, what had been gained
  * before; and the jobs that trials are. */
-#include "node/service/rules/trial_jobs.h"
+#include "node/service/rules/backtest_jobs.h"
 #include "tests/support/batches.h"
 
 #include <globalstate/json.h>
@@ -103,7 +103,7 @@ static void index_all(struct world *world) {
     }
 }
 
-static void fill_in(struct world *world, struct gs_trial *trial, uint64_t since_ms) {
+static void fill_in(struct world *world, struct gs_backtest *trial, uint64_t since_ms) {
     trial->pool = world->pool;
     trial->own = world->own.origin;
     trial->type = text("hero");
@@ -115,12 +115,12 @@ static void fill_in(struct world *world, struct gs_trial *trial, uint64_t since_
 
 /* Tries the rules on what came from then on; which records broke one, "2 5 ". */
 static void expect(struct world *world, uint64_t since_ms, uint64_t events, const char *breaches) {
-    struct gs_trial trial = {0};
+    struct gs_backtest trial = {0};
     struct gs_problem problem;
     struct gs_buffer found = {0};
     index_all(world);
     fill_in(world, &trial, since_ms);
-    assert_int_equal(gs_trial_run(&trial, &problem), 0);
+    assert_int_equal(gs_backtest_run(&trial, &problem), 0);
     for (uint32_t i = 0; i < trial.found_count; i++) {
         gs_buffer_printf(&found, "%u ", (unsigned)trial.found[i].position);
     }
@@ -131,7 +131,7 @@ static void expect(struct world *world, uint64_t since_ms, uint64_t events, cons
     assert_int_equal(trial.unknown, 0);
     assert_int_equal(trial.percent, 100);
     gs_buffer_close(&found);
-    gs_trial_close(&trial);
+    gs_backtest_close(&trial);
 }
 
 static void test_state_of_the_moment(void **state) {
@@ -185,7 +185,7 @@ static void test_start(void **state) {
     assert_int_equal(gs_history_borrow(world->pool, &reader), 0);
     for (uint64_t ms = 0; ms < 4000; ms += 7) {
         uint64_t start = 0;
-        assert_int_equal(gs_trial_find_start(reader, &world->own.origin, START_MS + ms, 1, 400, &start), 0);
+        assert_int_equal(gs_backtest_find_start(reader, &world->own.origin, START_MS + ms, 1, 400, &start), 0);
         for (uint64_t i = 0; i + 1 < start; i++) {
             assert_true(stamps[i] < START_MS + ms);
         }
@@ -194,34 +194,34 @@ static void test_start(void **state) {
     gs_history_return(world->pool, reader);
 }
 
-static int start(struct world *world, struct gs_trial_jobs *jobs, struct gs_trial_job **ret_job) {
-    struct gs_trial_job *job = gs_trial_job_new();
+static int start(struct world *world, struct gs_backtest_jobs *jobs, struct gs_backtest_job **ret_job) {
+    struct gs_backtest_job *job = gs_backtest_job_new();
     if (job == NULL) {
         return GS_ENOMEM;
     }
     fill_in(world, &job->trial, 0);
-    int error = gs_trial_jobs_start(jobs, job);
+    int error = gs_backtest_jobs_start(jobs, job);
     if (error != 0) {
-        gs_trial_job_free(job);
+        gs_backtest_job_free(job);
     }
     *ret_job = error == 0 ? job : NULL;
     return error;
 }
 
-static bool ends_within(struct gs_trial_job *job, uint32_t ms) {
-    for (uint32_t waited = 0; waited < ms && !gs_trial_job_is_over(job); waited++) {
+static bool ends_within(struct gs_backtest_job *job, uint32_t ms) {
+    for (uint32_t waited = 0; waited < ms && !gs_backtest_job_is_over(job); waited++) {
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     }
-    return gs_trial_job_is_over(job);
+    return gs_backtest_job_is_over(job);
 }
 
 /* While all readers are lent, trials wait. */
 static void test_jobs(void **state) {
     struct world *world = *state;
-    struct gs_trial_jobs *jobs = gs_trial_jobs_new();
+    struct gs_backtest_jobs *jobs = gs_backtest_jobs_new();
     struct gs_history_reader *reader = NULL;
-    struct gs_trial_job *first, *second, *third;
-    char id[GS_TRIAL_JOB_ID_SIZE];
+    struct gs_backtest_job *first, *second, *third;
+    char id[GS_BACKTEST_JOB_ID_SIZE];
     set_rules(world, "{\"fields\":{\"/xp\":{\"type\":\"counter\",\"max\":1}}}");
     write(world, &world->own, 10, 0, 8, "won");
     index_all(world);
@@ -239,20 +239,20 @@ static void test_jobs(void **state) {
     assert_int_equal(first->trial.breaches, 1);
     assert_int_equal(second->problem.code, GS_ESHUTDOWN);
     memcpy(id, second->id, sizeof id);
-    gs_trial_jobs_release(second);
-    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) { /* the first one is in use, and stays */
+    gs_backtest_jobs_release(second);
+    for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED; i++) { /* the first one is in use, and stays */
         if (start(world, jobs, &third) != 0) {
             fail_msg("there is a place for the next one");
             return;
         }
         assert_true(ends_within(third, 10000));
-        gs_trial_jobs_release(third);
+        gs_backtest_jobs_release(third);
     }
-    assert_null(gs_trial_jobs_find(jobs, text(id)));
-    assert_ptr_equal(gs_trial_jobs_find(jobs, text(first->id)), first);
-    gs_trial_jobs_end(jobs);
+    assert_null(gs_backtest_jobs_find(jobs, text(id)));
+    assert_ptr_equal(gs_backtest_jobs_find(jobs, text(first->id)), first);
+    gs_backtest_jobs_end(jobs);
     assert_int_equal(start(world, jobs, &third), GS_ESHUTDOWN);
-    gs_trial_jobs_free(jobs);
+    gs_backtest_jobs_free(jobs);
 }
 
 int main(void) {

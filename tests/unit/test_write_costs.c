@@ -71,8 +71,8 @@ static void test_joins_keep_steps_and_sum(void **state) {
             const struct gs_step *step = gs_line_step(once.lines, (gs_point){.seq = i});
             assert_int_equal(step ? step->turn : 0, places[i].turn);
             assert_int_equal(step ? step->amount : 0, places[i].amount);
-            sum += gs_step_is_on(&places[i]) ? places[i].amount : 0;
-            any = any || gs_step_is_on(&places[i]);
+            sum += gs_step_is_used(&places[i]) ? places[i].amount : 0;
+            any = any || gs_step_is_used(&places[i]);
         }
         for (uint32_t i = 1; i < once.lines->count; i++) { /* equal neighbours are one step */
             const struct gs_step *step = &once.lines->steps[i];

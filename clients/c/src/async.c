@@ -163,7 +163,7 @@ void gs_task_schedule(struct gs_task *task, uint64_t due_ms) {
 void gs_task_end(struct gs_task *task, int error, const struct gs_reply *reply) {
     struct gs_loop *loop = task->client->loop;
     if (reply == NULL) {
-        gs_task_end_with(task, error, &(struct gs_answer){0}, "");
+        gs_task_end_with(task, error, &(struct gs_client_response){0}, "");
         return;
     }
     *(task->previous != NULL ? &task->previous->next : &loop->first) = task->next;
@@ -176,11 +176,11 @@ void gs_task_end(struct gs_task *task, int error, const struct gs_reply *reply) 
     free_task(task);
 }
 
-void gs_task_end_with(struct gs_task *task, int error, const struct gs_answer *answer, const char *key) {
+void gs_task_end_with(struct gs_task *task, int error, const struct gs_client_response *response, const char *key) {
     char code[64] = "", detail[1024] = "";
-    struct gs_reply reply = {.status = answer->status,
-                             .json = gs_text_or_empty(&answer->body),
-                             .etag = gs_text_or_empty(&answer->etag),
+    struct gs_reply reply = {.status = response->status,
+                             .json = gs_text_or_empty(&response->body),
+                             .etag = gs_text_or_empty(&response->etag),
                              .code = code,
                              .detail = detail,
                              .key = key};
@@ -190,8 +190,8 @@ void gs_task_end_with(struct gs_task *task, int error, const struct gs_answer *a
                      : error == GS_ECANCELED ? "canceled"
                      : error == GS_ENOMEM    ? "out_of_memory"
                                              : "too_large";
-        reply.detail = unanswered && answer->error[0] != '\0' ? answer->error : gs_client_strerror(error);
-    } else if (answer->status >= 400) {
+        reply.detail = unanswered && response->error[0] != '\0' ? response->error : gs_client_strerror(error);
+    } else if (response->status >= 400) {
         gs_json_find_text(reply.json, "/code", code, sizeof code);
         gs_json_find_text(reply.json, "/detail", detail, sizeof detail);
         error = gs_error_of_problem(code);
@@ -201,16 +201,16 @@ void gs_task_end_with(struct gs_task *task, int error, const struct gs_answer *a
 
 struct rejection {
     struct gs_task task;
-    struct gs_answer answer;
+    struct gs_client_response response;
 };
 
 static void step_rejection(struct gs_async *client, struct gs_task *task) {
     (void)client;
-    gs_task_end_with(task, 0, &((struct rejection *)task)->answer, "");
+    gs_task_end_with(task, 0, &((struct rejection *)task)->response, "");
 }
 
 static void close_rejection(struct gs_task *task) {
-    gs_answer_close(&((struct rejection *)task)->answer);
+    gs_client_response_close(&((struct rejection *)task)->response);
 }
 
 int64_t gs_task_reject(struct gs_async *client, enum gs_routing_problem problem, gs_done_callback *done,
@@ -220,7 +220,7 @@ int64_t gs_task_reject(struct gs_async *client, enum gs_routing_problem problem,
     if (rejection == NULL) {
         return GS_ENOMEM;
     }
-    int error = gs_routing_reject(problem, &rejection->answer);
+    int error = gs_routing_reject(problem, &rejection->response);
     int64_t id = gs_task_start(client, &rejection->task, &kind, error, done, context);
     struct gs_task *task = gs_task_find(client, id, &kind);
     if (task != NULL) {

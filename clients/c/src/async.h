@@ -26,7 +26,7 @@ struct gs_task {
     struct gs_task *next, *previous;
     uint64_t due_ms;
     const struct gs_task_kind *kind;
-    struct gs_async *client; /* with shards, that of a call, live query or worker is a shard client */
+    struct gs_async *client; /* with shards, a call, live query or worker points to its shard client */
     int64_t id;
     bool canceled;
     gs_done_callback *done;
@@ -40,7 +40,7 @@ struct gs_link {
     struct gs_region *region;
     struct gs_region health; /* suspends only the WebSocket; `url` is the configured WebSocket URL, or empty */
     enum gs_link_state state;
-    int64_t id;               /* of the current connection */
+    int64_t id;               /* the id of the current connection */
     struct gs_message *abort; /* allocated in advance, so that closing cannot fail */
     bool serves, renewing;
     bool is_missing; /* the latest handshake found a node that serves no WebSocket at this address */
@@ -96,8 +96,8 @@ struct gs_task *gs_task_find(const struct gs_async *client, int64_t id, const st
 void gs_task_schedule(struct gs_task *task, uint64_t due_ms);
 /* Runs the callback and frees the task. `reply` may be NULL. */
 void gs_task_end(struct gs_task *task, int error, const struct gs_reply *reply);
-/* Ends the task with `error`. If `error` is 0, the answer's status and problem code determine the error. */
-void gs_task_end_with(struct gs_task *task, int error, const struct gs_answer *answer, const char *key);
+/* Ends the task with `error`. If `error` is 0, the response's status and problem code determine the error. */
+void gs_task_end_with(struct gs_task *task, int error, const struct gs_client_response *response, const char *key);
 /* Starts a task that ends in the next poll with an error response that the client makes itself. */
 int64_t gs_task_reject(struct gs_async *client, enum gs_routing_problem problem, gs_done_callback *done, void *context);
 /* Removes the callback of a task that another task started, and optionally cancels it. */
@@ -112,7 +112,7 @@ bool gs_async_renew(struct gs_async *client, uint64_t token_serial);
 int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context);
 void gs_call_receive_http(struct gs_async *root, struct gs_message *message);
-void gs_call_receive_response(struct gs_async *client, struct gs_json_part response);
+void gs_call_receive_response(struct gs_async *client, struct gs_json_part envelope);
 /* Schedules the calls that wait for a WebSocket or a token, and those whose WebSocket has closed. */
 void gs_calls_wake(struct gs_async *client);
 
@@ -135,6 +135,6 @@ void gs_links_step(struct gs_async *client, uint64_t now_ms);
 void gs_query_receive(struct gs_async *client, struct gs_json_part kind, struct gs_json_part body);
 /* Schedules all live queries, so that they subscribe on client->live. */
 void gs_queries_wake(struct gs_async *client);
-void gs_queries_reject(struct gs_async *client, const struct gs_answer *answer);
+void gs_queries_reject(struct gs_async *client, const struct gs_client_response *response);
 
 #endif

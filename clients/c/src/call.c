@@ -18,7 +18,7 @@ enum state { DELAYED, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT };
 struct call {
     struct gs_task task;
     enum state state;
-    struct gs_link *link; /* of the attempt in flight; NULL for HTTP */
+    struct gs_link *link; /* the WebSocket of the attempt in flight; NULL for HTTP */
     int64_t connection, attempt_id;
     uint64_t link_received, token_serial;
     uint64_t causal_serial, carried;
@@ -28,7 +28,7 @@ struct call {
     struct gs_request request;
     const char *headers[HEADERS_MAX + 1];
     struct gs_text strings, key; /* `request` points into `strings` */
-    struct gs_answer answer;
+    struct gs_client_response response;
 };
 
 static const struct gs_request empty_read = {.method = "POST", .path = "/state/read", .body = "{\"aggregates\":[]}"};
@@ -38,13 +38,13 @@ static void close_call(struct gs_task *task) {
     struct call *call = (struct call *)task;
     free(call->strings.bytes);
     free(call->key.bytes);
-    gs_answer_close(&call->answer);
+    gs_client_response_close(&call->response);
 }
 
 static const struct gs_task_kind call_kind = {step, close_call};
 
 static void end(struct call *call, int error) {
-    gs_task_end_with(&call->task, error, &call->answer, gs_text_or_empty(&call->key));
+    gs_task_end_with(&call->task, error, &call->response, gs_text_or_empty(&call->key));
 }
 
 static void add_header(struct gs_text *text, const char *name, const char *value) {
@@ -77,7 +77,7 @@ static int send_on_link(struct gs_async *client, const struct call *call, const 
     return gs_link_send(client, call->link, &text);
 }
 
-static size_t lane_of(const struct gs_async *client, const struct call *call) {
+static size_t endpoint_of(const struct gs_async *client, const struct call *call) {
     return client->policy.routing.index * client->policy.region_count +
            (size_t)(call->retry.region - client->policy.regions);
 }
@@ -88,7 +88,7 @@ static int send_by_http(struct gs_async *client, const struct call *call, const 
         gs_message_free(message);
         return GS_ENOMEM;
     }
-    message->lane = lane_of(client, call);
+    message->endpoint = endpoint_of(client, call);
     gs_io_send(client->loop->io, message);
     return 0;
 }
@@ -164,8 +164,8 @@ static int attempt(struct gs_async *client, struct call *call) {
 
 static void evaluate(struct gs_async *client, struct call *call, enum gs_sent sent) {
     uint32_t delay_ms = 0;
-    int result = gs_retry_evaluate(&client->policy, &call->retry, sent, &call->answer, &delay_ms);
-    if (result == 0 && gs_retry_drops_key(&client->policy, &call->retry, &call->answer)) {
+    int result = gs_retry_evaluate(&client->policy, &call->retry, sent, &call->response, &delay_ms);
+    if (result == 0 && gs_retry_drops_key(&client->policy, &call->retry, &call->response)) {
         call->request.key = "";
         result = gs_retry_begin(&client->policy, &call->retry, &call->request, call->retry.wait_ms,
                                 client->policy.timeout_ms, &call->key);
@@ -179,23 +179,23 @@ static void evaluate(struct gs_async *client, struct call *call, enum gs_sent se
     }
 }
 
-/* Handles the response in call->answer. */
+/* Handles call->response. */
 static void handle_response(struct gs_async *client, struct call *call) {
-    const struct gs_answer *answer = &call->answer;
-    if ((call->retry.reads && gs_routing_check_read(&client->policy.routing, &call->answer) != 0) ||
-        gs_causal_record(&client->causal, call->retry.region, call->causal_serial, call->carried, answer) != 0) {
+    const struct gs_client_response *response = &call->response;
+    if ((call->retry.reads && gs_routing_check_read(&client->policy.routing, &call->response) != 0) ||
+        gs_causal_record(&client->causal, call->retry.region, call->causal_serial, call->carried, response) != 0) {
         evaluate(client, call, GS_SENT_MAYBE);
-    } else if (answer->status == 401 && gs_async_renew(client, call->token_serial)) {
+    } else if (response->status == 401 && gs_async_renew(client, call->token_serial)) {
         /* The delay limits the request rate if every new token is invalid too. */
         uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, call->retry.attempts++);
         call->state = call->token_serial != client->loop->token_serial ? DELAYED : AWAITS_TOKEN;
         gs_task_schedule(&call->task, call->state == DELAYED ? retry_ms : call->retry.end_ms);
-    } else if (call->retry.preparing && answer->status < 400) {
-        gs_answer_clear(&call->answer);
+    } else if (call->retry.preparing && response->status < 400) {
+        gs_client_response_clear(&call->response);
         call->state = DELAYED;
         gs_task_schedule(&call->task, 0);
     } else {
-        evaluate(client, call, GS_SENT_ANSWERED);
+        evaluate(client, call, GS_SENT_RESPONDED);
     }
 }
 
@@ -211,32 +211,33 @@ void gs_call_receive_http(struct gs_async *root, struct gs_message *message) {
         return;
     }
     struct gs_async *client = call->task.client;
-    struct gs_answer earlier = call->answer;
-    call->answer = message->answer;
-    message->answer = earlier;
-    if (message->transfer.sent == GS_SENT_ANSWERED) {
+    struct gs_client_response earlier = call->response;
+    call->response = message->response;
+    message->response = earlier;
+    if (message->transfer.sent == GS_SENT_RESPONDED) {
         handle_response(client, call);
     } else {
         evaluate(client, call, message->transfer.sent);
     }
 }
 
-void gs_call_receive_response(struct gs_async *client, struct gs_json_part response) {
-    struct call *call = find_attempt(client, gs_json_integer(gs_json_at(response, "/id"), 0));
+void gs_call_receive_response(struct gs_async *client, struct gs_json_part envelope) {
+    struct call *call = find_attempt(client, gs_json_integer(gs_json_at(envelope, "/id"), 0));
     if (call == NULL || call->task.client != client) {
         return;
     }
-    struct gs_answer *answer = &call->answer;
-    struct gs_json_part body = gs_json_at(response, "/body");
+    struct gs_client_response *response = &call->response;
+    struct gs_json_part body = gs_json_at(envelope, "/body");
     struct gs_text value = {0};
-    gs_answer_clear(answer);
-    answer->status = (long)gs_json_integer(gs_json_at(response, "/status"), 0);
-    bool readable = answer->status >= 200 && gs_text_append(&answer->body, body.at, body.length) == 0;
-    for (struct gs_json_items items = gs_json_items(gs_json_at(response, "/headers")); gs_json_next(&items);) {
+    gs_client_response_clear(response);
+    response->status = (long)gs_json_integer(gs_json_at(envelope, "/status"), 0);
+    bool readable = response->status >= 200 && gs_text_append(&response->body, body.at, body.length) == 0;
+    for (struct gs_json_items items = gs_json_items(gs_json_at(envelope, "/headers")); gs_json_next(&items);) {
         gs_text_clear(&value);
         gs_json_decode(items.value, &value);
-        readable = readable && !value.failed &&
-                   gs_answer_add_header(answer, items.name.at, items.name.length, value.bytes, value.length) == 0;
+        readable =
+            readable && !value.failed &&
+            gs_client_response_add_header(response, items.name.at, items.name.length, value.bytes, value.length) == 0;
     }
     free(value.bytes);
     if (readable) {
@@ -264,9 +265,9 @@ void gs_calls_wake(struct gs_async *client) {
 /* Handles an attempt that timed out or lost its WebSocket. */
 static void fail_attempt(struct gs_async *client, struct call *call) {
     bool lost = lost_link(call);
-    gs_answer_clear(&call->answer);
-    strncat(call->answer.error, lost ? "the WebSocket closed before the response" : "the request timed out",
-            sizeof call->answer.error - 1);
+    gs_client_response_clear(&call->response);
+    strncat(call->response.error, lost ? "the WebSocket closed before the response" : "the request timed out",
+            sizeof call->response.error - 1);
     if (!lost && call->link != NULL && call->link->received_count == call->link_received) {
         gs_link_close(client, call->link, true);
     }
@@ -281,18 +282,18 @@ static void step(struct gs_async *client, struct gs_task *task) {
     struct gs_message *abort =
         in_flight && call->link == NULL ? gs_message_new(GS_MESSAGE_ABORT, call->attempt_id) : NULL;
     if (abort != NULL) {
-        abort->lane = lane_of(client, call);
+        abort->endpoint = endpoint_of(client, call);
         gs_io_send(client->loop->io, abort);
     }
     if (task->canceled) {
         gs_retry_abandon(&client->policy, &call->retry, in_flight);
-        gs_answer_clear(&call->answer);
+        gs_client_response_clear(&call->response);
         end(call, GS_ECANCELED);
     } else if (in_flight) {
         fail_attempt(client, call);
-    } else if (expired && call->answer.status >= 400) {
+    } else if (expired && call->response.status >= 400) {
         call->retry.region_handled = true;
-        evaluate(client, call, GS_SENT_ANSWERED);
+        evaluate(client, call, GS_SENT_RESPONDED);
     } else if (expired) {
         end(call, gs_retry_abandon(&client->policy, &call->retry, false));
     } else if (attempt(client, call) != 0) {

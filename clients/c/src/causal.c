@@ -31,8 +31,8 @@ void gs_causal_clear(struct gs_causal *causal) {
 }
 
 int gs_causal_record(struct gs_causal *causal, const struct gs_region *region, uint64_t sent_at, uint64_t carried,
-                     const struct gs_answer *answer) {
-    const char *text = gs_text_or_empty(&answer->causal_token);
+                     const struct gs_client_response *response) {
+    const char *text = gs_text_or_empty(&response->causal_token);
     bool has_token = text[0] != '\0' && gs_text_is_printable(text);
     size_t count = causal->count, kept = 0;
     if (has_token && gs_causal_add(causal, text, region) != 0) {
@@ -40,7 +40,7 @@ int gs_causal_record(struct gs_causal *causal, const struct gs_region *region, u
     }
     for (size_t i = 0; i < causal->count; i++) {
         struct gs_causal_token token = causal->tokens[i];
-        token.region = token.serial == carried && answer->status < 400 ? region : token.region;
+        token.region = token.serial == carried && response->status < 400 ? region : token.region;
         if (has_token && i < count && token.region == region &&
             (token.serial <= sent_at || (i == count - 1 && strcmp(token.text, text) == 0))) {
             free(token.text);

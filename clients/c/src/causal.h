@@ -16,7 +16,7 @@ struct gs_causal_token {
 struct gs_causal {
     struct gs_causal_token *tokens; /* oldest first */
     size_t count, capacity;
-    uint64_t serial; /* of the newest token */
+    uint64_t serial; /* the serial of the newest token */
 };
 
 /* Copies the text. Error: GS_ENOMEM. */
@@ -25,6 +25,6 @@ void gs_causal_clear(struct gs_causal *causal);
 /* Records a response. `sent_at` is causal->serial when the request was sent, and `carried` is the serial of the
  * request's token, or 0. Error: GS_ENOMEM. */
 int gs_causal_record(struct gs_causal *causal, const struct gs_region *region, uint64_t sent_at, uint64_t carried,
-                     const struct gs_answer *answer);
+                     const struct gs_client_response *response);
 
 #endif

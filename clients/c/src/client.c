@@ -1,4 +1,4 @@
-/* A client, and one request that is sent until it is answered. */
+/* The blocking client, which retries a request until it gets a response. */
 #include "client.h"
 
 #include "errors.h"
@@ -51,7 +51,7 @@ static void close_client(struct gs_client *client) {
     if (client->curl != NULL) {
         curl_easy_cleanup(client->curl);
     }
-    gs_answer_close(&client->answer);
+    gs_client_response_close(&client->response);
     free(client->token.bytes);
     free(client->causal_token.bytes);
     free(client->key.bytes);
@@ -118,14 +118,15 @@ int gs_client_set_causal_token(struct gs_client *client, const char *token) {
     return 0;
 }
 
-/* What the region has answered stands for all that it had; also for what another one had, if it was told to wait. */
+/* A response's token covers all events of its region, including those of another region for which the request has
+ * waited. */
 static int note_causal_token(struct gs_client *client, const struct gs_region *region) {
     bool knew = client->causal_region == region || client->causal_token.length == 0;
-    if (client->answer.causal_token.length == 0 || (!knew && client->answer.status >= 400)) {
+    if (client->response.causal_token.length == 0 || (!knew && client->response.status >= 400)) {
         return 0;
     }
     client->causal_region = region;
-    return gs_text_set(&client->causal_token, client->answer.causal_token.bytes);
+    return gs_text_set(&client->causal_token, client->response.causal_token.bytes);
 }
 
 /* Makes one attempt. Returns GS_ENOMEM or the result of gs_retry_evaluate. */
@@ -142,35 +143,36 @@ static int try_once(struct gs_client *client, const struct gs_request *request, 
         .timeout_ms = timeout_ms,
     };
     enum gs_sent sent = GS_SENT_NOT;
-    int error = gs_exchange(client->root->curl, &client->root->pool, &exchange, &client->answer, &sent);
-    if (error == 0 && sent == GS_SENT_ANSWERED && client->retry.reads) {
-        error = gs_routing_check_read(&client->policy.routing, &client->answer);
+    int error = gs_exchange(client->root->curl, &client->root->pool, &exchange, &client->response, &sent);
+    if (error == 0 && sent == GS_SENT_RESPONDED && client->retry.reads) {
+        error = gs_routing_check_read(&client->policy.routing, &client->response);
     }
-    if (error == 0 && sent == GS_SENT_ANSWERED) {
+    if (error == 0 && sent == GS_SENT_RESPONDED) {
         error = note_causal_token(client, region);
     }
-    return error != 0 ? error : gs_retry_evaluate(&client->policy, &client->retry, sent, &client->answer, ret_delay_ms);
+    return error != 0 ? error
+                      : gs_retry_evaluate(&client->policy, &client->retry, sent, &client->response, ret_delay_ms);
 }
 
-/* What the caller gets to see. */
+/* Fills in the caller's reply. */
 static int reply_with(struct gs_client *client, int error, struct gs_reply *ret_reply) {
-    const struct gs_answer *answer = &client->answer;
+    const struct gs_client_response *response = &client->response;
     char detail[1024] = "";
     if (error != 0) {
         snprintf(client->retry.code, sizeof client->retry.code, "%s",
                  error == GS_ENOMEM ? "out_of_memory" : "no_answer");
-        snprintf(detail, sizeof detail, "%s", answer->error);
-    } else if (answer->status >= 400) {
+        snprintf(detail, sizeof detail, "%s", response->error);
+    } else if (response->status >= 400) {
         error = gs_error_of_problem(client->retry.code);
-        gs_json_find_text(gs_text_or_empty(&answer->body), "/detail", detail, sizeof detail);
+        gs_json_find_text(gs_text_or_empty(&response->body), "/detail", detail, sizeof detail);
     }
     if (gs_text_set(&client->detail, detail) != 0) {
         error = GS_ENOMEM;
     }
     *ret_reply = (struct gs_reply){
-        .status = answer->status,
-        .json = gs_text_or_empty(&answer->body),
-        .etag = gs_text_or_empty(&answer->etag),
+        .status = response->status,
+        .json = gs_text_or_empty(&response->body),
+        .etag = gs_text_or_empty(&response->etag),
         .code = client->retry.code,
         .detail = gs_text_or_empty(&client->detail),
         .key = gs_text_or_empty(&client->key),
@@ -179,8 +181,8 @@ static int reply_with(struct gs_client *client, int error, struct gs_reply *ret_
 }
 
 int gs_client_reject(struct gs_client *client, enum gs_routing_problem problem, struct gs_reply *ret_reply) {
-    int error = gs_routing_reject(problem, &client->answer);
-    gs_json_find_text(gs_text_or_empty(&client->answer.body), "/code", client->retry.code, sizeof client->retry.code);
+    int error = gs_routing_reject(problem, &client->response);
+    gs_json_find_text(gs_text_or_empty(&client->response.body), "/code", client->retry.code, sizeof client->retry.code);
     gs_text_clear(&client->key);
     return reply_with(client, error, ret_reply);
 }
@@ -194,7 +196,7 @@ int gs_client_send_for(struct gs_client *client, const struct gs_request *reques
         gs_system_sleep(delay_ms);
         error = try_once(client, request, &delay_ms);
     }
-    if (error == 0 && gs_retry_drops_key(&client->policy, &client->retry, &client->answer)) {
+    if (error == 0 && gs_retry_drops_key(&client->policy, &client->retry, &client->response)) {
         struct gs_request without = *request;
         without.key = "";
         return gs_client_send_for(client, &without, wait_ms, timeout_ms, ret_reply);

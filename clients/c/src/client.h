@@ -1,4 +1,4 @@
-/* What a client is made of, for this folder. */
+/* The internals of the blocking client. */
 #ifndef GS_CLIENTS_C_CLIENT_H
 #define GS_CLIENTS_C_CLIENT_H
 
@@ -12,11 +12,11 @@ struct gs_client {
     struct gs_policy policy;
     struct gs_text token;
     struct gs_text causal_token;           /* with `shards`, a buffer for the list of their tokens */
-    const struct gs_region *causal_region; /* which knows what it stands for; NULL: none is known to */
-    struct gs_answer answer;
-    struct gs_text key;    /* of the last write */
-    struct gs_text detail; /* of the last refusal */
-    struct gs_retry retry; /* of the last call */
+    const struct gs_region *causal_region; /* a region known to have the causal token's events, or NULL */
+    struct gs_client_response response;
+    struct gs_text key;    /* the idempotency key of the last write */
+    struct gs_text detail; /* the detail text of the last rejection */
+    struct gs_retry retry; /* the retry state of the last call */
 };
 
 /* Like gs_client_send, but `client` has no `shards`. The region may wait for `wait_ms`, and the call ends after

@@ -8,47 +8,47 @@
 
 enum { CONNECT_MS = 3000, IDLE_MAX_S = 30, KEEPALIVE_IDLE_S = 15, KEEPALIVE_INTERVAL_S = 4 };
 
-void gs_answer_clear(struct gs_answer *answer) {
-    gs_text_clear(&answer->body);
-    gs_text_clear(&answer->etag);
-    gs_text_clear(&answer->causal_token);
-    answer->status = 0;
-    answer->retry_after_ms = 0;
-    answer->shard[0] = answer->error[0] = '\0';
+void gs_client_response_clear(struct gs_client_response *response) {
+    gs_text_clear(&response->body);
+    gs_text_clear(&response->etag);
+    gs_text_clear(&response->causal_token);
+    response->status = 0;
+    response->retry_after_ms = 0;
+    response->shard[0] = response->error[0] = '\0';
 }
 
-void gs_answer_close(struct gs_answer *answer) {
-    free(answer->body.bytes);
-    free(answer->etag.bytes);
-    free(answer->causal_token.bytes);
+void gs_client_response_close(struct gs_client_response *response) {
+    free(response->body.bytes);
+    free(response->etag.bytes);
+    free(response->causal_token.bytes);
 }
 
 static bool is_named(const char *name, size_t length, const char *wanted) {
     return length == strlen(wanted) && curl_strnequal(name, wanted, length);
 }
 
-int gs_answer_add_header(struct gs_answer *answer, const char *name, size_t name_length, const char *value,
-                         size_t length) {
+int gs_client_response_add_header(struct gs_client_response *response, const char *name, size_t name_length,
+                                  const char *value, size_t length) {
     if (is_named(name, name_length, "ETag")) {
-        return gs_text_append(&answer->etag, value, length);
+        return gs_text_append(&response->etag, value, length);
     }
     if (is_named(name, name_length, "Causal-Token")) {
-        return gs_text_append(&answer->causal_token, value, length);
+        return gs_text_append(&response->causal_token, value, length);
     }
-    if (is_named(name, name_length, "Shard") && length > 0 && length < sizeof answer->shard) {
-        snprintf(answer->shard, sizeof answer->shard, "%.*s", (int)length, value);
+    if (is_named(name, name_length, "Shard") && length > 0 && length < sizeof response->shard) {
+        snprintf(response->shard, sizeof response->shard, "%.*s", (int)length, value);
     }
     if (is_named(name, name_length, "Retry-After") && length > 0) {
         unsigned long seconds = strtoul(value, NULL, 10);
-        answer->retry_after_ms = seconds < 3600 ? (uint32_t)seconds * 1000 : 3600000;
+        response->retry_after_ms = seconds < 3600 ? (uint32_t)seconds * 1000 : 3600000;
     }
     return 0;
 }
 
 static size_t take_body(char *bytes, size_t size, size_t count, void *context) {
     struct gs_transfer *transfer = context;
-    struct gs_text *body = &transfer->answer->body;
-    bool fits = transfer->answer_max == 0 || body->length + size * count <= transfer->answer_max;
+    struct gs_text *body = &transfer->response->body;
+    bool fits = transfer->response_max == 0 || body->length + size * count <= transfer->response_max;
     return fits && gs_text_append(body, bytes, size * count) == 0 ? size * count : 0;
 }
 
@@ -65,7 +65,7 @@ static size_t take_header(char *line, size_t size, size_t count, void *context) 
     while (end > value && (end[-1] == '\r' || end[-1] == '\n' || end[-1] == ' ')) {
         end--;
     }
-    int error = gs_answer_add_header(context, line, (size_t)(colon - line), value, (size_t)(end - value));
+    int error = gs_client_response_add_header(context, line, (size_t)(colon - line), value, (size_t)(end - value));
     return error == 0 ? size * count : 0;
 }
 
@@ -126,8 +126,8 @@ static void avoid_dead_connections(CURL *curl, const struct gs_http_pool *pool) 
 }
 
 int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_http_pool *pool,
-                      struct gs_answer *answer) {
-    transfer->answer = answer;
+                      struct gs_client_response *response) {
+    transfer->response = response;
     transfer->sent = GS_SENT_NOT;
     for (size_t at = 0; at < transfer->headers.length; at += strlen(transfer->headers.bytes + at) + 1) {
         struct curl_slist *longer = curl_slist_append(transfer->list, transfer->headers.bytes + at);
@@ -144,11 +144,11 @@ int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)transfer->timeout_ms);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, answer->error);
+    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, response->error);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
-    curl_easy_setopt(curl, CURLOPT_HEADERDATA, answer);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, response);
     curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, on_sending);
     curl_easy_setopt(curl, CURLOPT_PREREQDATA, transfer);
     if (transfer->body.bytes != NULL) {
@@ -159,14 +159,14 @@ int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_
 }
 
 void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, struct gs_http_pool *pool, CURLcode code) {
-    struct gs_answer *answer = transfer->answer;
+    struct gs_client_response *response = transfer->response;
     if (code == CURLE_OK) {
-        transfer->sent = GS_SENT_ANSWERED;
-        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
-    } else if (answer->error[0] == '\0' || code == CURLE_ABORTED_BY_CALLBACK) {
-        answer->error[0] = '\0';
-        strncat(answer->error, curl_easy_strerror(code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code),
-                sizeof answer->error - 1);
+        transfer->sent = GS_SENT_RESPONDED;
+        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &response->status);
+    } else if (response->error[0] == '\0' || code == CURLE_ABORTED_BY_CALLBACK) {
+        response->error[0] = '\0';
+        strncat(response->error, curl_easy_strerror(code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code),
+                sizeof response->error - 1);
     }
     if (transfer->sent == GS_SENT_MAYBE) {
         pool->lost_ms = gs_system_ms();
@@ -182,13 +182,13 @@ void gs_transfer_close(struct gs_transfer *transfer) {
     free(transfer->headers.bytes);
 }
 
-int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange, struct gs_answer *answer,
-                enum gs_sent *ret_sent) {
+int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange,
+                struct gs_client_response *response, enum gs_sent *ret_sent) {
     struct gs_transfer transfer = {0};
     int error = gs_transfer_prepare(&transfer, exchange);
-    gs_answer_clear(answer);
-    curl_easy_reset(curl); /* connections stay */
-    error = error == 0 ? gs_transfer_begin(&transfer, curl, pool, answer) : error;
+    gs_client_response_clear(response);
+    curl_easy_reset(curl); /* open connections are retained */
+    error = error == 0 ? gs_transfer_begin(&transfer, curl, pool, response) : error;
     if (error == 0) {
         gs_transfer_end(&transfer, curl, pool, curl_easy_perform(curl));
         *ret_sent = transfer.sent;

@@ -8,31 +8,31 @@
 
 #include <curl/curl.h>
 
-struct gs_answer {
-    long status; /* 0: none */
+struct gs_client_response {
+    long status; /* 0 if there was no response */
     uint32_t retry_after_ms;
     struct gs_text body, etag, causal_token;
     char shard[16];              /* the Shard header, or "" */
-    char error[CURL_ERROR_SIZE]; /* why there is none */
+    char error[CURL_ERROR_SIZE]; /* the reason why there was no response */
 };
-void gs_answer_clear(struct gs_answer *answer);
-void gs_answer_close(struct gs_answer *answer);
+void gs_client_response_clear(struct gs_client_response *response);
+void gs_client_response_close(struct gs_client_response *response);
 /* Records a response header if the client uses it. The name is case-insensitive. Error: GS_ENOMEM. */
-int gs_answer_add_header(struct gs_answer *answer, const char *name, size_t name_length, const char *value,
-                         size_t length);
+int gs_client_response_add_header(struct gs_client_response *response, const char *name, size_t name_length,
+                                  const char *value, size_t length);
 
 struct gs_exchange {
-    const char *url; /* of the region */
+    const char *url; /* the region's URL */
     const struct gs_request *request;
-    const char *token, *causal_token, *key; /* "": none */
+    const char *token, *causal_token, *key; /* each is "" if it is absent */
     const char *shard;                      /* the value of the Shard header, or "" */
     uint32_t timeout_ms;
 };
 
 enum gs_sent {
-    GS_SENT_ANSWERED,
-    GS_SENT_NOT,  /* the region has surely heard nothing */
-    GS_SENT_MAYBE /* it may have, and its answer was lost */
+    GS_SENT_RESPONDED,
+    GS_SENT_NOT,  /* the request certainly did not reach the region */
+    GS_SENT_MAYBE /* the request may have reached the region, but no response arrived */
 };
 
 /* An exchange with its own copy of all data, so that another thread can run it. Zero-initialize it. */
@@ -41,9 +41,9 @@ struct gs_transfer {
     struct gs_text body;    /* `bytes` is NULL if there is no body */
     struct gs_text headers; /* each line ends with a NUL */
     uint32_t timeout_ms;
-    size_t answer_max; /* a longer response body fails the transfer; 0 means no limit */
+    size_t response_max; /* a longer response body fails the transfer; 0 means no limit */
     enum gs_sent sent;
-    struct gs_answer *answer;
+    struct gs_client_response *response;
     struct curl_slist *list;
 };
 
@@ -55,15 +55,15 @@ struct gs_http_pool {
     uint64_t lost_ms; /* when a request last got no response */
 };
 
-/* Sets the options of `curl`. `transfer` and `answer` must stay in place until gs_transfer_end. Error: GS_ENOMEM. */
+/* Sets the options of `curl`. `transfer` and `response` must stay in place until gs_transfer_end. Error: GS_ENOMEM. */
 int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_http_pool *pool,
-                      struct gs_answer *answer);
-/* Completes `sent` and the answer from libcurl's result. */
+                      struct gs_client_response *response);
+/* Completes `sent` and the response from libcurl's result. */
 void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, struct gs_http_pool *pool, CURLcode code);
 void gs_transfer_close(struct gs_transfer *transfer);
 
-/* GS_ENOMEM; else 0, and `ret_sent` says what became of it. */
-int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange, struct gs_answer *answer,
-                enum gs_sent *ret_sent);
+/* Sends the request and waits. Returns GS_ENOMEM, or 0 with the outcome in `ret_sent`. */
+int gs_exchange(CURL *curl, struct gs_http_pool *pool, const struct gs_exchange *exchange,
+                struct gs_client_response *response, enum gs_sent *ret_sent);
 
 #endif

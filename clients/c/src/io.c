@@ -8,9 +8,9 @@
 
 enum { INBOX_MAX = 16 << 20, HOST_CONNECTIONS_MAX = 64, IDLE_MS = 1000, PAUSE_MS = 5 };
 
-/* libcurl limits connections by host, but a region's shards have the same host. Each lane therefore has its own limit,
- * so that a shard that does not respond cannot occupy all connections. */
-struct lane {
+/* libcurl limits connections by host, but a region's shards have the same host. Each endpoint therefore has its own
+ * limit, so that a shard that does not respond cannot occupy all connections. */
+struct endpoint {
     size_t running;
     struct gs_messages waiting;
 };
@@ -27,8 +27,8 @@ struct gs_io {
     struct gs_message *transfers, *websockets; /* lists of those in progress */
     struct gs_messages results;
     struct curl_waitfd *waits;
-    struct lane *lanes;
-    size_t lane_count, shards;
+    struct endpoint *endpoints;
+    size_t endpoint_count, shards;
     struct gs_text ca_file;
     struct gs_http_pool pool;
 };
@@ -46,7 +46,7 @@ static struct gs_message **find(struct gs_io *io, int64_t id) {
 static struct gs_message *detach(struct gs_io *io, struct gs_message **link) {
     struct gs_message *message = *link;
     *link = message->next;
-    io->lanes[message->lane].running -= message->kind == GS_MESSAGE_HTTP;
+    io->endpoints[message->endpoint].running -= message->kind == GS_MESSAGE_HTTP;
     gs_websocket_free(message->websocket);
     if (message->curl != NULL) {
         curl_multi_remove_handle(io->multi, message->curl);
@@ -65,11 +65,11 @@ static void start(struct gs_io *io, struct gs_message *message) {
     struct gs_message **list = message->id < 0 ? &io->websockets : &io->transfers;
     message->next = *list;
     *list = message;
-    io->lanes[message->lane].running += message->kind == GS_MESSAGE_HTTP;
+    io->endpoints[message->endpoint].running += message->kind == GS_MESSAGE_HTTP;
     message->transfer.sent = GS_SENT_NOT;
-    message->transfer.answer_max = GS_MESSAGE_MAX;
+    message->transfer.response_max = GS_MESSAGE_MAX;
     CURL *curl = message->curl = curl_easy_init();
-    if (curl == NULL || gs_transfer_begin(&message->transfer, curl, &io->pool, &message->answer) != 0) {
+    if (curl == NULL || gs_transfer_begin(&message->transfer, curl, &io->pool, &message->response) != 0) {
         finish(io, list);
         return;
     }
@@ -93,15 +93,15 @@ static void start(struct gs_io *io, struct gs_message *message) {
 }
 
 static void start_waiting(struct gs_io *io) {
-    for (struct lane *lane = io->lanes; lane < io->lanes + io->lane_count; lane++) {
-        while (lane->waiting.first != NULL && lane->running < HOST_CONNECTIONS_MAX) {
-            start(io, gs_messages_pop(&lane->waiting));
+    for (struct endpoint *endpoint = io->endpoints; endpoint < io->endpoints + io->endpoint_count; endpoint++) {
+        while (endpoint->waiting.first != NULL && endpoint->running < HOST_CONNECTIONS_MAX) {
+            start(io, gs_messages_pop(&endpoint->waiting));
         }
     }
 }
 
 static void obey(struct gs_io *io, struct gs_message *message) {
-    struct gs_messages *waiting = &io->lanes[message->lane].waiting;
+    struct gs_messages *waiting = &io->endpoints[message->endpoint].waiting;
     if (message->kind == GS_MESSAGE_HTTP && io->shards > 0) {
         gs_messages_push(waiting, message);
         return;
@@ -113,7 +113,7 @@ static void obey(struct gs_io *io, struct gs_message *message) {
     struct gs_message **link = find(io, message->id);
     if (message->kind == GS_MESSAGE_ABORT) {
         gs_message_free(*link != NULL ? detach(io, link) : gs_messages_remove(waiting, message->id));
-    } else if (*link != NULL && !gs_websocket_send((*link)->websocket, &message->answer.body)) {
+    } else if (*link != NULL && !gs_websocket_send((*link)->websocket, &message->response.body)) {
         finish(io, link);
     }
     gs_message_free(message);
@@ -147,7 +147,7 @@ static unsigned run_websockets(struct gs_io *io, bool may_read, bool *ret_more) 
             finish(io, link);
             continue;
         }
-        if (wait.events != 0 && count < io->lane_count) {
+        if (wait.events != 0 && count < io->endpoint_count) {
             io->waits[count++] = wait;
         }
         link = &(*link)->next;
@@ -173,7 +173,7 @@ static void *run(void *context) {
     CURLM *multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
     curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS,
                       (long)(io->shards > 0 ? (HOST_CONNECTIONS_MAX + 1) * io->shards : HOST_CONNECTIONS_MAX));
-    curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->lane_count));
+    curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->endpoint_count));
     gs_thread_lock(&io->thread);
     io->multi = multi;
     while (io->release == NULL) {
@@ -198,8 +198,8 @@ static void *run(void *context) {
         gs_message_free(detach(io, io->transfers != NULL ? &io->transfers : &io->websockets));
     }
     curl_multi_cleanup(multi);
-    for (size_t i = 0; i < io->lane_count; i++) {
-        gs_messages_clear(&io->lanes[i].waiting);
+    for (size_t i = 0; i < io->endpoint_count; i++) {
+        gs_messages_clear(&io->endpoints[i].waiting);
     }
     gs_messages_clear(&io->outbox);
     gs_messages_clear(&io->inbox);
@@ -212,7 +212,7 @@ static void *run(void *context) {
 
 static void free_io(struct gs_io *io) {
     free(io->ca_file.bytes);
-    free(io->lanes);
+    free(io->endpoints);
     free(io->waits);
     free(io);
 }
@@ -223,10 +223,10 @@ struct gs_io *gs_io_new(size_t regions, size_t shards, const char *ca_file) {
         return NULL;
     }
     io->shards = shards;
-    io->lane_count = regions * (shards > 0 ? shards : 1);
-    io->lanes = calloc(io->lane_count, sizeof *io->lanes);
-    io->waits = calloc(io->lane_count, sizeof *io->waits);
-    if (io->lanes == NULL || io->waits == NULL || gs_text_set(&io->ca_file, ca_file) != 0 ||
+    io->endpoint_count = regions * (shards > 0 ? shards : 1);
+    io->endpoints = calloc(io->endpoint_count, sizeof *io->endpoints);
+    io->waits = calloc(io->endpoint_count, sizeof *io->waits);
+    if (io->endpoints == NULL || io->waits == NULL || gs_text_set(&io->ca_file, ca_file) != 0 ||
         !gs_thread_start(&io->thread, run, io)) {
         free_io(io);
         return NULL;

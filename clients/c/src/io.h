@@ -8,8 +8,8 @@
 
 struct gs_io;
 
-/* A *lane* is one shard in one region, with the number shard * `regions` + region. Each lane may have one WebSocket.
- * `shards` is 0 without shards. `ca_file` is copied, and may be NULL. Returns NULL if resources run out. */
+/* An *endpoint* is one shard in one region, with the number shard * `regions` + region. Each endpoint may have one
+ * WebSocket. `shards` is 0 without shards. `ca_file` is copied, and may be NULL. Returns NULL if resources run out. */
 struct gs_io *gs_io_new(size_t regions, size_t shards, const char *ca_file);
 /* Makes the I/O thread close all connections, call `release` and exit. Does not wait. Only gs_io_has_stopped and
  * gs_io_free may follow. */

@@ -13,7 +13,7 @@ static const char *skip_blanks(const char *at, const char *end) {
     return at;
 }
 
-/* Behind the text that begins at `at`. */
+/* Returns the position after the string that begins at `at`. */
 static const char *skip_text(const char *at, const char *end) {
     for (at++; at < end && *at != '"'; at++) {
         at += *at == '\\' && at + 1 < end;
@@ -40,7 +40,7 @@ static const char *skip_value(const char *at, const char *end) {
             return at;
         } else {
             at++;
-            continue; /* a number or a word goes on */
+            continue; /* the number or literal continues */
         }
         if (depth == 0) {
             return at;
@@ -86,7 +86,7 @@ bool gs_json_next(struct gs_json_items *items) {
         behind = skip_value(at, end);
     }
     items->value = (struct gs_json_part){.at = at, .length = (size_t)(behind - at)};
-    items->next = behind > at ? behind : end; /* what is no value ends it */
+    items->next = behind > at ? behind : end; /* an invalid value ends the iteration */
     return behind > at;
 }
 
@@ -116,7 +116,7 @@ static size_t write_utf8(unsigned long point, char out[4]) {
     return length;
 }
 
-/* The next character of a text, decoded: its bytes, and how many; 0 at the end. */
+/* Decodes the next character of a string into `out`. Returns its length in bytes, or 0 at the end. */
 static size_t next_character(const char **at, const char *end, char out[4]) {
     static const char escapes[] = "\"\"\\\\//b\bf\fn\nr\rt\t";
     const char *from = *at;
@@ -146,7 +146,7 @@ static size_t next_character(const char **at, const char *end, char out[4]) {
     return write_utf8((unsigned long)(0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00)), out);
 }
 
-/* Is the member's name the step of a pointer, where ~1 is a slash and ~0 a tilde? */
+/* Returns true if the member's name equals this JSON Pointer segment, in which ~1 is a slash and ~0 a tilde. */
 static bool is_named(struct gs_json_part name, const char *step, size_t length) {
     const char *at = name.at;
     const char *end = name.at + name.length;

@@ -1,30 +1,30 @@
-/* Walks through a JSON text without copying it. The text comes from a node: what is wrong in it is not found, and never
- * leads out of it. */
+/* Iterates over a JSON text without copying it. The text comes from a node, so the iterator does not report syntax
+ * errors, but it never reads outside the text. */
 #ifndef GS_CLIENTS_C_JSON_H
 #define GS_CLIENTS_C_JSON_H
 
 #include "text.h"
 
-/* A part of a text that somebody else keeps. */
+/* A borrowed part of a JSON text. */
 struct gs_json_part {
-    const char *at; /* NULL: there is none */
+    const char *at; /* NULL if the part is absent */
     size_t length;
 };
 
 struct gs_json_items {
-    struct gs_json_part name;  /* of a member, without its quotes, as it is written; none in an array */
-    struct gs_json_part value; /* its value, or the element */
+    struct gs_json_part name;  /* the member's name, with escapes but without quotes; absent in an array */
+    struct gs_json_part value; /* the member's value, or the array's element */
     const char *next, *end;    /* private */
 };
 
-/* Before the first member or element of `json`; of anything else there is none. */
+/* Returns an iterator before the first member or element of `json`. A scalar has no items. */
 struct gs_json_items gs_json_items(struct gs_json_part json);
 bool gs_json_next(struct gs_json_items *items);
 
 /* The value at a JSON Pointer. */
 struct gs_json_part gs_json_at(struct gs_json_part json, const char *pointer);
 struct gs_json_part gs_json_whole(const char *json);
-/* Is it this text, which needs no escapes? */
+/* Returns true if the value is this string. `text` must not need escapes. */
 bool gs_json_is_text(struct gs_json_part value, const char *text);
 bool gs_json_is_name(struct gs_json_part name, const char *text);
 /* Returns the integer, or `otherwise` if the value is not an integer. */

@@ -19,7 +19,7 @@ int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *
         free(text->bytes);
         return GS_ENOMEM;
     }
-    message->answer.body = *text;
+    message->response.body = *text;
     gs_io_send(client->loop->io, message);
     return 0;
 }
@@ -175,8 +175,8 @@ static void handle_opened(struct gs_async *client, struct gs_link *link) {
     send_or_close(client, link, &text);
 }
 
-static bool has_code(const struct gs_answer *answer, const char *code) {
-    return gs_json_is_text(gs_json_at(gs_json_whole(gs_text_or_empty(&answer->body)), "/code"), code);
+static bool has_code(const struct gs_client_response *response, const char *code) {
+    return gs_json_is_text(gs_json_at(gs_json_whole(gs_text_or_empty(&response->body)), "/code"), code);
 }
 
 /* A successful connection does not reset the delay. A player's clients would otherwise replace each other endlessly. */
@@ -198,28 +198,28 @@ static void reject_if_all_missing(struct gs_async *client) {
     for (size_t i = 0; i < client->policy.region_count; i++) {
         client->links[i].is_missing = false; /* a later query tries every region again */
     }
-    struct gs_answer answer = {.status = 404};
-    gs_text_add(&answer.body, "{\"status\":404,\"code\":\"unknown_route\",\"detail\":\"no region serves a WebSocket: "
-                              "enable STREAM_ADDR, or set the option streams for a node before release 0.4\"}");
-    gs_queries_reject(client, &answer);
-    gs_answer_close(&answer);
+    struct gs_client_response response = {.status = 404};
+    gs_text_add(&response.body, "{\"status\":404,\"code\":\"unknown_route\",\"detail\":\"no region serves a WebSocket: "
+                                "enable STREAM_ADDR, or set the option streams for a node before release 0.4\"}");
+    gs_queries_reject(client, &response);
+    gs_client_response_close(&response);
 }
 
-static void handle_closed(struct gs_async *client, struct gs_link *link, const struct gs_answer *answer) {
+static void handle_closed(struct gs_async *client, struct gs_link *link, const struct gs_client_response *response) {
     bool was_live = client->live == link;
-    bool denied = answer->status == 401 || answer->status == 403 || has_code(answer, "wrong_shard") ||
-                  has_code(answer, "shard_required");
+    bool denied = response->status == 401 || response->status == 403 || has_code(response, "wrong_shard") ||
+                  has_code(response, "shard_required");
     uint64_t serial = link->token_serial;
-    gs_link_close(client, link, answer->status != TOKEN_ENDED && answer->status != REPLACED);
-    link->is_missing = has_code(answer, "unknown_route");
+    gs_link_close(client, link, response->status != TOKEN_ENDED && response->status != REPLACED);
+    link->is_missing = has_code(response, "unknown_route");
     if (link->is_missing && was_live) {
         reject_if_all_missing(client);
-    } else if (answer->status == REPLACED) {
+    } else if (response->status == REPLACED) {
         delay_reopening(client);
-    } else if (answer->status == TOKEN_ENDED) {
+    } else if (response->status == TOKEN_ENDED) {
         gs_async_renew(client, serial);
-    } else if (denied && was_live && !(answer->status == 401 && gs_async_renew(client, serial))) {
-        gs_queries_reject(client, answer);
+    } else if (denied && was_live && !(response->status == 401 && gs_async_renew(client, serial))) {
+        gs_queries_reject(client, response);
     } else if (denied && was_live) { /* the token was at fault, not the region */
         link->health.suspended_until_ms = 0;
         uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, client->live_attempts);
@@ -261,9 +261,9 @@ bool gs_links_receive(struct gs_async *client, const struct gs_message *message)
     if (message->kind == GS_MESSAGE_OPENED) {
         handle_opened(client, link);
     } else if (message->kind == GS_MESSAGE_CLOSED) {
-        handle_closed(client, link, &message->answer);
+        handle_closed(client, link, &message->response);
     } else {
-        struct gs_json_items items = gs_json_items(gs_json_whole(gs_text_or_empty(&message->answer.body)));
+        struct gs_json_items items = gs_json_items(gs_json_whole(gs_text_or_empty(&message->response.body)));
         while (link->id == message->id && gs_json_next(&items)) {
             handle_text(client, link, items.name, items.value);
         }

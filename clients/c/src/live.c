@@ -1,4 +1,4 @@
-/* Live changes by long polling: a request waits at the node until there is something. */
+/* Receives live changes by long polling. */
 #include "client.h"
 #include "json.h"
 
@@ -7,21 +7,21 @@
 #include <string.h>
 
 enum {
-    REMEMBERED = 1024, /* events: another region may tell the last ones again */
+    REMEMBERED = 1024, /* event ids for deduplication, because another region may repeat recent events */
     WAIT_MAX_MS = 30000,
-    ANSWER_MS = 5000,
+    RESPONSE_MS = 5000,
     LIMIT_DEFAULT = 100
 };
 
 struct gs_live {
     struct gs_text query;        /* "&type=…&id=…" */
-    struct gs_text id;           /* of the only aggregate; `bytes` is NULL if there are several */
-    struct gs_text cursor;       /* after the last event that was heard */
-    struct gs_text page;         /* an answer of which not all was heard; else "" */
-    uint32_t heard;              /* events of the page */
-    uint64_t events[REMEMBERED]; /* hashes of their ids */
+    struct gs_text id;           /* the id of the only aggregate; `bytes` is NULL if there are several */
+    struct gs_text cursor;       /* the position after the last delivered event */
+    struct gs_text page;         /* a partly delivered response, or "" */
+    uint32_t heard;              /* the number of delivered events of `page` */
+    uint64_t events[REMEMBERED]; /* hashes of the ids of delivered events */
     uint32_t event_count;
-    uint32_t limit; /* of a page, after an answer was lost; 0: the node's default */
+    uint32_t limit; /* the page size after a lost response; 0 selects the node's default */
 };
 
 static int add_parameter(struct gs_text *query, const char *name, const char *value) {
@@ -60,7 +60,7 @@ const char *gs_live_cursor(const struct gs_live *live) {
     return gs_text_or_empty(&live->cursor);
 }
 
-/* The next page, from `since` on. It is kept apart from the client, whom `heard` may use. */
+/* Fetches the page after `since`. The page is copied, because the callback may use the client. */
 static int fetch(struct gs_live *live, struct gs_client *client, const char *since, uint32_t wait_ms) {
     struct gs_text path = {0};
     struct gs_reply reply;
@@ -76,10 +76,10 @@ static int fetch(struct gs_live *live, struct gs_client *client, const char *sin
     error = error == 0 && live->limit > 0 ? gs_text_append(&path, limit, strlen(limit)) : error;
     if (error == 0) {
         const struct gs_request request = {.method = "GET", .path = path.bytes, .headers = headers};
-        error = gs_client_send_for(client, &request, wait_ms, ANSWER_MS, &reply);
+        error = gs_client_send_for(client, &request, wait_ms, RESPONSE_MS, &reply);
     }
     free(path.bytes);
-    bool passes = client->answer.status == 429 || client->answer.status == 503 ||
+    bool passes = client->response.status == 429 || client->response.status == 503 ||
                   strcmp(client->retry.code, "not_caught_up") == 0;
     if (error != 0 && passes) {
         return GS_ENOANSWER;
@@ -90,15 +90,15 @@ static int fetch(struct gs_live *live, struct gs_client *client, const char *sin
     if (error == 0) {
         live->limit = 2 * live->limit < LIMIT_DEFAULT ? 2 * live->limit : 0;
         struct gs_text page = live->page;
-        live->page = client->answer.body;
-        client->answer.body = page;
+        live->page = client->response.body;
+        client->response.body = page;
         live->heard = 0;
     }
     return error;
 }
 
-/* All of the page was heard. */
-static int turn_page(struct gs_live *live) {
+/* Advances past a page whose events were all delivered. */
+static int finish_page(struct gs_live *live) {
     size_t length = 0;
     const char *next = gs_json_find(gs_text_or_empty(&live->page), "/next", &length);
     gs_text_clear(&live->cursor);
@@ -107,7 +107,7 @@ static int turn_page(struct gs_live *live) {
     return error;
 }
 
-/* False: it was heard before. */
+/* Returns false if the event was already delivered. */
 static bool is_new(const struct gs_live *live, uint64_t event) {
     for (uint32_t i = 0; i < live->event_count && i < REMEMBERED; i++) {
         if (live->events[i] == event) {
@@ -128,7 +128,7 @@ static int move_cursor(struct gs_live *live, struct gs_json_part quoted) {
     return error;
 }
 
-static int hear(struct gs_live *live, int (*heard)(void *context, const char *event), void *context) {
+static int deliver(struct gs_live *live, int (*heard)(void *context, const char *event), void *context) {
     struct gs_json_items events = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/events"));
     struct gs_json_items cursors = gs_json_items(gs_json_at(gs_json_whole(gs_text_or_empty(&live->page)), "/cursors"));
     for (uint32_t i = 0; gs_json_next(&events); i++) {
@@ -152,7 +152,7 @@ static int hear(struct gs_live *live, int (*heard)(void *context, const char *ev
             return GS_ENOMEM;
         }
     }
-    return turn_page(live);
+    return finish_page(live);
 }
 
 int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait_ms,
@@ -167,15 +167,15 @@ int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait
     int error = 0;
     if (live->cursor.length == 0) { /* nothing is missed from here on */
         error = fetch(live, client, "now", 0);
-        error = error == 0 ? turn_page(live) : error;
+        error = error == 0 ? finish_page(live) : error;
     }
     if (error == 0 && live->page.length == 0) {
         error = fetch(live, client, live->cursor.bytes, wait_ms < WAIT_MAX_MS ? wait_ms : WAIT_MAX_MS);
     }
     if (error == GS_EGONE) {
         error = fetch(live, client, "now", 0);
-        error = error == 0 ? turn_page(live) : error;
+        error = error == 0 ? finish_page(live) : error;
         return error == 0 ? GS_EGONE : error;
     }
-    return error != 0 ? error : hear(live, heard, context);
+    return error != 0 ? error : deliver(live, heard, context);
 }

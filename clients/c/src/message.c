@@ -14,13 +14,13 @@ struct gs_message *gs_message_new(enum gs_message_kind kind, int64_t id) {
 void gs_message_free(struct gs_message *message) {
     if (message != NULL) {
         gs_transfer_close(&message->transfer);
-        gs_answer_close(&message->answer);
+        gs_client_response_close(&message->response);
         free(message);
     }
 }
 
 void gs_messages_push(struct gs_messages *queue, struct gs_message *message) {
-    struct gs_messages one = {message, message, sizeof *message + message->answer.body.capacity};
+    struct gs_messages one = {message, message, sizeof *message + message->response.body.capacity};
     message->next = NULL;
     gs_messages_move(queue, &one);
 }
@@ -29,7 +29,7 @@ struct gs_message *gs_messages_pop(struct gs_messages *queue) {
     struct gs_message *message = queue->first;
     if (message != NULL) {
         queue->first = message->next;
-        queue->bytes -= sizeof *message + message->answer.body.capacity;
+        queue->bytes -= sizeof *message + message->response.body.capacity;
     }
     return message;
 }
@@ -43,7 +43,7 @@ struct gs_message *gs_messages_remove(struct gs_messages *queue, int64_t id) {
     if (message != NULL) {
         *(previous != NULL ? &previous->next : &queue->first) = message->next;
         queue->last = message == queue->last ? previous : queue->last;
-        queue->bytes -= sizeof *message + message->answer.body.capacity;
+        queue->bytes -= sizeof *message + message->response.body.capacity;
     }
     return message;
 }

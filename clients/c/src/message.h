@@ -8,22 +8,22 @@
 enum { GS_MESSAGE_MAX = 64 << 20 };
 
 enum gs_message_kind {
-    GS_MESSAGE_HTTP,   /* runs `transfer`; returns with `answer` */
+    GS_MESSAGE_HTTP,   /* runs `transfer`; returns with `response` */
     GS_MESSAGE_OPEN,   /* connects to transfer.url and sends transfer.body, a WebSocket handshake */
     GS_MESSAGE_ABORT,  /* ends the transfer or WebSocket with this id, without a reply */
-    GS_MESSAGE_TEXT,   /* a WebSocket message in answer.body, in either direction; if empty, a ping or pong */
+    GS_MESSAGE_TEXT,   /* a WebSocket message in response.body, in either direction; if empty, a ping or pong */
     GS_MESSAGE_OPENED, /* the node accepted the handshake */
-    GS_MESSAGE_CLOSED  /* answer.status is the HTTP status of a rejected handshake, a close code, or 0 */
+    GS_MESSAGE_CLOSED  /* response.status is the HTTP status of a rejected handshake, a close code, or 0 */
 };
 
 struct gs_message {
     struct gs_message *next;
     enum gs_message_kind kind;
-    int64_t id;     /* positive for a transfer, negative for a WebSocket */
-    uint64_t at_ms; /* when the I/O thread delivered the message */
-    size_t lane;    /* of a transfer or its abort; see gs_io_new */
+    int64_t id;      /* positive for a transfer, negative for a WebSocket */
+    uint64_t at_ms;  /* when the I/O thread delivered the message */
+    size_t endpoint; /* the shard and region of a transfer or its abort; see gs_io_new */
     struct gs_transfer transfer;
-    struct gs_answer answer;
+    struct gs_client_response response;
     CURL *curl;                     /* only the I/O thread uses this member and the next */
     struct gs_websocket *websocket; /* NULL until the connection is established */
 };

@@ -49,7 +49,7 @@ int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t t
 
 void gs_policy_set_shard(struct gs_policy *policy, uint32_t index, uint32_t count) {
     policy->routing = (struct gs_routing){
-        .index = index, .count = count, .routes = index == count, .turn = (uint32_t)(policy->random >> 32)};
+        .index = index, .count = count, .routes = index == count, .rotation = (uint32_t)(policy->random >> 32)};
     snprintf(policy->routing.name, sizeof policy->routing.name, "%" PRIu32, index);
 }
 
@@ -218,21 +218,21 @@ static bool settles(const struct gs_retry *retry, long status) {
 }
 
 int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
-                      const struct gs_answer *answer, uint32_t *ret_delay_ms) {
+                      const struct gs_client_response *response, uint32_t *ret_delay_ms) {
     struct gs_region *region = retry->region;
     retry->code[0] = '\0';
-    if (sent == GS_SENT_ANSWERED && answer->status >= 400) {
-        gs_json_find_text(gs_text_or_empty(&answer->body), "/code", retry->code, sizeof retry->code);
+    if (sent == GS_SENT_RESPONDED && response->status >= 400) {
+        gs_json_find_text(gs_text_or_empty(&response->body), "/code", retry->code, sizeof retry->code);
     }
-    int flags = sent == GS_SENT_ANSWERED ? classify(answer->status, retry->code)
-                                         : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
+    int flags = sent == GS_SENT_RESPONDED ? classify(response->status, retry->code)
+                                          : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
     if (flags == 0) {
         region->failures = 0;
         region->suspended_until_ms = 0;
-        return !retry->uncertain || settles(retry, answer->status) ? 0 : gs_retry_abandon(policy, retry, false);
+        return !retry->uncertain || settles(retry, response->status) ? 0 : gs_retry_abandon(policy, retry, false);
     }
     if ((flags & SUSPENDS) != 0 && !retry->region_handled && region->failures <= retry->failures) {
-        gs_region_suspend(region, answer->retry_after_ms);
+        gs_region_suspend(region, response->retry_after_ms);
     }
     if ((flags & UNCERTAIN) != 0) {
         mark_uncertain(retry);
@@ -240,7 +240,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     uint64_t now = gs_system_ms();
     const struct gs_region *next = choose(policy, retry, now);
     uint32_t delay_ms = gs_policy_backoff_ms(policy, retry->attempts++);
-    delay_ms = answer->retry_after_ms > delay_ms ? answer->retry_after_ms : delay_ms;
+    delay_ms = response->retry_after_ms > delay_ms ? response->retry_after_ms : delay_ms;
     delay_ms = next != region && next->suspended_until_ms <= now ? 0 : delay_ms;
     if ((retry->uncertain && !retry->may_repeat) || now + delay_ms >= retry->end_ms) {
         int error = gs_retry_abandon(policy, retry, false);
@@ -251,10 +251,11 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     return GS_RETRY;
 }
 
-bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry, const struct gs_answer *answer) {
+bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry,
+                        const struct gs_client_response *response) {
     char field[32] = "";
     if (!retry->generated_key || strcmp(retry->code, "volatile_type") != 0 ||
-        !gs_json_find_text(gs_text_or_empty(&answer->body), "/field", field, sizeof field) ||
+        !gs_json_find_text(gs_text_or_empty(&response->body), "/field", field, sizeof field) ||
         strcmp(field, "Idempotency-Key") != 0) {
         return false;
     }

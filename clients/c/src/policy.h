@@ -10,7 +10,7 @@ enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 256, GS_RETRY = 1 };
 struct gs_region {
     struct gs_text url;
     uint64_t suspended_until_ms;
-    uint32_t failures; /* consecutive */
+    uint32_t failures; /* the number of consecutive failures */
 };
 
 struct gs_policy {
@@ -25,7 +25,7 @@ struct gs_policy {
     struct {
         uint64_t key;
         struct gs_region *region;
-    } uncertain[GS_UNCERTAIN_KEYS]; /* a ring */
+    } uncertain[GS_UNCERTAIN_KEYS]; /* a ring of the writes whose outcome is unknown */
     uint32_t uncertain_count;
 };
 
@@ -38,13 +38,13 @@ struct gs_retry {
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* that region, or NULL if there are several */
     struct gs_region *pinned;       /* the only region that further attempts may use, or NULL */
-    struct gs_region *region;       /* of the current attempt */
+    struct gs_region *region;       /* the region of the current attempt */
     uint32_t failures;              /* the region's count when the attempt began, so that one outage counts once */
     bool region_handled;            /* the caller has already decided whether the failure suspends the region */
     char code[64];                  /* the problem code of the last attempt, or "" */
 };
 
-/* `policy` is zeroed. Close it after a failure too. */
+/* `policy` must be zeroed. Close it even after a failure. */
 int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms);
 /* Makes the policy that of shard `index` of `count`, or, if `index` equals `count`, that of the client in front of the
  * shard clients. */
@@ -62,7 +62,8 @@ bool gs_policy_is_transient(int error, const struct gs_reply *reply);
 /* Returns the time for which the request asks the node to wait. */
 uint32_t gs_request_wait_ms(const struct gs_request *request);
 bool gs_request_is_take_or_done(const struct gs_request *request);
-/* Is a write the same in however many regions it is done? `body` is that of a PATCH or of POST /events. */
+/* Returns true if a write has the same effect even if several regions apply it. `body` is that of a PATCH or of POST
+ * /events. */
 bool gs_is_repeatable(const char *body);
 
 /* Starts a call that ends after `timeout_ms` plus `wait_ms`, and sets its idempotency key. Error: GS_ENOMEM. */
@@ -70,14 +71,15 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
                    uint32_t timeout_ms, struct gs_text *key);
 /* Selects retry->region for the next attempt, and returns that attempt's timeout. */
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
-/* Evaluates an attempt. Returns GS_RETRY with a delay, 0 if `answer` is the result of the call, GS_ENOANSWER or
+/* Evaluates an attempt. Returns GS_RETRY with a delay, 0 if `response` is the result of the call, GS_ENOANSWER or
  * GS_EUNCERTAIN. */
 int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
-                      const struct gs_answer *answer, uint32_t *ret_delay_ms);
+                      const struct gs_client_response *response, uint32_t *ret_delay_ms);
 /* Ends a call without a result. `in_flight` means that the current attempt may have reached its region. Returns
  * GS_ENOANSWER or GS_EUNCERTAIN. */
 int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_flight);
 /* Returns true if the result rejects a generated key because the type is volatile. Start again without a key. */
-bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry, const struct gs_answer *answer);
+bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry,
+                        const struct gs_client_response *response);
 
 #endif

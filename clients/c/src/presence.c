@@ -12,14 +12,14 @@ struct presence {
     uint32_t interval_ms;
     uint64_t next_ms;
     bool writing, deleted;
-    struct gs_answer rejection; /* the response that ends the task, if its status is not 0 */
+    struct gs_client_response rejection; /* the response that ends the task, if its status is not 0 */
 };
 
 static void close_presence(struct gs_task *task) {
     struct presence *presence = (struct presence *)task;
     free(presence->path.bytes);
     free(presence->state.bytes);
-    gs_answer_close(&presence->rejection);
+    gs_client_response_close(&presence->rejection);
 }
 
 static void on_reply(void *context, int error, const struct gs_reply *reply) {

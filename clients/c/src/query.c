@@ -282,10 +282,10 @@ static void receive_error(struct query *query, struct gs_json_part body) {
         return;
     }
     int64_t status = gs_json_integer(gs_json_at(body, "/status"), 0);
-    struct gs_answer answer = {.status = status >= 400 ? (long)status : 400};
-    int error = gs_text_append(&answer.body, body.at, body.length);
-    gs_task_end_with(&query->task, error, &answer, "");
-    gs_answer_close(&answer);
+    struct gs_client_response response = {.status = status >= 400 ? (long)status : 400};
+    int error = gs_text_append(&response.body, body.at, body.length);
+    gs_task_end_with(&query->task, error, &response, "");
+    gs_client_response_close(&response);
 }
 
 void gs_query_receive(struct gs_async *client, struct gs_json_part kind, struct gs_json_part body) {
@@ -320,12 +320,12 @@ void gs_queries_wake(struct gs_async *client) {
     }
 }
 
-void gs_queries_reject(struct gs_async *client, const struct gs_answer *answer) {
+void gs_queries_reject(struct gs_async *client, const struct gs_client_response *response) {
     int64_t last_id = client->loop->last_id; /* queries that the callbacks start get their own attempt */
     for (struct gs_task *task = client->loop->first, *next = NULL; task != NULL && task->id <= last_id; task = next) {
         next = task->next;
         if (task->kind == &query_kind && task->client == client && !task->canceled) {
-            gs_task_end_with(task, 0, answer, "");
+            gs_task_end_with(task, 0, response, "");
         }
     }
 }

@@ -3,8 +3,7 @@
 
 #include <string.h>
 
-/* A `set` may be an increment in disguise: of a number on a counter, of an array on a list, of an object on what holds
- * those. */
+/* A `set` can act as an increment: a number on a counter, an array on a list, or an object that contains either. */
 static bool is_harmless(struct gs_json_part op) {
     static const char *const always[] = {"unset",  "add",     "remove",  "max",    "min",  "observe",
                                          "enable", "disable", "require", "expire", "reset"};
@@ -38,7 +37,7 @@ static bool has_name(struct gs_json_part event) {
     return gs_json_at(event, "/once").at != NULL;
 }
 
-/* What has `ops`, or a list of those. */
+/* Returns true if all elements of the list are safe to repeat. */
 static bool are_all(struct gs_json_part list) {
     struct gs_json_items items = gs_json_items(list);
     while (gs_json_next(&items)) {

@@ -12,7 +12,7 @@ int gs_client_send(struct gs_client *client, const struct gs_request *request, s
                               client->policy.timeout_ms, ret_reply);
 }
 
-/* Types and ids have no character that has to be encoded; one that has is none, and the node says so. */
+/* Valid types and ids need no percent-encoding, and the node rejects invalid ones. */
 static int send_state(struct gs_client *client, const char *method, const char *type, const char *id, const char *body,
                       struct gs_reply *ret_reply) {
     struct gs_text path = {0};

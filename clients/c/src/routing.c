@@ -109,7 +109,7 @@ static int shard_of_creation(struct gs_routing *routing, const struct gs_request
     const char *key = has_key ? request->key : header_of(request, "Idempotency-Key:");
     return shard >= 0    ? shard
            : key != NULL ? (int)gs_route_key(key, routing->count)
-                         : (int)(routing->turn++ % routing->count);
+                         : (int)(routing->rotation++ % routing->count);
 }
 
 static bool has_path(const struct gs_request *request, const char *path) {
@@ -144,23 +144,23 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     return (int)gs_route_id(id, routing->count);
 }
 
-static int set_problem(struct gs_answer *answer, int status, const char *code, const char *detail) {
-    gs_answer_clear(answer);
-    answer->status = status;
-    gs_text_add(&answer->body, "{\"status\":");
-    gs_text_add_integer(&answer->body, status);
-    gs_text_add_quoted(&answer->body, ",\"code\":", code);
-    gs_text_add_quoted(&answer->body, ",\"detail\":", detail);
-    gs_text_add(&answer->body, "}");
-    return answer->body.failed ? GS_ENOMEM : 0;
+static int set_problem(struct gs_client_response *response, int status, const char *code, const char *detail) {
+    gs_client_response_clear(response);
+    response->status = status;
+    gs_text_add(&response->body, "{\"status\":");
+    gs_text_add_integer(&response->body, status);
+    gs_text_add_quoted(&response->body, ",\"code\":", code);
+    gs_text_add_quoted(&response->body, ",\"detail\":", detail);
+    gs_text_add(&response->body, "}");
+    return response->body.failed ? GS_ENOMEM : 0;
 }
 
-int gs_routing_reject(enum gs_routing_problem problem, struct gs_answer *answer) {
+int gs_routing_reject(enum gs_routing_problem problem, struct gs_client_response *response) {
     if (problem == GS_ROUTING_SEVERAL_SHARDS) {
-        return set_problem(answer, 422, "cross_shard",
+        return set_problem(response, 422, "cross_shard",
                            "the live query selects aggregates of several shards: start one query for each shard");
     }
-    return set_problem(answer, 400, "shard_required",
+    return set_problem(response, 400, "shard_required",
                        problem == GS_ROUTING_OWN_HEADER
                            ? "the client sets the Shard header: use gs_async_shard(client, 0) or "
                              "gs_client_shard(client, 0) instead"
@@ -168,18 +168,18 @@ int gs_routing_reject(enum gs_routing_problem problem, struct gs_answer *answer)
                              "such as gs_async_shard(client, 0) or gs_client_shard(client, 0)");
 }
 
-int gs_routing_check_read(const struct gs_routing *routing, struct gs_answer *answer) {
-    if (routing->count == 0 || answer->status >= 400 || answer->shard[0] == '\0') {
+int gs_routing_check_read(const struct gs_routing *routing, struct gs_client_response *response) {
+    if (routing->count == 0 || response->status >= 400 || response->shard[0] == '\0') {
         return 0;
     }
     char own[24], detail[160];
     snprintf(own, sizeof own, "%" PRIu32 "/%" PRIu32, routing->index, routing->count);
-    if (strcmp(own, answer->shard) == 0) {
+    if (strcmp(own, response->shard) == 0) {
         return 0;
     }
     snprintf(detail, sizeof detail, "the response is from shard %s, not %s: check the client's number of shards",
-             answer->shard, own);
-    return set_problem(answer, 421, "wrong_shard", detail);
+             response->shard, own);
+    return set_problem(response, 421, "wrong_shard", detail);
 }
 
 void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token) {

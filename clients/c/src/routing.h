@@ -8,9 +8,9 @@
 /* The shard to which a client sends its requests. Zeroed, it means a deployment without shards. */
 struct gs_routing {
     uint32_t index, count;
-    bool routes;   /* the client only passes calls to its shard clients, and `index` is unused */
-    char name[12]; /* `index` as a text; "" without shards */
-    uint32_t turn; /* spreads the aggregates whose ids the node chooses */
+    bool routes;       /* the client only passes calls to its shard clients, and `index` is unused */
+    char name[12];     /* `index` as a text; "" without shards */
+    uint32_t rotation; /* a round-robin counter that selects the shard when the node chooses an id */
 };
 
 /* The reasons why the client rejects a call without sending it. */
@@ -25,11 +25,11 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
 /* Returns the shard of the aggregates with this id or else this prefix, or GS_ROUTING_NO_SHARD. Both may be NULL. */
 int gs_route_selector(const char *id, const char *prefix, uint32_t count);
 
-/* Replaces the answer with an error response. Error: GS_ENOMEM. */
-int gs_routing_reject(enum gs_routing_problem problem, struct gs_answer *answer);
+/* Replaces the response with an error response. Returns 0 or GS_ENOMEM. */
+int gs_routing_reject(enum gs_routing_problem problem, struct gs_client_response *response);
 /* Replaces a successful response to a read with 421 `wrong_shard` if it comes from another shard, or from a deployment
  * with another number of shards. Error: GS_ENOMEM. */
-int gs_routing_check_read(const struct gs_routing *routing, struct gs_answer *answer);
+int gs_routing_check_read(const struct gs_routing *routing, struct gs_client_response *response);
 
 /* Appends a shard's causal token to a list of the form "0:TOKEN,2:TOKEN", unless the token is "". */
 void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token);

@@ -72,7 +72,7 @@ static int on_mask(wslay_event_context_ptr frames, uint8_t *bytes, size_t size, 
 /* After a failure, nothing more is delivered, so that the application never sees a gap. */
 static void deliver(struct gs_websocket *socket, enum gs_message_kind kind, const uint8_t *bytes, size_t length) {
     struct gs_message *message = socket->failed ? NULL : gs_message_new(kind, socket->owner->id);
-    if (message == NULL || gs_text_append(&message->answer.body, (const char *)bytes, length) != 0) {
+    if (message == NULL || gs_text_append(&message->response.body, (const char *)bytes, length) != 0) {
         gs_message_free(message);
         socket->failed = true;
         return;
@@ -84,7 +84,7 @@ static void on_message(wslay_event_context_ptr frames, const struct wslay_event_
     struct gs_websocket *socket = context;
     (void)frames;
     if (frame->opcode == WSLAY_CONNECTION_CLOSE) {
-        socket->owner->answer.status = frame->status_code;
+        socket->owner->response.status = frame->status_code;
     } else {
         deliver(socket, GS_MESSAGE_TEXT, frame->msg, frame->opcode == WSLAY_TEXT_FRAME ? frame->msg_length : 0);
     }
@@ -178,7 +178,7 @@ static bool is_accepted(const struct gs_websocket *socket) {
 
 /* Reads the handshake response, with the problem document if the node rejects the handshake. */
 static bool read_head(struct gs_websocket *socket) {
-    struct gs_answer *answer = &socket->owner->answer;
+    struct gs_client_response *response = &socket->owner->response;
     for (;;) {
         char bytes[4096];
         size_t count = 0;
@@ -203,9 +203,9 @@ static bool read_head(struct gs_websocket *socket) {
             deliver(socket, GS_MESSAGE_OPENED, NULL, 0);
             return true;
         }
-        answer->status = status;
+        response->status = status;
         if (socket->head.length - used >= strtoul(find_header(head, "Content-Length:"), NULL, 10)) {
-            gs_text_add(&answer->body, head + used);
+            gs_text_add(&response->body, head + used);
             return false;
         }
     }

@@ -12,7 +12,7 @@ void gs_websocket_free(struct gs_websocket *socket);
 /* Queues a text message, or a ping if the text is empty. Returns false if the connection must be closed. */
 bool gs_websocket_send(struct gs_websocket *socket, const struct gs_text *text);
 /* Writes, and reads a bounded amount if `may_read` is true. Sets `ret_wait` to the events to wait for, and sets
- * `ret_more` if input may remain. Returns false when the connection has ended; owner->answer then has the reason. */
+ * `ret_more` if input may remain. Returns false when the connection has ended; owner->response then has the reason. */
 bool gs_websocket_run(struct gs_websocket *socket, bool may_read, struct curl_waitfd *ret_wait, bool *ret_more);
 
 #endif

@@ -21,7 +21,7 @@ struct worker {
     struct gs_text event;        /* a copy for the handler */
     struct gs_text failed_ids;   /* elements of a JSON array */
     struct gs_text blocked;      /* a line of two JSON strings, type and id, for each aggregate with a failed event */
-    struct gs_answer rejection;  /* the response that ends the worker, if its status is not 0 */
+    struct gs_client_response rejection; /* the response that ends the worker, if its status is not 0 */
 };
 
 static void close_worker(struct gs_task *task) {
@@ -32,7 +32,7 @@ static void close_worker(struct gs_task *task) {
     free(worker->event.bytes);
     free(worker->failed_ids.bytes);
     free(worker->blocked.bytes);
-    gs_answer_close(&worker->rejection);
+    gs_client_response_close(&worker->rejection);
 }
 
 static void back_off(struct worker *worker) {

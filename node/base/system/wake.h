@@ -1,8 +1,8 @@
-/* Wakes a libuv loop from any thread, whatever claim to a processor that has (priority.h).
+/* Wakes a libuv loop from a thread of any priority (priority.h).
  *
- * uv_async_t is for threads of the loop's own kind. It wakes the loop in the middle of uv_async_send, and the loop then
- * spins until the sender has come out of that again (libuv 1.44, uv__async_spin). A sender with less of a claim has
- * just lost its processor to the loop: on a busy machine everything stands still until it gets another one. */
+ * uv_async_t is subject to priority inversion. It wakes the loop in the middle of uv_async_send, and the loop spins
+ * until the sender leaves that function (libuv 1.44, uv__async_spin). If the loop has preempted a lower-priority sender
+ * on a busy machine, it stalls until the sender runs again. */
 #ifndef GS_NODE_BASE_SYSTEM_WAKE_H
 #define GS_NODE_BASE_SYSTEM_WAKE_H
 
@@ -13,11 +13,11 @@
 #include <uv.h>
 
 struct gs_wake {
-    uv_poll_t poll; /* to be closed as any handle; its `data` is the owner's */
+    uv_poll_t poll; /* The owner closes this handle as usual, and may use its `data`. */
     int descriptor;
 };
 
-/* `woken` calls gs_wake_heard first. 0 or GS_EIO: there is no handle. */
+/* `woken` must call gs_wake_heard first. Returns 0, or GS_EIO if no handle was created. */
 static inline int gs_wake_open(struct gs_wake *wake, uv_loop_t *loop, uv_poll_cb woken) {
     wake->descriptor = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (wake->descriptor >= 0 && uv_poll_init(loop, &wake->poll, wake->descriptor) == 0) {
@@ -30,18 +30,18 @@ static inline int gs_wake_open(struct gs_wake *wake, uv_loop_t *loop, uv_poll_cb
     return GS_EIO;
 }
 
-/* Any thread, until gs_wake_end. */
+/* Wakes the loop. Any thread may call this until gs_wake_end. */
 static inline void gs_wake_send(const struct gs_wake *wake) {
-    (void)eventfd_write(wake->descriptor, 1); /* fails only when it has been told 2^64 times */
+    (void)eventfd_write(wake->descriptor, 1); /* This fails only after 2^64 pending wakeups. */
 }
 
-/* Whatever was sent before is heard. */
+/* Clears all pending wakeups. */
 static inline void gs_wake_heard(const struct gs_wake *wake) {
     eventfd_t times;
     (void)eventfd_read(wake->descriptor, &times);
 }
 
-/* The handle is closed, and nobody sends any more. */
+/* Closes the descriptor. The handle must be closed, and all senders must have stopped. */
 static inline void gs_wake_end(const struct gs_wake *wake) {
     (void)close(wake->descriptor);
 }

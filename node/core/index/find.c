@@ -344,7 +344,7 @@ void gs_index_scans_add(struct gs_index *index, struct gs_indexed *indexed) {
 /* --- Opening, running and closing a scan --- */
 
 static size_t guess_range(const struct gs_index *index, const struct gs_index_range *range) {
-    return gs_order_guess(&index->fields[range->place & ~GS_INDEX_ELEMENTS], range->from, range->last);
+    return gs_order_estimate(&index->fields[range->place & ~GS_INDEX_ELEMENTS], range->from, range->last);
 }
 
 /* Counts the ids that begin with `prefix`. No id contains the byte 255. */

@@ -188,7 +188,7 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
     struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries},
                                           {&after, find, list_names, peek, count_entries}};
     struct telling telling = {.delta = check_case->delta, .arena = arena};
-    struct gs_script_verdict verdict = {0};
+    struct gs_script_result verdict = {0};
     bool left = true;
     const struct gs_script_event event = {.actor = text_value(check_case->actor, arena),
                                           .event_type = text_value(check_case->event_type, arena),

@@ -27,14 +27,14 @@ struct gs_http_acceptor {
     uv_timer_t pause;
 };
 
-/* Listens on `where`, which was parsed from `text`, and replaces a port of 0 in it. GS_EBUSY or GS_EIO. */
+/* Listens on `where`, which was parsed from `text`, and replaces a port of 0 in it. Returns 0, GS_EBUSY or GS_EIO. */
 int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text,
                             bool is_stream_only, struct gs_problem *problem);
-/* Begins to accept. The first loop's thread must not be running yet. 0 or GS_EIO. */
+/* Begins to accept. The first loop's thread must not be running yet. Returns 0 or GS_EIO. */
 int gs_http_acceptor_start(struct gs_http_server *server);
 /* Closes the sockets; may be repeated. On the first loop's thread, if that is running. */
 void gs_http_acceptor_close(struct gs_http_acceptor *acceptor);
-/* The same, but accepts the connections that are waiting first. */
+/* Accepts the waiting connections, and then closes the sockets like gs_http_acceptor_close. */
 void gs_http_acceptor_stop(struct gs_http_acceptor *acceptor);
 
 #endif

@@ -8,7 +8,7 @@
 #include "node/front/http/framing.h"
 
 enum gs_http_body_part {
-    GS_HTTP_BODY_SIZE, /* of a chunk */
+    GS_HTTP_BODY_SIZE, /* the size of a chunk */
     GS_HTTP_BODY_BEFORE_EXTENSION,
     GS_HTTP_BODY_EXTENSION,
     GS_HTTP_BODY_QUOTED,  /* a string in an extension */
@@ -26,16 +26,16 @@ struct gs_http_body {
     struct gs_buffer content;    /* owned; grows as the bytes arrive, up to GS_HTTP_BODY_MAX */
     enum gs_http_body_part next; /* what the next byte must be */
     uint64_t missing;            /* bytes of the current chunk, or of a body that is not chunked */
-    uint32_t digits;             /* of the current chunk's size */
-    uint32_t extension_bytes;    /* of all chunks */
+    uint32_t digits;             /* the number of digits read of the current chunk's size */
+    uint32_t extension_bytes;    /* the total size of all chunk extensions */
     bool chunked;
-    bool has_trailers; /* they have not been consumed */
+    bool has_trailers; /* trailers follow the body, and have not been consumed */
 };
 
 /* `memory` is borrowed and may be NULL. Close body->content afterward. */
 void gs_http_body_init(struct gs_http_body *body, const struct gs_http_framing *framing, struct gs_memory *memory);
 
-/* Consumes the bytes of `input` that belong to the body. 0, GS_EBODY, GS_EREQUEST or GS_ENOMEM. */
+/* Consumes the bytes of `input` that belong to the body. Returns 0, GS_EBODY, GS_EREQUEST or GS_ENOMEM. */
 int gs_http_body_feed(struct gs_http_body *body, struct gs_slice *input, struct gs_fault *fault);
 
 static inline bool gs_http_body_is_complete(const struct gs_http_body *body) {

@@ -4,7 +4,7 @@
 
 #include "node/service/request/request.h"
 
-/* `is_declared`: the request has a length or is chunked. 0, GS_ELENGTH, GS_EMEDIA or GS_EREQUEST. */
+/* `is_declared`: the request has a length or is chunked. Returns 0, GS_ELENGTH, GS_EMEDIA or GS_EREQUEST. */
 int gs_http_body_fields_check(const struct gs_request *request, bool is_declared, struct gs_fault *fault);
 
 #endif

@@ -37,19 +37,19 @@ struct gs_http_connection {
 
     struct gs_slice unread; /* in `input`, or in the loop's buffer until gs_http_connection_settle */
     struct gs_buffer input;
-    size_t scanned;    /* of `unread`, by gs_http_head_scan */
+    size_t scanned;    /* the bytes of `unread` that gs_http_head_scan has examined */
     uint64_t skipping; /* bytes that may still be discarded */
     struct gs_buffer output;
     size_t output_sent;
-    struct gs_unsent unsent; /* `output`, if it is for a player */
+    struct gs_unsent unsent; /* charges `output` to a player's budget */
     bool streaming;          /* progress does not restart the time limit for output */
 
     bool is_stream_only; /* it was accepted at the stream address */
-    bool has_served;     /* at least one request */
+    bool has_served;     /* the connection has served at least one request */
     bool surplus;        /* it was accepted above the connection limit */
     bool ended;          /* the client sends nothing more */
     bool broken;         /* nothing can be sent or received */
-    bool closes;         /* after the current response */
+    bool closes;         /* the connection closes after the current response */
     bool lingers;        /* the client may still be sending when the connection closes */
 
     uint64_t liveness_ms; /* for gs_liveness_is_dead, while `streaming` */
@@ -60,7 +60,7 @@ struct gs_http_connection {
 
 /* Closes the socket. The memory is freed later, by the loop. */
 void gs_http_connection_close(struct gs_http_connection *connection);
-/* The same, but leaves the socket to its new owner. */
+/* Works like gs_http_connection_close, but leaves the socket open for its new owner. */
 void gs_http_connection_release(struct gs_http_connection *connection);
 /* Discards all bytes that wait, and marks the connection as broken. The socket stays open. */
 void gs_http_connection_break(struct gs_http_connection *connection);
@@ -71,7 +71,7 @@ void gs_http_connection_consume(struct gs_http_connection *connection, size_t le
 
 /* Sends both parts with one system call, and copies the bytes that the socket does not take. */
 void gs_http_connection_send(struct gs_http_connection *connection, struct gs_slice first, struct gs_slice second);
-/* Sends bytes that were copied. */
+/* Sends the bytes that are buffered in `output`. */
 void gs_http_connection_flush(struct gs_http_connection *connection);
 
 static inline bool gs_http_connection_has_output(const struct gs_http_connection *connection) {

@@ -19,16 +19,16 @@ struct gs_http_exchange {
     struct gs_http_connection *connection;
     struct gs_ring spare; /* in the loop's spare_exchanges */
     struct gs_recycler recycler;
-    uv_timer_t timer; /* of a cancellable wait */
+    uv_timer_t timer; /* the timer of a cancellable wait */
     uint64_t next_probe_ms;
 
-    struct gs_buffer text; /* of the head */
+    struct gs_buffer text; /* the text of the request's head */
     struct gs_http_head head;
     struct gs_http_framing framing;
     struct gs_http_body body;
     enum gs_http_lane lane;
     struct gs_slot_wait slot_wait;
-    bool has_slot; /* also while the connection is suspended until the slot is granted */
+    bool has_slot; /* also true while the connection is suspended and waits for the slot */
     bool is_submitted;
     struct gs_request request;
 };

@@ -10,7 +10,7 @@
 
 /* Makes the loop use `count` links, which it borrows until gs_http_links_stop. */
 void gs_http_links_start(struct gs_http_loop *loop, struct gs_http_link *links, uint32_t count);
-/* No request is being forwarded. */
+/* Call this only when no request is being forwarded. */
 void gs_http_links_stop(struct gs_http_loop *loop);
 
 /* Forwards the connection's request, whose whole body is among the unread bytes, as soon as a link is free. The

@@ -23,12 +23,12 @@ struct gs_mailbox {
     uv_poll_t poll; /* the owner closes it with uv_close */
 };
 
-/* 0 or GS_EIO; after an error, nothing needs to be closed. */
+/* Returns 0 or GS_EIO; after an error, nothing needs to be closed. */
 int gs_mailbox_open(struct gs_mailbox *mailbox, uv_loop_t *loop);
-/* The handle has been closed, and all messages have been delivered. */
+/* The `poll` handle must be closed, and all messages must have been delivered. */
 void gs_mailbox_close(struct gs_mailbox *mailbox);
 
-/* `message` is a struct gs_message. Any thread, with any lock held. */
+/* Posts a struct gs_message. Any thread may call this function, with any lock held. */
 void gs_message_post(void *message);
 
 #endif

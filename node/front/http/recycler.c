@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Stands before each block. */
+/* The header of each block. */
 struct gs_recycled {
     size_t size;
     _Alignas(max_align_t) uint8_t bytes[];
@@ -16,9 +16,9 @@ static struct gs_recycled *of(void *pointer) {
 static void *take(struct gs_recycler *recycler, size_t size) {
     struct gs_recycled **best = NULL;
     for (int i = 0; i < GS_RECYCLER_BLOCKS; i++) {
-        struct gs_recycled **kept = &recycler->kept[i];
-        if (*kept != NULL && (*kept)->size >= size && (best == NULL || (*kept)->size < (*best)->size)) {
-            best = kept;
+        struct gs_recycled **spare = &recycler->spare[i];
+        if (*spare != NULL && (*spare)->size >= size && (best == NULL || (*spare)->size < (*best)->size)) {
+            best = spare;
         }
     }
     struct gs_recycled *block = best != NULL ? *best : malloc(sizeof *block + size);
@@ -30,12 +30,12 @@ static void *take(struct gs_recycler *recycler, size_t size) {
     return block != NULL ? block->bytes : NULL;
 }
 
-/* The smallest of those that are kept, and this one, goes. */
+/* Retains the block for reuse. If all slots are used, the smallest block is freed. */
 static void give_back(struct gs_recycler *recycler, struct gs_recycled *block) {
-    struct gs_recycled **least = &recycler->kept[0];
+    struct gs_recycled **least = &recycler->spare[0];
     for (int i = 0; i < GS_RECYCLER_BLOCKS && *least != NULL; i++) {
-        struct gs_recycled **kept = &recycler->kept[i];
-        least = *kept == NULL || (*kept)->size < (*least)->size ? kept : least;
+        struct gs_recycled **spare = &recycler->spare[i];
+        least = *spare == NULL || (*spare)->size < (*least)->size ? spare : least;
     }
     if (block->size > GS_RECYCLER_BYTES_MAX || (*least != NULL && (*least)->size >= block->size)) {
         free(block);
@@ -69,7 +69,7 @@ struct gs_memory *gs_recycler_memory(struct gs_recycler *recycler) {
 
 void gs_recycler_close(struct gs_recycler *recycler) {
     for (int i = 0; i < GS_RECYCLER_BLOCKS; i++) {
-        free(recycler->kept[i]);
-        recycler->kept[i] = NULL;
+        free(recycler->spare[i]);
+        recycler->spare[i] = NULL;
     }
 }

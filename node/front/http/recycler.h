@@ -6,18 +6,18 @@
 #include <globalstate/memory.h>
 
 enum {
-    GS_RECYCLER_BLOCKS = 8,           /* that are kept … */
-    GS_RECYCLER_BYTES_MAX = 16 * 1024 /* … if they are no larger */
+    GS_RECYCLER_BLOCKS = 8,           /* the most blocks that are retained */
+    GS_RECYCLER_BYTES_MAX = 16 * 1024 /* the size of the largest block that is retained */
 };
 
 struct gs_recycler {
     struct gs_memory memory;
-    struct gs_recycled *kept[GS_RECYCLER_BLOCKS]; /* owned */
+    struct gs_recycled *spare[GS_RECYCLER_BLOCKS]; /* owned */
 };
 
-/* What arenas and buffers take; the recycler must not move any more. */
+/* Returns the allocator for arenas and buffers. The recycler must not be moved afterward. */
 struct gs_memory *gs_recycler_memory(struct gs_recycler *recycler);
-/* Everything was given back. */
+/* All allocations must have been freed. */
 void gs_recycler_close(struct gs_recycler *recycler);
 
 #endif

@@ -14,7 +14,7 @@ static inline void gs_ring_init(struct gs_ring *ring, void *owner) {
     *ring = (struct gs_ring){.next = ring, .previous = ring, .owner = owner};
 }
 
-/* For a list: it has members. For a link: it is in a list. */
+/* Returns true for a list that has members, and for a link that is in a list. */
 static inline bool gs_ring_is_linked(const struct gs_ring *ring) {
     return ring->next != ring;
 }

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 enum {
-    PHASES_PER_TURN = 64,         /* then the loop's other connections get their turn */
+    PHASES_PER_ITERATION = 64,    /* then the loop serves its other connections */
     LINGER_MAX = 2 * 1024 * 1024, /* bytes that are discarded so that a client can read its error response */
     EVICTION_TRIES = 64
 };
@@ -112,7 +112,7 @@ static void on_ready(uv_poll_t *poll, int status, int events) {
 
 static void advance(struct gs_http_connection *connection) {
     for (int phases = 0; !connection->suspended && !gs_http_connection_has_output(connection); phases++) {
-        if (phases == PHASES_PER_TURN && connection->phase != GS_HTTP_PHASE_CLOSED) {
+        if (phases == PHASES_PER_ITERATION && connection->phase != GS_HTTP_PHASE_CLOSED) {
             connection->suspended = true;
             gs_message_post(&connection->wake_up);
         } else if (!perform_phase(connection)) {

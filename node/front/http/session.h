@@ -8,7 +8,7 @@
 #include "node/front/http/connection.h"
 
 /* Passes an accepted socket to a loop, which takes it. `displaces`: the connection limit has been reached, so the loop
- * closes its longest idle connection. Any thread. */
+ * closes its longest idle connection. Any thread may call this function. */
 void gs_http_session_start(struct gs_http_loop *loop, const struct gs_http_listener *listener, int socket,
                            const struct sockaddr_storage *peer, bool displaces);
 
@@ -21,7 +21,7 @@ void gs_http_session_expire(struct gs_http_connection *connection);
 /* Gives up on the client: the connection closes as soon as its request has left the service. */
 void gs_http_session_abort(struct gs_http_connection *connection);
 
-/* Closes the connection that has been idle longest. False if no connection is idle. */
+/* Closes the connection that has been idle longest. Returns false if no connection is idle. */
 bool gs_http_sessions_evict(struct gs_http_loop *loop);
 
 #endif

@@ -26,7 +26,8 @@ struct gs_slots {
 void gs_slots_open(struct gs_slots *slots, uint32_t count, struct gs_service *service);
 void gs_slots_close(struct gs_slots *slots);
 
-/* True if the caller has a slot now. Otherwise `wait` is queued, and `granted` is posted as soon as it has one. */
+/* Returns true if the caller has a slot now. Otherwise `wait` is queued, and `granted` is posted as soon as it has
+ * one. */
 bool gs_slots_acquire(struct gs_slots *slots, struct gs_slot_wait *wait, struct gs_message *granted);
 void gs_slots_release(struct gs_slots *slots);
 uint32_t gs_slots_queued(struct gs_slots *slots);

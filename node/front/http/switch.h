@@ -4,7 +4,7 @@
 
 #include "node/front/http/exchange.h"
 
-/* True if the parsed request must be a handshake, because of its path or its listener. */
+/* Returns true if the parsed request must be a handshake, because of its path or its listener. */
 bool gs_http_expects_switch(const struct gs_http_exchange *exchange);
 
 /* Returns 0 after it has ended the exchange and the HTTP connection. Otherwise the caller responds with `problem`. */

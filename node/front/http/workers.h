@@ -19,7 +19,7 @@ enum { GS_HTTP_WORKERS_MAX = 32 };
 
 struct gs_http_link {
     int socket;             /* the loop's end; owned by gs_http_workers */
-    atomic_uint local_port; /* of `socket`, by which a worker identifies the link */
+    atomic_uint local_port; /* the port of `socket`, by which a worker identifies the link */
 
     /* The loop sets `client` and then stores 0 in `response_length`. The worker may change client.closes, and stores
      * the length before it writes the response. */
@@ -41,7 +41,7 @@ struct gs_http_link {
     uv_poll_t poll;
     int polled_events;
     struct gs_ring free;
-    struct gs_http_connection *connection; /* whose request the link carries, or NULL */
+    struct gs_http_connection *connection; /* the connection whose request the link carries, or NULL */
     struct gs_buffer request, response;
     size_t request_sent, response_received;
 };
@@ -56,7 +56,7 @@ struct gs_http_workers {
     struct gs_http_link links[GS_HTTP_WORKERS_MAX];
 };
 
-/* Starts `count` workers and connects their links. 0, or GS_EIO with one line in `problem`. */
+/* Starts `count` workers and connects their links. On failure, returns GS_EIO with one line in `problem`. */
 int gs_http_workers_start(struct gs_http_workers *workers, struct gs_service *service, uint32_t count,
                           struct gs_problem *problem);
 /* Closes the links and joins the threads. It must be called after any call of gs_http_workers_start, and does nothing

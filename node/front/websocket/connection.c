@@ -16,7 +16,7 @@ enum {
     WRITE_BYTES = 32768,           /* a write ends with the message that exceeds this size */
     SCRATCH_MAX = 4 * WRITE_BYTES, /* a larger buffer is freed after use */
     SEND_BUFFER = 65536,           /* bytes that the kernel keeps for a client that does not read */
-    CONTROL_BYTES_MAX = 4096,      /* of unsent pongs; RFC 6455 section 5.5.3 requires only the latest one */
+    CONTROL_BYTES_MAX = 4096,      /* the limit for unsent pongs; RFC 6455 section 5.5.3 requires only the latest one */
     REPLY_MS = 5000                /* for the client's reply to the close frame */
 };
 
@@ -52,7 +52,7 @@ struct gs_websocket {
     struct gs_buffer control; /* pings and pongs for the next write */
     struct gs_buffer unsent;  /* the part of the last write that the socket did not take */
     size_t unsent_offset;
-    uint64_t active_ms; /* of the last frame in either direction */
+    uint64_t active_ms; /* the time of the last frame in either direction */
     uint64_t liveness_ms;
 
     int close_code;           /* 0 while the connection is open */
@@ -296,7 +296,7 @@ static void check_token(struct gs_websocket *connection, uint64_t wall_ms) {
     }
 }
 
-/* All frames of a turn share one system call. */
+/* All frames of one iteration share one system call. */
 static void send_frames(struct gs_websocket *connection) {
     struct gs_frame_codec *codec = &connection->all->codec;
     struct gs_buffer *out = &connection->all->scratch;

@@ -25,7 +25,7 @@ struct gs_websockets {
     uint8_t received[GS_WEBSOCKET_READ_BYTES];
 };
 
-/* Takes ownership of the socket, and answers the handshake. */
+/* Takes ownership of the socket, and responds to the handshake. */
 void gs_websocket_open(struct gs_websockets *all, const struct gs_upgrade *upgrade);
 
 /* Serves a bounded number of ready connections: sends their messages, and resumes or closes them. Returns true if the

@@ -26,7 +26,7 @@ enum gs_close_code {
 struct gs_frame_codec {
     struct gs_frame_parser *spare;
     struct wslay_frame_context *encoder;
-    struct gs_buffer *out; /* during gs_frame_encode */
+    struct gs_buffer *out; /* the output buffer during gs_frame_encode */
 };
 
 /* The input of one connection. It holds no memory between messages. */
@@ -46,7 +46,7 @@ struct gs_frame_event {
         GS_FRAME_INVALID
     } kind;
     struct gs_slice payload; /* borrowed until the next call for the decoder */
-    int code;                /* of the close frame, or with which to close after invalid input */
+    int code;                /* the close code that was received, or the one to send after invalid input */
     const char *reason;      /* a static description of invalid input */
 };
 

@@ -10,12 +10,12 @@
 #include <stdlib.h>
 
 enum {
-    TICK_MS = 1000,           /* between two ticks of one connection */
-    TICK_CONNECTIONS = 256,   /* that tick together, while all others wait */
-    HANDSHAKES_PER_TURN = 32, /* then the open connections are served */
-    FINISH_MS = 6000,         /* during a shutdown, for the requests in progress */
-    REPLY_MS = 1000,          /* after that, for clients to answer the close frame */
-    POLL_MS = 5               /* between checks for the end of a shutdown */
+    TICK_MS = 1000,                /* between two ticks of one connection */
+    TICK_CONNECTIONS = 256,        /* the connections that tick together, while all others wait */
+    HANDSHAKES_PER_ITERATION = 32, /* then the open connections are served */
+    FINISH_MS = 6000,              /* during a shutdown, for the requests in progress */
+    REPLY_MS = 1000,               /* the further time for clients to respond to the close frame */
+    POLL_MS = 5                    /* between checks for the end of a shutdown */
 };
 
 struct gs_stream_server {
@@ -118,7 +118,7 @@ static void on_wake(uv_poll_t *poll, int status, int events) {
     (void)status, (void)events;
     gs_wake_heard(&server->wake);
     atomic_store(&server->is_notified, false);
-    open_connections(server, HANDSHAKES_PER_TURN);
+    open_connections(server, HANDSHAKES_PER_ITERATION);
     if (atomic_load(&server->must_stop) && server->abort_ms == 0) {
         begin_shutdown(server);
     }

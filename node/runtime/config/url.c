@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* A part of the URL, which is curl's to free; NULL if there is none. `flags`: CURLU_… */
+/* Returns a part of the URL, or NULL. Free it with curl_free. `flags` are CURLU_ constants. */
 static char *part_of(const char *url, CURLUPart part, unsigned flags) {
     CURLU *parts = curl_url();
     char *text = NULL;

@@ -1,12 +1,13 @@
-/* Questions about the addresses that this program calls. */
+/* Classifies the URLs to which this program sends requests. */
 #ifndef GS_NODE_SERVE_URL_H
 #define GS_NODE_SERVE_URL_H
 
 #include <stdbool.h>
 
-/* Whether it is an http or https address with a host. */
+/* Returns true for an http or https URL with a host. */
 bool gs_url_is_http(const char *url);
-/* Whether it names this machine's loopback, which no proxy elsewhere can reach. "localhost:8087" is one, too. */
+/* Returns true if the URL names a loopback address, which a remote proxy cannot reach. The scheme is optional, as in
+ * "localhost:8087". */
 bool gs_url_is_loopback(const char *url);
 
 #endif

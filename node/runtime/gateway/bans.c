@@ -18,12 +18,12 @@ struct entry {
 };
 
 struct gs_bans {
-    pthread_mutex_t lock;   /* not for reading and writing: readers in a row would keep the loop waiting */
+    pthread_mutex_t lock;   /* not a read-write lock, because successive readers would starve the loop */
     struct entry **entries; /* sorted by id */
     uint32_t count, capacity;
-    uint32_t sweep_at; /* at this count, those that have long been over leave */
+    uint32_t sweep_at; /* at this count, long-expired bans are removed */
     atomic_uint generation;
-    bool stale; /* the loop's: something was lost */
+    bool stale; /* an update was lost; only the loop uses this flag */
 };
 
 struct gs_bans *gs_bans_new(void) {
@@ -114,7 +114,7 @@ static void sweep(struct gs_bans *bans, uint64_t now_ms) {
     bans->sweep_at = kept + kept / 8 > GS_BANS_MAX ? kept + kept / 8 : GS_BANS_MAX;
 }
 
-static int make_room(struct gs_bans *bans, uint64_t now_ms) {
+static int reserve_entry(struct gs_bans *bans, uint64_t now_ms) {
     if (bans->count >= bans->sweep_at) {
         sweep(bans, now_ms);
     }
@@ -123,7 +123,7 @@ static int make_room(struct gs_bans *bans, uint64_t now_ms) {
 
 /* Under the lock. */
 static int put(struct gs_bans *bans, struct gs_slice id, struct entry *fresh, uint64_t now_ms) {
-    int error = fresh != NULL ? make_room(bans, now_ms) : 0;
+    int error = fresh != NULL ? reserve_entry(bans, now_ms) : 0;
     if (error != 0) {
         return error;
     }

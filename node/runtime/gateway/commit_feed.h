@@ -17,7 +17,7 @@ enum { GS_COMMIT_FEED_BYTES_MAX = 4 * 1024 * 1024 };
 /* One allocation, which includes the bytes of the slices. */
 struct gs_fed_commit {
     struct gs_fed_commit *next;
-    uint64_t position; /* of the first record */
+    uint64_t position; /* the position of the first record */
     uint32_t count;
     struct gs_slice records;
     struct gs_slice priors; /* node/model/priors.h */
@@ -25,7 +25,7 @@ struct gs_fed_commit {
 
 struct gs_commit_feed {
     atomic_bool has_consumer;
-    struct gs_fed_commit *in_flight; /* the loop's */
+    struct gs_fed_commit *in_flight; /* the commit that is being stored; only the loop uses it */
     pthread_mutex_t lock;            /* guards the rest */
     struct gs_fed_commit *first, *last;
     size_t bytes;
@@ -37,7 +37,7 @@ void gs_commit_feed_destroy(struct gs_commit_feed *feed);
 
 /* For the loop. Copies the commit that is being passed to the store; NULL if it has no priors. */
 void gs_commit_feed_hold(struct gs_commit_feed *feed, const struct gs_fed_commit *commit);
-/* That commit is durable. */
+/* Reports that the commit passed to gs_commit_feed_hold is durable. */
 void gs_commit_feed_stored(struct gs_commit_feed *feed);
 /* The log has changed in another way than by an append. */
 void gs_commit_feed_interrupt(struct gs_commit_feed *feed);

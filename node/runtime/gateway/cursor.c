@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The origin of an annex entry is its index, then the number of bytes that it holds, then these. */
-enum { CHUNK_BYTES = GS_ORIGIN_SIZE - 2, ENTRIES_MAX = 230 /* that surely fit the text of a token */ };
+/* The origin field of an annex entry holds the entry's index, a byte count, and those bytes. */
+enum { CHUNK_BYTES = GS_ORIGIN_SIZE - 2, ENTRIES_MAX = 230 /* this many always fit in a token's text */ };
 
 struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count,
                                       struct gs_gateway *gateway) {
@@ -26,8 +26,8 @@ struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin
     return log;
 }
 
-/* The text before the next point; false: there is none. */
-static bool cut_part(struct gs_slice *rest, struct gs_slice *ret_part) {
+/* Takes the text before the next period. Returns false if there is none. */
+static bool take_part(struct gs_slice *rest, struct gs_slice *ret_part) {
     const uint8_t *point = rest->length == 0 ? NULL : memchr(rest->bytes, '.', rest->length);
     size_t length = point == NULL ? rest->length : (size_t)(point - rest->bytes);
     *ret_part = gs_slice_make(rest->bytes, length);
@@ -101,13 +101,13 @@ bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
     struct gs_slice part;
     uint64_t position = 0;
     uint64_t event = 0;
-    if (!cut_part(&text, &part) || !read_number(part, &position) || position == 0 || !cut_part(&text, &part) ||
+    if (!take_part(&text, &part) || !read_number(part, &position) || position == 0 || !take_part(&text, &part) ||
         !read_number(part, &event)) {
         return false;
     }
     memset(ret_cursor->log, 0, sizeof ret_cursor->log);
     ret_cursor->has_cut = text.bytes != NULL;
-    if (ret_cursor->has_cut && (!cut_part(&text, &part) || !read_log(part, ret_cursor->log) ||
+    if (ret_cursor->has_cut && (!take_part(&text, &part) || !read_log(part, ret_cursor->log) ||
                                 gs_causal_token_parse(text, &ret_cursor->cut) != 0)) {
         return false;
     }
@@ -120,7 +120,7 @@ bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
 bool gs_cursor_is_foreign(struct gs_slice text, struct gs_shard own) {
     struct gs_slice part;
     for (int i = 0; i < 3; i++) { /* POSITION, EVENT and LOG */
-        (void)cut_part(&text, &part);
+        (void)take_part(&text, &part);
     }
     return gs_causal_token_is_foreign(text, own);
 }
@@ -235,9 +235,9 @@ void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_
     gs_causal_token_write(heads, token->count, ret_text);
 }
 
-/* Where the event after `seq` of the origin is, if that comes before what was found. */
-static int look_for(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *position,
-                    uint64_t *event) {
+/* Moves the position to the origin's event after `seq`, if that event comes earlier. */
+static int find_earlier(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *position,
+                        uint64_t *event) {
     struct gs_buffer bytes = {0};
     struct gs_record parts;
     struct gs_batch_head head;
@@ -281,7 +281,7 @@ static int find_by_cut(const struct gs_cursor *cursor, const struct gs_cursor_lo
     }
     for (uint32_t i = 0; error == 0 && i < log->origin_count; i++) {
         const gs_origin *origin = &log->origins[i].origin;
-        error = look_for(reader, origin, gs_causal_token_seq(&cursor->cut, origin), position, event);
+        error = find_earlier(reader, origin, gs_causal_token_seq(&cursor->cut, origin), position, event);
     }
     return error;
 }

@@ -18,16 +18,16 @@ enum {
 };
 
 struct gs_gather {
-    uint32_t wanted; /* events that are worth a wake-up; 0: any command is */
+    uint32_t wanted; /* the number of queued events that wakes the loop; with 0, any command does */
     uint32_t queued; /* events since the queue was empty, up to GS_GATHER_EVENTS_MAX */
     bool paces;      /* only paced writes wait */
     bool woken;      /* the loop has been woken, and has not emptied the queue since */
 };
 
-/* Counts a command that was queued. True if the caller must wake the loop. */
+/* Counts a command that was queued. Returns true if the caller must wake the loop. */
 bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command, bool may_be_paced);
-/* Sets the threshold for a number of active callers; 0 without `paces` ends the gathering. True if the caller must wake
- * the loop. */
+/* Sets the threshold for a number of active callers; 0 without `paces` ends the gathering. Returns true if the caller
+ * must wake the loop. */
 bool gs_gather_expect(struct gs_gather *gather, uint64_t callers, bool paces);
 /* The loop has emptied the queue. */
 void gs_gather_emptied(struct gs_gather *gather);

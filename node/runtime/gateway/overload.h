@@ -11,12 +11,13 @@
 enum {
     GS_OVERLOAD_INTERVAL_MS = 1000,
     GS_OVERLOAD_HOLD_MS = 500,
-    GS_OVERLOAD_CALLS_MIN = GS_ADMISSION_ALWAYS + 16 /* that wait at its start; 16 are for the node's own calls */
+    /* An overload begins only if this many calls are waiting. The 16 allow for the node's own calls. */
+    GS_OVERLOAD_CALLS_MIN = GS_ADMISSION_ALWAYS + 16
 };
 
 /* Times are CLOCK_MONOTONIC. */
 struct gs_overload {
-    bool is_late; /* in the last sample */
+    bool is_late; /* the delay exceeded its limit in the last sample */
     int64_t sampled_ms;
     int64_t late_since_ms;
     int64_t until_ms;         /* the end of the overload, unless it is extended */

@@ -18,19 +18,21 @@ enum { GS_PACING_QUIET_MS = 15, GS_PACING_REACTION_US = 1000, GS_PACING_SUSPENSI
 
 struct gs_pacing {
     uint32_t credit; /* intervals without a gain until pacing is suspended; 0: pacing is off */
-    bool overlapped; /* in this interval */
-    bool gained;     /* in this interval */
+    bool overlapped; /* a write overlapped another command in this interval */
+    bool gained;     /* a write met condition 3 in this interval */
     uint64_t begun_us, suspended_until_us;
 };
 
-/* Condition 1. `previous_us` is the time of the connection's previous request, or 0. */
+/* Returns true if the connection was quiet long enough for pacing (condition 1). `previous_us` is the time of its
+ * previous request, or 0. */
 static inline bool gs_pacing_applies(uint64_t previous_us, uint64_t now_us) {
     return previous_us != 0 && now_us >= previous_us + (GS_PACING_QUIET_MS * UINT64_C(1000));
 }
 
 /* A write that meets condition 1 has arrived while another command is unanswered. */
 void gs_pacing_note_overlap(struct gs_pacing *pacing, uint64_t now_us);
-/* Ends an interval, at a commit or after a wait in which no write arrived. True if the next writes should wait. */
+/* Ends an interval, at a commit or after a wait in which no write arrived. Returns true if the next writes should
+ * wait. */
 bool gs_pacing_end_interval(struct gs_pacing *pacing, uint64_t now_us);
 
 #endif

@@ -1,4 +1,4 @@
-/* The gateway's record of a command that has been submitted and not yet answered. */
+/* The gateway's record of a command that has been submitted and has not completed. */
 #ifndef GS_NODE_RUNTIME_PENDING_COMMAND_H
 #define GS_NODE_RUNTIME_PENDING_COMMAND_H
 
@@ -9,9 +9,9 @@ struct gs_pending_command {
     /* Called once, usually on the core's thread, when the command is the submitter's again. It must not block. */
     void (*done)(void *context);
     void *context;
-    bool may_be_paced; /* gs_pacing_applies */
+    bool may_be_paced; /* the result of gs_pacing_applies */
 
-    /* The gateway's own. */
+    /* The remaining members are private to the gateway. */
     struct gs_admission_call waiting;
     bool left; /* the command waits for other regions, and no longer counts as load */
 };

@@ -13,7 +13,7 @@ struct entry {
 };
 
 struct gs_public_types {
-    pthread_mutex_t lock;  /* the loop alone writes: it reads without */
+    pthread_mutex_t lock;  /* only the loop writes, so it reads without the lock */
     struct entry *entries; /* sorted by name */
     uint32_t count;
     bool stale;
@@ -101,7 +101,7 @@ static void read_all(struct gs_public_types *types, const struct gs_core *core) 
     free(old);
 }
 
-/* The type that the key is of, or that it is. */
+/* `key` is TYPE or TYPE/ID. */
 static bool is_public(const struct gs_public_types *types, struct gs_slice key) {
     const uint8_t *slash = types->count > 0 ? memchr(key.bytes, '/', key.length) : NULL;
     return find(types, gs_slice_make(key.bytes, slash != NULL ? (size_t)(slash - key.bytes) : key.length)) > 0;
@@ -115,7 +115,7 @@ void gs_public_types_follow(struct gs_public_types *types, const struct gs_core 
     for (uint32_t i = 0; i < update->publish_count; i++) {
         struct gs_slice key = update->publishes[i].key;
         if (event != GS_CORE_STORED && update->publishes[i].view != NULL) {
-            continue; /* somebody has read it */
+            continue; /* the aggregate was only read */
         }
         if (key.length > length && memcmp(key.bytes, schemas, length) == 0) {
             read_again = true;

@@ -12,16 +12,17 @@
 
 struct gs_rename_table;
 
-/* NULL when out of memory; NULL may be freed. */
+/* Returns NULL when out of memory; NULL may be freed. */
 struct gs_rename_table *gs_rename_table_new(void);
 void gs_rename_table_free(struct gs_rename_table *table);
 
-/* Any thread. Fills in a schema that has the type's renames, copied into `arena`, and no fields. Allocates nothing for
- * a type without renames. GS_ENOMEM. */
+/* Any thread may call this function. Fills in a schema that has the type's renames, copied into `arena`, and no fields.
+ * Allocates nothing for a type without renames. Returns 0 or GS_ENOMEM. */
 int gs_rename_table_find(struct gs_rename_table *table, struct gs_slice type, struct gs_arena *arena,
                          struct gs_schema *ret_schema);
 
-/* The ways to spell a path. Initialize `schema` (which may be NULL) and `of`, both borrowed, and zero the rest. */
+/* Iterates over a path's spellings under old and new field names. Set `schema` (which may be NULL) and `of`, both
+ * borrowed, and zero the rest. */
 struct gs_spellings {
     const struct gs_schema *schema;
     const struct gs_path *of;
@@ -32,7 +33,7 @@ struct gs_spellings {
 /* Advances to the next spelling; false after the last. A path outside renamed fields has one spelling: itself. */
 bool gs_spellings_next(struct gs_spellings *spellings);
 
-/* The loop's: `event` has led to `update`. When memory runs out, the next call tries again. */
+/* The loop calls this after `event` has produced `update`. If memory runs out, the next call tries again. */
 void gs_rename_table_follow(struct gs_rename_table *table, const struct gs_core *core, enum gs_core_event_type event,
                             const struct gs_update *update);
 

@@ -15,7 +15,7 @@ struct gs_watcher {
     /* Runs on the raising thread with the signal's lock held: it must only schedule work. */
     void (*wake)(void *context);
     void *context;
-    struct gs_watcher *next, **link; /* the signal's; `link` is NULL while the watcher is not registered */
+    struct gs_watcher *next, **link; /* private to the signal; `link` is NULL while the watcher is not registered */
 };
 
 struct gs_signal {
@@ -39,7 +39,7 @@ bool gs_signal_is_closed(struct gs_signal *signal);
 
 /* Registers the watcher. False, and nothing is registered, if the count is no longer `seen` or the signal is closed. */
 bool gs_signal_watch(struct gs_signal *signal, uint64_t seen, struct gs_watcher *watcher);
-/* True if the watcher was still registered; it is then removed without being woken. */
+/* Returns true if the watcher was still registered; it is then removed without being woken. */
 bool gs_signal_unwatch(struct gs_signal *signal, struct gs_watcher *watcher);
 
 #endif

@@ -14,7 +14,7 @@ struct gs_disk_room {
     uint64_t looked_ms; /* 0: never */
     uv_work_t work;
     bool working;
-    int error; /* of the look under way, and what it found; the worker's while it works */
+    int error; /* the results of the current measurement, which the worker owns while it runs */
     struct statvfs found;
     void (*closed)(void *context); /* NULL: it is not closing */
     void *closed_context;

@@ -1,5 +1,5 @@
-/* How much room there is on the disk that holds the log, or the data folder where the log is in a database server.
- * It is asked on a thread of libuv's pool: a disk that hangs holds up nobody. */
+/* Polls the free space of the disk that holds the log, or the data directory if the log is in a database server. The
+ * query runs on libuv's thread pool, so a disk that hangs does not block the loop. */
 #ifndef GS_NODE_SERVE_DISK_ROOM_H
 #define GS_NODE_SERVE_DISK_ROOM_H
 
@@ -10,12 +10,13 @@ struct gs_disk_room;
 
 enum { GS_DISK_ROOM_EVERY_MS = 5000 };
 
-/* `database_url` is the store's; `directory` counts where that names no file. Both are copied. NULL: out of memory. */
+/* Watches the disk of the store's `database_url`, or of `directory` if the URL names no file. Both are copied. Returns
+ * NULL when out of memory. */
 struct gs_disk_room *gs_disk_room_new(uv_loop_t *loop, const char *database_url, const char *directory);
-/* What was last found: bytes that this process may still write, and all that the disk has; 0 and 0 while nothing is
- * known. Has it looked at again when that is old. */
+/* Returns the last measurement: the bytes available to this process and the size of the disk, or zeros if there is
+ * none. Starts a new measurement if one is due. */
 void gs_disk_room_look(struct gs_disk_room *room, uint64_t now_ms, uint64_t *ret_free, uint64_t *ret_size);
-/* Waits for a look under way, frees, then calls `closed`. NULL is allowed: `closed` is called at once. */
+/* Waits for a measurement in progress, frees the struct, and calls `closed`. With NULL, it calls `closed` at once. */
 void gs_disk_room_close(struct gs_disk_room *room, void (*closed)(void *context), void *context);
 
 #endif

@@ -16,7 +16,7 @@ void gs_notify(const char *state) {
         return;
     }
     memcpy(address.sun_path, path, length);
-    if (path[0] == '@') { /* a name that is no file */
+    if (path[0] == '@') { /* an abstract socket name */
         address.sun_path[0] = '\0';
     }
     int socket_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -17,11 +17,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Of a file: CLOCK-NUMBER, hexadecimal; CLOCK: milliseconds of its newest request. */
+/* A file's name is CLOCK-NUMBER in hexadecimal, where CLOCK is the time of its newest request in milliseconds. */
 enum { NAME_SIZE = GS_OLD_REQUESTS_NAME_SIZE };
 #define NAME_FORMAT "%016" PRIx64 "-%" PRIx64
 
-enum { PROBES_MAX = 256 }; /* of filters by an event loop; more take longer than a hand-off to another thread */
+/* An event loop probes at most this many filters. More would take longer than a hand-off to another thread. */
+enum { PROBES_MAX = 256 };
 
 struct known_run {
     struct gs_request_run run;
@@ -31,8 +32,8 @@ struct known_run {
 struct gs_old_requests {
     char path[PATH_MAX - NAME_SIZE];
     uint64_t keep_ms;
-    pthread_mutex_t adding; /* one file after another */
-    pthread_rwlock_t lock;  /* of what follows; the files themselves never change */
+    pthread_mutex_t adding; /* serializes the addition of files */
+    pthread_rwlock_t lock;  /* guards the following members; the files themselves never change */
     struct known_run *runs;
     size_t count, capacity;
     uint64_t expired_ms; /* files with older keys only have been removed */
@@ -43,8 +44,8 @@ static void make_path(const struct gs_old_requests *requests, uint64_t newest_ms
     snprintf(ret_path, PATH_MAX, "%s/" NAME_FORMAT, requests->path, newest_ms, number);
 }
 
-/* Opens the file and lists it, last. False: it is not whole, or there is no memory. */
-static bool know(struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number) {
+/* Opens the file and appends it to the list. Returns false if it is incomplete, or when out of memory. */
+static bool register_file(struct gs_old_requests *requests, uint64_t newest_ms, uint64_t number) {
     struct known_run known = {.newest_ms = newest_ms, .number = number};
     char path[PATH_MAX];
     make_path(requests, newest_ms, number, path);
@@ -92,8 +93,8 @@ struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms)
         uint64_t newest_ms = 0;
         uint64_t number = 0;
         if (entry->d_name[0] != '.' &&
-            (!read_name(entry->d_name, &newest_ms, &number) || !know(requests, newest_ms, number))) {
-            (void)unlinkat(dirfd(folder), entry->d_name, 0); /* half of one, as a crash leaves it */
+            (!read_name(entry->d_name, &newest_ms, &number) || !register_file(requests, newest_ms, number))) {
+            (void)unlinkat(dirfd(folder), entry->d_name, 0); /* a partial file that a crash has left */
         }
     }
     if (folder != NULL) {
@@ -116,7 +117,7 @@ void gs_old_requests_close(struct gs_old_requests *requests) {
 }
 
 /* Removes the files whose newest request is older. */
-static void forget(struct gs_old_requests *requests, uint64_t before_ms) {
+static void remove_older(struct gs_old_requests *requests, uint64_t before_ms) {
     pthread_rwlock_wrlock(&requests->lock);
     requests->expired_ms = before_ms > requests->expired_ms ? before_ms : requests->expired_ms;
     size_t kept = 0;
@@ -152,7 +153,7 @@ static int write_part(void *file, struct gs_slice bytes) {
     return write_all(*(const int *)file, bytes.bytes, bytes.length);
 }
 
-/* The file is there as a whole, also after a power cut, or not at all. */
+/* Writes the file atomically, even across a power failure. */
 static int write_file(const struct gs_old_requests *requests, const char *path, gs_old_requests_source source,
                       void *context) {
     char new_path[PATH_MAX];
@@ -201,13 +202,13 @@ int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entrie
         error = write_file(requests, path, write_run, parts);
     }
     gs_buffer_close(&index);
-    if (error == 0 && !know(requests, newest_ms, number)) {
+    if (error == 0 && !register_file(requests, newest_ms, number)) {
         (void)unlink(path);
         error = GS_ENOMEM;
     }
     uint64_t now_ms = gs_removal_clock_cap(newest_ms);
     if (error == 0 && now_ms > requests->keep_ms) {
-        forget(requests, now_ms - requests->keep_ms);
+        remove_older(requests, now_ms - requests->keep_ms);
     }
     pthread_mutex_unlock(&requests->adding);
     return error;
@@ -241,7 +242,7 @@ int gs_old_requests_import(struct gs_old_requests *requests, const char *name, g
     pthread_mutex_lock(&requests->adding);
     if (!gs_old_requests_has(requests, name)) {
         error = write_file(requests, path, source, context);
-        if (error == 0 && !know(requests, newest_ms, number)) {
+        if (error == 0 && !register_file(requests, newest_ms, number)) {
             (void)unlink(path);
             error = GS_ECORRUPT;
         }
@@ -268,7 +269,7 @@ int gs_old_requests_visit(struct gs_old_requests *requests, gs_old_requests_visi
 
 void gs_old_requests_expire(struct gs_old_requests *requests, uint64_t before_ms) {
     pthread_mutex_lock(&requests->adding);
-    forget(requests, before_ms);
+    remove_older(requests, before_ms);
     pthread_mutex_unlock(&requests->adding);
 }
 

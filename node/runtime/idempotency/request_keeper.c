@@ -14,11 +14,11 @@ struct gs_request_keeper {
     void (*kept)(void *context, int error);
     void *context;
     uv_work_t work;
-    uv_timer_t retry; /* of an upload; `working` stays set */
+    uv_timer_t retry; /* retries an upload; `working` stays set meanwhile */
     struct gs_problem problem;
     bool working;
-    bool forgotten; /* whoever asked for it is gone … */
-    bool refused;   /* … and another one has come too early */
+    bool forgotten; /* the core that requested the write no longer exists */
+    bool refused;   /* a new core has requested a write before that one finished */
     struct gs_buffer entries;
     int error;
     void (*closed)(void *context); /* NULL: it is not to be closed */

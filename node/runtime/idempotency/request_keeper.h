@@ -1,4 +1,4 @@
-/* Writes what the core remembers of old requests (update.requests) to files, off the loop. */
+/* Writes the core's old idempotency entries (update.requests) to files in the background. */
 #ifndef GS_NODE_SERVE_REQUEST_KEEPER_H
 #define GS_NODE_SERVE_REQUEST_KEEPER_H
 
@@ -9,17 +9,17 @@
 
 struct gs_request_keeper;
 
-/* `requests` and `shared` are borrowed until it is closed. `kept` is called on the loop, once for each run: 0, or why
- * it could not be written. Unless `shared` is NULL, a run is also uploaded, which is retried until it succeeds. NULL
- * when out of memory. */
+/* Borrows `requests` and `shared` until the writer is closed. The callback runs on the loop once for each file, with 0
+ * or the write error. Unless `shared` is NULL, each file is also uploaded, with retries until that succeeds. Returns
+ * NULL when out of memory. */
 struct gs_request_keeper *gs_request_keeper_new(uv_loop_t *loop, struct gs_old_requests *requests,
                                                 struct gs_shared *shared, void (*kept)(void *context, int error),
                                                 void *context);
-/* Takes the entries; the next ones once `kept` was called. */
+/* Takes ownership of the entries. The caller must wait for the callback before it passes more. */
 void gs_request_keeper_put(struct gs_request_keeper *keeper, struct gs_buffer *entries);
-/* The core that has asked is gone: it is not answered. */
+/* Suppresses the pending callback, because the core that requested the write no longer exists. */
 void gs_request_keeper_forget(struct gs_request_keeper *keeper);
-/* Finishes what it is at, frees, then calls `closed`. NULL is allowed: `closed` is called at once. */
+/* Finishes the current write, frees the writer, and calls `closed`. With NULL, it calls `closed` at once. */
 void gs_request_keeper_close(struct gs_request_keeper *keeper, void (*closed)(void *context), void *context);
 
 #endif

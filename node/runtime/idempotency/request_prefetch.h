@@ -9,7 +9,7 @@
 
 struct gs_request_prefetch;
 
-/* Starts polling the database. `requests` is borrowed until the prefetch is closed. NULL when out of memory. */
+/* Starts polling the database. `requests` is borrowed until the prefetch is closed. Returns NULL when out of memory. */
 struct gs_request_prefetch *gs_request_prefetch_new(uv_loop_t *loop, struct gs_old_requests *requests,
                                                     const char *database_url);
 /* Ends the polling, and disconnects after the current download. NULL is allowed. */

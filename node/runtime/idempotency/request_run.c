@@ -14,9 +14,9 @@
 
 enum {
     HEAD_SIZE = 24,
-    LINE_SIZE = 64, /* of the filter: what a processor reads at once */
+    LINE_SIZE = 64, /* a line of the filter is one cache line */
     LINE_REQUESTS = 32,
-    LINE_BITS = 6 /* that a request sets; one in a thousand others finds them set, too */
+    LINE_BITS = 6 /* the bits that a request sets; the false positive rate is about 1 in 1,000 */
 };
 
 static const char magic[8] = {'g', 's', 'r', 'e', 'q', 0, 0, 1};
@@ -38,7 +38,7 @@ static uint64_t read_number(const uint8_t *bytes) {
     return le64toh(value);
 }
 
-/* The filter: all bits of a request are in one line, as its fingerprint says. */
+/* All filter bits of a request are in one line, which its fingerprint selects. */
 static uint64_t find_line(uint64_t lines, uint64_t fingerprint) {
     return fingerprint % lines * LINE_SIZE;
 }

@@ -16,14 +16,14 @@ struct gs_insight_keeper {
     bool working, closing;
     void (*closed)(void *context);
     void *closed_context;
-    /* The round's: */
-    struct gs_insight_reads reads; /* ever, as last seen */
+    /* The running round owns the following members. */
+    struct gs_insight_reads reads; /* the totals at the last sample */
     bool filling;
-    uint64_t position, last; /* of the records that are read; of those that were there at the beginning */
-    uint64_t since_ms;       /* nothing older is wanted, or left */
+    uint64_t position, last; /* the read position, and the log's last record when reading began */
+    uint64_t since_ms;       /* older events are not needed, or were removed */
 };
 
-/* The head of a record, without what is in it. */
+/* Reads a record's header without its events. */
 static int read_head(struct gs_history_reader *reader, uint64_t position, struct gs_buffer *bytes,
                      struct gs_batch_head *ret_head) {
     struct gs_record record;
@@ -33,8 +33,8 @@ static int read_head(struct gs_history_reader *reader, uint64_t position, struct
     return error == 0 ? gs_batch_read_head(record.batch.bytes, record.batch.length, ret_head) : error;
 }
 
-/* The first position from `low` on whose record is stamped `since_ms` or later, less one. Records are in the order of
- * time, but for stragglers. */
+/* Finds the position just before the first record, from `low` on, whose time is `since_ms` or later. Records are
+ * ordered by time, except for late arrivals. */
 static int search(struct gs_history_reader *reader, uint64_t low, uint64_t high, uint64_t since_ms, uint64_t *ret) {
     struct gs_buffer bytes = {0};
     int error = 0;
@@ -51,7 +51,8 @@ static int search(struct gs_history_reader *reader, uint64_t low, uint64_t high,
     return error;
 }
 
-/* Where to begin, and since when everything is counted then: as long ago as was asked for, or as the log reaches. */
+/* Finds where to begin, and the time from which the counts will be complete: `since_ms`, or the start of the log if
+ * that is later. */
 static int find_start(struct gs_insight_keeper *keeper, struct gs_history_reader *reader, uint64_t since_ms) {
     struct gs_buffer bytes = {0};
     struct gs_base base = {0};
@@ -76,7 +77,7 @@ static int find_start(struct gs_insight_keeper *keeper, struct gs_history_reader
     return error;
 }
 
-/* A part of what is missing. A record that is damaged or gone is passed over. */
+/* Reads some of the missing records. It skips damaged and removed ones. */
 static void fill(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed, struct gs_history_reader *reader) {
     struct gs_buffer bytes = {0};
     uint64_t end_ms = gs_mono_ms() + ROUND_MS;
@@ -98,7 +99,7 @@ static void fill(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed,
     }
 }
 
-static void look_after_log(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed) {
+static void backfill_from_log(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed) {
     struct gs_history_reader *reader = NULL;
     uint64_t since_ms = 0;
     uint64_t week_ms = gs_wall_ms() - WEEK_MS;
@@ -128,8 +129,8 @@ static void note_reads(struct gs_insight_keeper *keeper, struct gs_insight_feed 
                                            .far_hits = now.far_hits - keeper->reads.far_hits,
                                            .far_misses = now.far_misses - keeper->reads.far_misses};
     keeper->reads = now;
-    gs_insight_reads(gs_insight_feed_look(feed), gs_wall_ms(), &since);
-    gs_insight_feed_end(feed);
+    gs_insight_reads(gs_insight_feed_lock(feed), gs_wall_ms(), &since);
+    gs_insight_feed_unlock(feed);
 }
 
 static void on_work(uv_work_t *work) {
@@ -137,7 +138,7 @@ static void on_work(uv_work_t *work) {
     struct gs_insight_feed *feed = gs_gateway_insight(keeper->gateway);
     const struct gs_priority_before before = gs_priority_background();
     note_reads(keeper, feed);
-    look_after_log(keeper, feed);
+    backfill_from_log(keeper, feed);
     gs_priority_resume(&before);
 }
 

@@ -1,9 +1,9 @@
-/* Keeps an insight (node/insight/feed.h) up to date while nobody looks at it.
+/* Updates the analytics (node/insight/feed.h) in the background.
  *
- * Once a second a round on libuv's thread pool reads what the loop has queued and notes how the caches did. Where
- * events are missing, after a start above all, it reads them from the log: of the last week, for forecasts and for what
- * is usual, the newest GS_INSIGHT_RECORDS_MAX records, at most half of the time and with the least claim to a
- * processor. Until that is done, answers say since when they are whole. */
+ * Once a second, a job on libuv's thread pool processes the loop's queue and samples the cache statistics. If events
+ * are missing, mainly after a start, it reads them from the log for forecasts and baselines: at most the newest
+ * GS_INSIGHT_RECORDS_MAX records of the last week. That work runs at the lowest priority for at most half of the time.
+ * Until it is done, responses state the time from which their data is complete. */
 #ifndef GS_NODE_SERVE_INSIGHT_KEEPER_H
 #define GS_NODE_SERVE_INSIGHT_KEEPER_H
 
@@ -16,9 +16,9 @@ struct gs_insight_keeper;
 
 enum { GS_INSIGHT_RECORDS_MAX = 1000000 };
 
-/* NULL when out of memory. */
+/* Returns NULL when out of memory. */
 struct gs_insight_keeper *gs_insight_keeper_new(uv_loop_t *loop, struct gs_gateway *gateway);
-/* Waits for the round under way; then `closed` is called on the loop, and it is gone. NULL: at once. */
+/* Waits for the current round, frees the job, and calls `closed` on the loop. With NULL, it calls `closed` at once. */
 void gs_insight_keeper_close(struct gs_insight_keeper *keeper, void (*closed)(void *context), void *context);
 
 #endif

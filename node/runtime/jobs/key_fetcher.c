@@ -24,9 +24,9 @@ struct gs_key_fetcher {
 
     /* The rest belongs to the thread. Times are monotonic. */
     struct gs_saved_keys current;
-    uint64_t due_ms;     /* of the next scheduled fetch */
-    uint64_t allowed_ms; /* of the next requested fetch */
-    uint64_t share_ms;   /* of the next comparison with the copy in the database; UINT64_MAX: none is needed */
+    uint64_t due_ms;     /* the time of the next scheduled fetch */
+    uint64_t allowed_ms; /* the earliest time of the next requested fetch */
+    uint64_t share_ms;   /* when to compare with the copy in the database; UINT64_MAX if that is not needed */
     uint64_t retry_ms;   /* the pause after a failure while there is no set at all */
     bool is_standby;
 };

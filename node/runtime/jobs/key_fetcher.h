@@ -11,7 +11,7 @@ struct gs_key_fetcher;
 struct gs_lease;
 
 enum {
-    GS_KEY_FETCH_PAUSE_MS = 10000, /* before a failed fetch is repeated, and between fetches for unknown keys */
+    GS_KEY_FETCH_PAUSE_MS = 10000, /* the delay after a failed fetch, and between fetches for unknown keys */
     GS_KEY_FETCH_WAIT_MS = 1000    /* the longest time for which a caller waits for a fetch */
 };
 
@@ -31,7 +31,7 @@ struct gs_key_fetcher_status {
     uint64_t successes, failures;
     uint64_t fetched_ms;                /* wall time at which the set in use was fetched; 0: there is none */
     uint64_t failing_since_ms;          /* wall clock; 0: the last fetch succeeded, or the first is in progress */
-    char reason[GS_PROBLEM_DETAIL_MAX]; /* of the last failure */
+    char reason[GS_PROBLEM_DETAIL_MAX]; /* the reason for the last failure */
 };
 
 /* A file is read at once, and an invalid one is an error. With a URL, the saved copy is installed, and the call waits

@@ -21,7 +21,8 @@ struct gs_key_source {
 void gs_key_source_init(void);
 
 /* Appends the text to an empty buffer. Redirects are not followed. A download ends within about a second after
- * `*stopping` is set. GS_EIO, GS_ETOOBIG or GS_ENOMEM, with a line in `problem` that does not contain the URL. */
+ * `*stopping` is set. On failure, returns GS_EIO, GS_ETOOBIG or GS_ENOMEM, with a line in `problem` that does not
+ * contain the URL. */
 int gs_key_source_read(const struct gs_key_source *source, atomic_bool *stopping, struct gs_buffer *ret_text,
                        struct gs_problem *problem);
 

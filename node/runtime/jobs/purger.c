@@ -17,7 +17,7 @@
 
 struct key {
     struct gs_table_entry entry;
-    struct key *next;   /* that came after it */
+    struct key *next;   /* the next key in order of arrival */
     uint64_t repeat_ms; /* once it has been sent: when to send it again, on the monotonic clock */
     bool is_repetition; /* the aggregate has not changed since the key was first sent */
     uint8_t bytes[];
@@ -32,13 +32,13 @@ struct gs_purger {
     struct key *first, *last;
     /* The rest is the thread's. `sent` holds the keys of the last GS_PURGE_REPEAT_MS, the oldest first. */
     struct key *sent, **sent_end;
-    uint64_t retry_after_ms; /* of the last answer */
+    uint64_t retry_after_ms; /* the Retry-After of the last response */
     CURL *curl;
     struct curl_slist *headers;
     char reason[CURL_ERROR_SIZE];
 };
 
-/* What takes the key's place when there are too many: its type, which may be there already. */
+/* Returns the key's type, which replaces the key when the queue is full. */
 static struct gs_slice type_of(struct gs_slice key) {
     const uint8_t *slash = memchr(key.bytes, '/', key.length);
     return gs_slice_make(key.bytes, slash != NULL ? (size_t)(slash - key.bytes) : key.length);
@@ -125,8 +125,8 @@ static int on_progress(void *context, curl_off_t a, curl_off_t b, curl_off_t c, 
     return atomic_load(&purger->stopping) ? 1 : 0;
 }
 
-/* True if the cache has answered that it is done. */
-static bool tell(struct gs_purger *purger, const struct key *keys) {
+/* Returns true if the cache has confirmed the purge. */
+static bool send_purge(struct gs_purger *purger, const struct key *keys) {
     struct gs_buffer body = {0};
     struct gs_buffer header = {0};
     gs_json_object(&body, NULL);
@@ -165,36 +165,36 @@ static bool tell(struct gs_purger *purger, const struct key *keys) {
     return code == CURLE_OK && status >= 200 && status < 300;
 }
 
-/* Under the lock, which it gives back meanwhile. */
+/* The caller holds the lock, which is released during the wait. */
 static void rest(struct gs_purger *purger, uint64_t ms) {
     struct timespec until = gs_mono_after(ms);
     while (!atomic_load(&purger->stopping) && pthread_cond_timedwait(&purger->wake, &purger->lock, &until) == 0) {
     }
 }
 
-/* Under the lock, which it gives back during the call. */
-static bool tell_next(struct gs_purger *purger) {
+/* The caller holds the lock, which is released during the HTTP call. */
+static bool purge_next(struct gs_purger *purger) {
     struct key *keys = take(purger);
     pthread_mutex_unlock(&purger->lock);
-    bool told = tell(purger, keys);
+    bool purged = send_purge(purger, keys);
     pthread_mutex_lock(&purger->lock);
     uint64_t repeat_ms = gs_mono_ms() + GS_PURGE_REPEAT_MS;
     while (keys != NULL) {
         struct key *key = keys;
         keys = key->next;
-        if (told && !key->is_repetition) {
+        if (purged && !key->is_repetition) {
             key->next = NULL;
             key->repeat_ms = repeat_ms;
             *purger->sent_end = key;
             purger->sent_end = &key->next;
             continue;
         }
-        if (!told) {
+        if (!purged) {
             (void)put(purger, key->entry.key, key->is_repetition);
         }
         free(key);
     }
-    return told;
+    return purged;
 }
 
 /* Under the lock: queues the repetitions that are due. False after it has waited because no key is queued. */
@@ -231,16 +231,16 @@ static void *run(void *argument) {
         if (atomic_load(&purger->stopping)) {
             break;
         }
-        bool told = tell_next(purger);
-        if (!told && pause_ms == 0 && !atomic_load(&purger->stopping)) {
+        bool purged = purge_next(purger);
+        if (!purged && pause_ms == 0 && !atomic_load(&purger->stopping)) {
             gs_log(GS_LOG_WARNING, "purge_failed", "cannot notify the cache at GS_PURGE_URL of changes: %s; retrying",
                    purger->reason);
-        } else if (told && pause_ms > 0) {
+        } else if (purged && pause_ms > 0) {
             gs_log(GS_LOG_INFO, "purge_back", "the cache at GS_PURGE_URL accepts change notifications again");
         }
         uint64_t longer_ms = pause_ms > 0 ? 2 * pause_ms : GS_PURGE_PAUSE_MS;
-        pause_ms = told ? 0 : longer_ms < GS_PURGE_PAUSE_MAX_MS ? longer_ms : GS_PURGE_PAUSE_MAX_MS;
-        pause_ms = !told && purger->retry_after_ms > pause_ms ? purger->retry_after_ms : pause_ms;
+        pause_ms = purged ? 0 : longer_ms < GS_PURGE_PAUSE_MAX_MS ? longer_ms : GS_PURGE_PAUSE_MAX_MS;
+        pause_ms = !purged && purger->retry_after_ms > pause_ms ? purger->retry_after_ms : pause_ms;
     }
     pthread_mutex_unlock(&purger->lock);
     return NULL;

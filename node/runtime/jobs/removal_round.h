@@ -11,16 +11,16 @@ enum { GS_ROUND_AGGREGATES = 32 };
 enum gs_removal_stage {
     GS_STAGE_SELECT,  /* thread pool: leaves out the aggregates whose removal is complete */
     GS_STAGE_WRITERS, /* loop: waits for writes that were queued before the erasure */
-    GS_STAGE_STATES,  /* store thread */
-    GS_STAGE_PIECES,  /* store thread */
-    GS_STAGE_LEDGER,  /* store thread */
-    GS_STAGE_READ,    /* thread pool */
-    GS_STAGE_WRITE,   /* store thread */
-    GS_STAGE_NOTES,   /* thread pool */
-    GS_STAGE_ASIDES,  /* thread pool */
-    GS_STAGE_SCRUB,   /* store thread */
-    GS_STAGE_REDIS,   /* loop */
-    GS_STAGE_MARK,    /* store thread */
+    GS_STAGE_STATES,  /* runs on the store thread */
+    GS_STAGE_PIECES,  /* runs on the store thread */
+    GS_STAGE_LEDGER,  /* runs on the store thread */
+    GS_STAGE_READ,    /* runs on the thread pool */
+    GS_STAGE_WRITE,   /* runs on the store thread */
+    GS_STAGE_NOTES,   /* runs on the thread pool */
+    GS_STAGE_ASIDES,  /* runs on the thread pool */
+    GS_STAGE_SCRUB,   /* runs on the store thread */
+    GS_STAGE_REDIS,   /* runs on the loop */
+    GS_STAGE_MARK,    /* runs on the store thread */
     GS_STAGE_DONE
 };
 

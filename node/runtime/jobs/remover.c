@@ -14,7 +14,7 @@ enum {
     PAUSE_MS = 1,      /* between two steps, in which commits have the store to themselves */
     BUSY_MS = 50,      /* before a step that met a reader or another writer is repeated */
     RETRY_MS = 1000,   /* before a step that failed is repeated */
-    FAILURES_MAX = 10, /* in a row, after which the other aggregates have their turn */
+    FAILURES_MAX = 10, /* consecutive failures after which the other aggregates are processed */
     LOG_EVERY_MS = 60000
 };
 
@@ -39,12 +39,12 @@ struct gs_remover {
     uv_timer_t timer;
     uv_work_t work;
 
-    struct item *items[GS_ROUND_AGGREGATES]; /* of the round; owned, and not in `queued` */
+    struct item *items[GS_ROUND_AGGREGATES]; /* the round's items; owned, and not in `queued` */
     uint32_t item_count;
     struct gs_removal_round round;
     bool is_stale; /* the round belongs to an earlier store */
     bool is_reading, is_writing;
-    int error; /* of the step on the thread pool */
+    int error; /* the result of the step on the thread pool */
     uint32_t failures;
     uint64_t next_log_mono_ms;
     struct check checks[GS_ROUND_AGGREGATES];

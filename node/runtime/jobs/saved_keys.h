@@ -17,10 +17,11 @@ struct gs_saved_keys {
 
 /* Leaves `ret_keys` empty if there is no readable copy. */
 void gs_saved_keys_read(const char *directory, const char *url, struct gs_saved_keys *ret_keys);
-/* GS_EIO or GS_ENOMEM. */
+/* Returns 0, GS_EIO or GS_ENOMEM. */
 int gs_saved_keys_write(const char *directory, const char *url, const struct gs_saved_keys *keys);
 
-/* The same for the copy in the database. Only the holder of the lease can write it. GS_ESTORE or GS_ENOMEM. */
+/* These two functions read and write the copy in the database. Only the holder of the lease can write it. Returns 0,
+ * GS_ESTORE or GS_ENOMEM. */
 int gs_saved_keys_read_shared(const char *database_url, const char *url, struct gs_saved_keys *ret_keys);
 int gs_saved_keys_write_shared(const char *database_url, const char *url, const struct gs_saved_keys *keys);
 

@@ -4,18 +4,18 @@
 #include "node/base/system/priority.h"
 #include "node/history/pool.h"
 #include "node/script/script.h"
-#include "node/verdicts/judge.h"
+#include "node/verdicts/validator.h"
 
 #include <stdlib.h>
 
 enum {
     ROUND_EVERY_MS = 1000,
-    ROUND_MS = 500 /* after which a round starts no further verdict: a node that stops waits for it */
+    ROUND_MS = 500 /* a round starts no new work after this time, because a stopping node waits for it */
 };
 
 struct gs_verdicts {
     struct gs_gateway *gateway;
-    struct gs_judge *judge; /* used by the round's thread while `working` */
+    struct gs_validator *judge; /* used by the round's thread while `working` */
     uv_timer_t timer;
     uv_work_t work;
     bool working, closing;
@@ -27,26 +27,26 @@ struct gs_verdicts {
 static struct gs_command *step(struct gs_verdicts *verdicts) {
     struct gs_history_pool *pool = gs_gateway_history(verdicts->gateway);
     struct gs_history_reader *reader = NULL;
-    bool lent = pool != NULL && gs_judge_needs_log(verdicts->judge) && gs_history_borrow(pool, &reader) == 0;
-    struct gs_command *next = gs_judge_step(verdicts->judge, lent ? reader : NULL);
+    bool lent = pool != NULL && gs_validator_needs_log(verdicts->judge) && gs_history_borrow(pool, &reader) == 0;
+    struct gs_command *next = gs_validator_step(verdicts->judge, lent ? reader : NULL);
     if (lent) {
         gs_history_return(pool, reader);
     }
-    if (lent && gs_judge_found_damage(verdicts->judge)) {
+    if (lent && gs_validator_found_damage(verdicts->judge)) {
         gs_history_pool_note_damage(pool);
     }
     return next;
 }
 
 static void run_round(struct gs_verdicts *verdicts) {
-    struct gs_command *command = gs_judge_begin(verdicts->judge);
+    struct gs_command *command = gs_validator_begin(verdicts->judge);
     if (command == NULL) {
         return;
     }
     gs_gateway_call(verdicts->gateway, command);
     command = step(verdicts);
     uint64_t end_ms = gs_mono_ms() + ROUND_MS;
-    while (command != NULL && (gs_mono_ms() < end_ms || gs_judge_is_repeating(verdicts->judge))) {
+    while (command != NULL && (gs_mono_ms() < end_ms || gs_validator_is_repeating(verdicts->judge))) {
         gs_gateway_call(verdicts->gateway, command);
         command = step(verdicts);
     }
@@ -62,7 +62,7 @@ static void on_timer_closed(uv_handle_t *handle) {
     struct gs_verdicts *verdicts = handle->data;
     void (*closed)(void *) = verdicts->closed;
     void *context = verdicts->closed_context;
-    gs_judge_free(verdicts->judge);
+    gs_validator_free(verdicts->judge);
     free(verdicts);
     closed(context);
 }
@@ -75,7 +75,7 @@ static void on_worked(uv_work_t *work, int status) {
     verdicts->working = false;
     if (verdicts->closing) {
         uv_close((uv_handle_t *)&verdicts->timer, on_timer_closed);
-    } else if (gs_judge_is_behind(verdicts->judge)) {
+    } else if (gs_validator_is_behind(verdicts->judge)) {
         on_timer(&verdicts->timer);
     }
 }
@@ -89,10 +89,10 @@ static void on_timer(uv_timer_t *timer) {
 
 struct gs_verdicts *gs_verdicts_new(uv_loop_t *loop, struct gs_gateway *gateway) {
     struct gs_verdicts *verdicts = calloc(1, sizeof *verdicts);
-    struct gs_judge *judge = gs_judge_new(&gs_script_calls);
+    struct gs_validator *judge = gs_validator_new(&gs_script_calls);
     if (verdicts == NULL || judge == NULL) {
         free(verdicts);
-        gs_judge_free(judge);
+        gs_validator_free(judge);
         return NULL;
     }
     *verdicts = (struct gs_verdicts){.gateway = gateway, .judge = judge};

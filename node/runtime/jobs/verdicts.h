@@ -1,5 +1,5 @@
-/* Runs the judge (node/verdicts/judge.h) in the node: a round every second on libuv's thread pool, whose commands go
- * through the gateway and whose readers come from the history pool. */
+/* Runs the background validation of rules (node/verdicts/) once a second on libuv's thread pool. It sends commands
+ * through the gateway, and borrows readers from the history pool. */
 #ifndef GS_NODE_SERVE_VERDICTS_H
 #define GS_NODE_SERVE_VERDICTS_H
 
@@ -9,9 +9,9 @@
 
 struct gs_verdicts;
 
-/* `gateway` is borrowed. NULL when out of memory. */
+/* `gateway` is borrowed. Returns NULL when out of memory. */
 struct gs_verdicts *gs_verdicts_new(uv_loop_t *loop, struct gs_gateway *gateway);
-/* Waits for the round under way; then `closed` is called on the loop, and it is gone. NULL: at once. */
+/* Waits for the current round, frees the job, and calls `closed` on the loop. With NULL, it calls `closed` at once. */
 void gs_verdicts_close(struct gs_verdicts *verdicts, void (*closed)(void *context), void *context);
 
 #endif

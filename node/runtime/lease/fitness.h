@@ -1,4 +1,5 @@
-/* Decides whether a standby could take over, and explains why not. README.md lists the conditions. Pure.
+/* Decides whether a standby could take over, and explains why not. README.md lists the conditions. This module does no
+ * I/O.
  *
  * A *profile* is the part of a process's configuration that a successor must match, as lines of `NAME VALUE`. The
  * active process stores its profile in the database, where programs of all versions read it and ignore unknown names.
@@ -24,7 +25,7 @@ struct gs_fitness {
     const char *remedy;                 /* static */
 };
 
-/* The caller frees the text. NULL if there is no memory. */
+/* The caller frees the text. Returns NULL if there is no memory. */
 char *gs_profile_format(const struct gs_profile *profile);
 
 /* `rehearsal` and `cause` are the result and the message of the lease store's last `rehearse`. */

@@ -47,10 +47,10 @@ struct gs_lease {
     void (*changed)(void *context);
     void *context;
 
-    /* The thread's own. */
+    /* Only the lease's thread uses the following members. */
     struct gs_lease_policy policy;
     bool has_connected, is_failing;
-    const char *obstacle; /* that was logged last */
+    const char *obstacle; /* the obstacle that was logged last */
     char *profile;        /* owned */
     bool is_candidate;
     struct {
@@ -232,8 +232,8 @@ static void publish_success(struct gs_lease *lease, enum gs_lease_action action,
     pthread_mutex_unlock(&lease->lock);
 }
 
-/* Reads the lease and carries out one action. Returns the time until the next turn. */
-static uint64_t turn(struct gs_lease *lease, struct gs_lease_process *process) {
+/* Reads the lease and carries out one action. Returns the time until the next poll. */
+static uint64_t poll_lease(struct gs_lease *lease, struct gs_lease_process *process) {
     struct gs_lease_row row;
     enum gs_lease_action action = GS_LEASE_REST;
     process->is_responsive = gs_mono_ms() < lease->responsive_until_ms;
@@ -294,7 +294,7 @@ static void *run(void *context) {
     while (!lease->is_closing && lease->status.failure[0] == '\0') {
         struct gs_lease_process process = {.is_active = lease->role == GS_ROLE_ACTIVE, .is_leaving = lease->is_leaving};
         pthread_mutex_unlock(&lease->lock);
-        const struct timespec next = gs_mono_after(turn(lease, &process));
+        const struct timespec next = gs_mono_after(poll_lease(lease, &process));
         pthread_mutex_lock(&lease->lock);
         if (lease->is_leaving == process.is_leaving && !lease->is_closing) {
             (void)pthread_cond_timedwait(&lease->wake, &lease->lock, &next);

@@ -28,24 +28,24 @@ struct gs_lease_status {
     bool is_eligible;   /* it is fit to take over, and has not been replaced */
     bool is_recovering; /* the event loop is blocked by a recovery */
     bool is_draining;   /* it is handing over, and new requests should go to its successor */
-    bool has_stood_by;  /* while another process was active */
+    bool has_stood_by;  /* this process was a standby while another process was active */
     enum gs_lease_offer offer;
     uint64_t epoch;
-    uint64_t takeovers; /* by this process: 0 or 1 */
+    uint64_t takeovers; /* the number of takeovers by this process: 0 or 1 */
     uint64_t backup_ms; /* as in gs_lease_row */
     uint32_t standbys;
     char holder[GS_LEASE_HOLDER_MAX];    /* empty: the lease is vacant or was never read */
     char failure[GS_PROBLEM_DETAIL_MAX]; /* why the process must exit; empty: it need not */
 };
 
-/* Fences the process (node/store/lease.h), so it must precede all other use of the database. It does not connect.
- * If the store belongs to another shard than `shard`, the process never claims the lease, and status.failure is set.
- * GS_EINVAL if the engine has no lease, GS_ENOMEM. */
+/* Fences the process (node/store/lease.h), so it must precede all other use of the database. It does not connect. If
+ * the store belongs to another shard than `shard`, the process never claims the lease, and status.failure is set.
+ * Returns GS_EINVAL if the engine has no lease, GS_ENOMEM. */
 int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard shard, struct gs_lease **ret_lease,
                  struct gs_problem *problem);
-/* Copies the profile of this process. Call it before gs_lease_start, and after each change. GS_ENOMEM. */
+/* Copies the profile of this process. Call it before gs_lease_start, and after each change. Returns 0 or GS_ENOMEM. */
 int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile, struct gs_problem *problem);
-/* Starts the thread. From then on, the process counts as a standby. GS_ENOMEM. */
+/* Starts the thread. From then on, the process counts as a standby. Returns 0 or GS_ENOMEM. */
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
 /* Releases the lease if the process holds it and the database responds, ends the thread and frees `lease`. NULL is
  * allowed. */
@@ -54,12 +54,12 @@ void gs_lease_close(struct gs_lease *lease);
 /* The thread calls `changed`, with a lock held, when the status may have changed. NULL removes the callback. */
 void gs_lease_watch(struct gs_lease *lease, void (*changed)(void *context), void *context);
 void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_status);
-/* Whether this process is an unfit standby. If so, `ret_trouble` is its health condition. */
+/* Returns whether this process is an unfit standby. If so, `ret_trouble` is its health condition. */
 bool gs_lease_get_trouble(struct gs_lease *lease, struct gs_trouble *ret_trouble);
 /* Members of the status that are read without a lock. */
 enum gs_role gs_lease_role(const struct gs_lease *lease);
 bool gs_lease_is_valid(const struct gs_lease *lease);
-/* Raised when the role changes. Borrowed. */
+/* Raised when the role changes. The result is borrowed. */
 struct gs_signal *gs_lease_role_signal(struct gs_lease *lease);
 
 /* The event loop calls this several times a second. Without it, the lease is neither claimed nor renewed. */

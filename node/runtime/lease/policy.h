@@ -10,7 +10,7 @@
 #include "node/store/lease.h"
 
 enum {
-    GS_LEASE_RENEWALS = 5, /* in each lease period */
+    GS_LEASE_RENEWALS = 5, /* the number of renewals in each lease period */
     /* After an outage of the database, a standby waits this much longer, so that the holder can reconnect first. */
     GS_LEASE_RECONNECT_MS = 2000,
     /* The same for a process without GS_STANDBY, which takes much longer to detect a frozen server. */
@@ -44,14 +44,14 @@ struct gs_lease_policy {
     bool has_predecessor; /* another process had the lease or the store while this one was waiting */
     bool saw_activity;    /* that process was running: this one is a standby, and not its restart after a crash */
 
-    /* While waiting. */
+    /* These members apply in GS_LEASE_WAITING. */
     bool is_watching; /* no read has failed since `unchanged_since_ms` */
     uint64_t changes, unchanged_since_ms;
     uint32_t extra_ms;    /* added to the lease period */
     bool awaits_outsider; /* the last user of the store was a process that does not release the lease */
-    bool saw_outsider;    /* at the last read */
+    bool saw_outsider;    /* the last read found a process without GS_STANDBY */
 
-    /* While holding. */
+    /* These members apply in GS_LEASE_HOLDING. */
     uint64_t renew_at_ms, valid_until_ms;
     bool has_evicted;
 };

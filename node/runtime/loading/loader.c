@@ -10,22 +10,22 @@
 #include <string.h>
 
 enum {
-    ROUND_MAX = 256,             /* states that are read in one look at the store */
-    DELIVERY_BYTES = 192 * 1024, /* of states that the core decodes in one step, which takes a few milliseconds */
-    SILENT_MS = 2000,            /* nobody waits longer for a store that says nothing */
-    LOOK_MS = 100                /* how often that is looked at, while it matters */
+    ROUND_MAX = 256,             /* the most states in one read transaction */
+    DELIVERY_BYTES = 192 * 1024, /* the state bytes that the core decodes in one step of a few milliseconds */
+    SILENT_MS = 2000,            /* the timeout for an unresponsive store */
+    POLL_MS = 100                /* the interval at which that timeout is checked */
 };
 
 struct job {
-    struct gs_redis_read read; /* first, so that the one is the other */
+    struct gs_redis_read read; /* the first member, so that its pointer can be cast to the job */
     struct gs_loader *loader;
     struct job *next;
-    struct gs_core_load load; /* its names are `name`'s */
+    struct gs_core_load load; /* its type and id point into `name` */
     struct gs_buffer state;
     int error;
     bool is_rebuilt, from_redis;
-    bool given_up;                   /* the loop's: it was answered before the store has */
-    uint32_t store;                  /* as gs_loader.store when it was asked for */
+    bool given_up;                   /* the load has timed out; only the loop uses this flag */
+    uint32_t store;                  /* the value of gs_loader.store when the load was requested */
     char name[GS_CORE_NAME_MAX + 1]; /* "type/id" */
 };
 
@@ -38,17 +38,17 @@ struct gs_loader {
     gs_loader_fn loaded;
     void *context;
     struct gs_redis *redis;           /* owned; NULL: there is none */
-    struct gs_history_reader *own;    /* the loop's, for gs_loader_fetch */
-    struct gs_history_reader *reader; /* the thread's, while there is a round */
+    struct gs_history_reader *own;    /* the loop's reader, for gs_loader_fetch */
+    struct gs_history_reader *reader; /* the thread owns this reader during a round */
     uint64_t redis_reads;             /* jobs that are with Redis */
-    uint32_t store;                   /* counts the detached ones: what was asked of another one is not answered */
-    _Atomic bool silent;              /* the store is: requests fail at once, until it has answered … */
-    struct job *probe;                /* … this question, which nobody waits for; NULL: it has it, or is not silent */
-    struct job *late; /* a state that was made from the log for longer than anybody waits: it is asked for again */
+    uint32_t store;                   /* counts detached stores, so that their loads can be discarded */
+    _Atomic bool silent;              /* the store is unresponsive, so loads fail at once until a probe succeeds */
+    struct job *probe; /* a load that only tests the store; NULL while it runs, or if the store responds */
+    struct job *late;  /* a state whose rebuild finished after the timeout, retained for the retry */
     uv_timer_t timer;
     pthread_t thread;
-    _Atomic uint64_t heard_ms; /* the thread's: when it began to read, or the store last gave it something */
-    pthread_mutex_t lock;      /* for all that follows */
+    _Atomic uint64_t progress_ms; /* when the thread began to read, or last received data from the store */
+    pthread_mutex_t lock;         /* guards all following members */
     pthread_cond_t news;
     struct queue wanted, done;
     struct job *round; /* what is being read */
@@ -123,7 +123,7 @@ static bool is_indexed(struct gs_history_reader *reader, uint64_t position) {
     return reader->methods->extent(reader, &last, &indexed) == 0 && indexed >= position;
 }
 
-/* From the log, as of the version that is wanted; the index may have to catch up first. */
+/* Rebuilds the requested version from the log. The index may have to catch up first. */
 static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *load, struct gs_buffer *ret_state) {
     const struct gs_past past = {.reader = reader};
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = load->version};
@@ -140,12 +140,12 @@ static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *
     return error;
 }
 
-/* Readers say GS_EIO of a store that is away, too. */
-static int told(int error) {
+/* Readers also return GS_EIO if the store is unavailable. */
+static int map_reader_error(int error) {
     return error == GS_EIO ? GS_ESTORE : error;
 }
 
-/* Between begin and end. */
+/* The caller must have begun a read transaction. */
 static int read_state(struct gs_history_reader *reader, const struct gs_core_load *load, struct gs_buffer *ret_state,
                       bool *ret_is_rebuilt) {
     struct gs_kept_state kept = {.state = *ret_state};
@@ -173,15 +173,16 @@ static int read_state(struct gs_history_reader *reader, const struct gs_core_loa
 static void work_round(struct gs_loader *loader, struct gs_history_reader *reader, struct job *round) {
     int error = reader->methods->begin(reader);
     for (struct job *job = round; job != NULL; job = job->next) {
-        job->error = told(error != 0 ? error : read_state(reader, &job->load, &job->state, &job->is_rebuilt));
-        loader->heard_ms = job->error == 0 ? gs_mono_ms() : loader->heard_ms;
+        job->error =
+            map_reader_error(error != 0 ? error : read_state(reader, &job->load, &job->state, &job->is_rebuilt));
+        loader->progress_ms = job->error == 0 ? gs_mono_ms() : loader->progress_ms;
     }
     if (error == 0) {
         reader->methods->end(reader);
     }
 }
 
-/* Up to ROUND_MAX of what is wanted. */
+/* Takes up to ROUND_MAX pending loads. */
 static struct job *take_round(struct gs_loader *loader) {
     struct job *round = loader->wanted.first;
     struct job **end = &round;
@@ -208,11 +209,11 @@ static void *run(void *context) {
         struct gs_history_reader *reader = loader->reader;
         loader->busy = true;
         loader->round = round;
-        loader->heard_ms = gs_mono_ms();
+        loader->progress_ms = gs_mono_ms();
         pthread_mutex_unlock(&loader->lock);
         work_round(loader, reader, round);
         pthread_mutex_lock(&loader->lock);
-        if (loader->reader != reader) { /* its store is gone */
+        if (loader->reader != reader) { /* the reader's store was detached */
             reader->methods->close(reader);
         }
         loader->busy = false;
@@ -237,7 +238,7 @@ static void count(struct gs_loader *loader, const struct job *job) {
     *(job->from_redis ? &loader->stats.from_redis : &loader->stats.from_store) += job->error == 0 ? 1 : 0;
 }
 
-/* What came from the store is in Redis for the next time. */
+/* Copies a state from the store to Redis for the next load. */
 static void fill_redis(struct gs_loader *loader, const struct job *job) {
     if (loader->redis != NULL && !job->from_redis && job->error == 0 && !job->is_rebuilt && is_named(&job->load) &&
         job->state.length < GS_KEEP_LARGE) {
@@ -252,14 +253,14 @@ static void ask_thread(struct gs_loader *loader, struct job *job) {
     pthread_mutex_unlock(&loader->lock);
 }
 
-/* What comes after it was given up tells only whether the store answers again. */
+/* Handles results that arrive after their timeout. They show whether the store responds again. */
 static struct job *take_late(struct gs_loader *loader, struct job *jobs) {
     struct queue in_time;
     queue_init(&in_time);
     while (jobs != NULL) {
         struct job *next = jobs->next;
         jobs->next = NULL;
-        if (jobs->store != loader->store) { /* the thread is free for the store of now */
+        if (jobs->store != loader->store) { /* the thread is free for the current store */
             loader->silent = false;
             free_jobs(jobs);
         } else if (!jobs->given_up) {
@@ -291,7 +292,7 @@ static struct job *open_breaker_in_outage(struct gs_loader *loader, struct job *
     jobs->given_up = true;
     loader->probe = jobs;
     loader->silent = true;
-    (void)uv_timer_start(&loader->timer, on_timer, LOOK_MS, LOOK_MS);
+    (void)uv_timer_start(&loader->timer, on_timer, POLL_MS, POLL_MS);
     return rest;
 }
 
@@ -337,8 +338,8 @@ static void on_wake(uv_async_t *wake) {
     }
 }
 
-/* The store has said nothing for too long: who waits for it hears so. What the thread has stays its own; only names are
- * taken from there, and they live until it is done. */
+/* Fails all pending loads after the store has timed out. The thread still owns its current jobs. Only their names are
+ * read here, which stay valid until the thread is done. */
 static void give_up(struct gs_loader *loader) {
     struct gs_core_loaded items[ROUND_MAX];
     uint32_t count = 0;
@@ -349,7 +350,7 @@ static void give_up(struct gs_loader *loader) {
             job->given_up = true;
         }
     }
-    if (loader->round == NULL) { /* it has answered just now */
+    if (loader->round == NULL) { /* the store has just responded */
         pthread_mutex_unlock(&loader->lock);
         return;
     }
@@ -372,7 +373,7 @@ static void give_up(struct gs_loader *loader) {
 static void on_timer(uv_timer_t *timer) {
     struct gs_loader *loader = timer->data;
     pthread_mutex_lock(&loader->lock);
-    bool is_late = loader->round != NULL && gs_mono_ms() - loader->heard_ms >= SILENT_MS;
+    bool is_late = loader->round != NULL && gs_mono_ms() - loader->progress_ms >= SILENT_MS;
     bool rests = loader->round == NULL && loader->wanted.first == NULL;
     pthread_mutex_unlock(&loader->lock);
     if (is_late && !loader->silent) {
@@ -446,7 +447,7 @@ void gs_loader_forget(struct gs_loader *loader) {
     free_jobs(loader->probe);
     free_jobs(loader->late);
     loader->probe = loader->late = NULL;
-    loader->silent = false; /* of the next store nothing is known */
+    loader->silent = false; /* the next store may be responsive */
 }
 
 void gs_loader_detach(struct gs_loader *loader) {
@@ -464,15 +465,15 @@ void gs_loader_detach(struct gs_loader *loader) {
     }
 }
 
-/* The loop's answer, which may not come within the call. */
-static void answer_later(struct gs_loader *loader, struct job *job) {
+/* Defers the result, because the callback must not run during the request. */
+static void respond_later(struct gs_loader *loader, struct job *job) {
     pthread_mutex_lock(&loader->lock);
     queue_put(&loader->done, job);
     pthread_mutex_unlock(&loader->lock);
     uv_async_send(&loader->wake);
 }
 
-/* True: it is what has come late. */
+/* Returns true if the late result satisfies this load. */
 static bool take_from_late(struct gs_loader *loader, struct job *job) {
     struct job *late = loader->late;
     if (late == NULL || strcmp(late->name, job->name) != 0 || late->load.version != job->load.version) {
@@ -488,17 +489,17 @@ static bool take_from_late(struct gs_loader *loader, struct job *job) {
 
 static void ask_store(struct gs_loader *loader, struct job *job) {
     if (take_from_late(loader, job)) {
-        answer_later(loader, job);
+        respond_later(loader, job);
         return;
     }
     if (loader->silent) {
         job->error = GS_ESTORE;
-        answer_later(loader, job);
+        respond_later(loader, job);
         return;
     }
     ask_thread(loader, job);
     if (!uv_is_active((const uv_handle_t *)&loader->timer)) {
-        (void)uv_timer_start(&loader->timer, on_timer, LOOK_MS, LOOK_MS);
+        (void)uv_timer_start(&loader->timer, on_timer, POLL_MS, POLL_MS);
     }
 }
 
@@ -520,7 +521,7 @@ static void on_redis(struct gs_redis_read *read, enum gs_redis_outcome outcome, 
     gs_buffer_append(&job->state, bytes.bytes, bytes.length);
     job->error = job->state.failed;
     job->from_redis = true;
-    answer_later(loader, job);
+    respond_later(loader, job);
 }
 
 static bool is_wanted(const struct gs_redis_read *read, struct gs_slice bytes) {
@@ -563,7 +564,7 @@ int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_bu
     struct gs_loader *loader = context;
     struct gs_history_reader *reader = loader->own;
     if (reader == NULL || loader->silent) {
-        return GS_ESTORE; /* the loop must not wait for what does not answer */
+        return GS_ESTORE; /* the loop must not wait for an unresponsive store */
     }
     int error = reader->methods->begin(reader);
     if (error == 0) {
@@ -575,7 +576,7 @@ int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_bu
         loader->stats.rebuilt++;
         pthread_mutex_unlock(&loader->lock);
     }
-    return told(error);
+    return map_reader_error(error);
 }
 
 void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep) {
@@ -620,7 +621,7 @@ static void close_handles(void *context) {
     uv_close((uv_handle_t *)&((struct gs_loader *)context)->timer, on_timer_closed);
 }
 
-/* Redis answers what is still with it first. */
+/* Pending Redis reads complete first. */
 static void close_redis(struct gs_loader *loader) {
     if (loader->redis != NULL) {
         gs_redis_close(loader->redis, close_handles, loader);
@@ -643,5 +644,5 @@ void gs_loader_close(struct gs_loader *loader, void (*closed)(void *context), vo
     loader->closed_context = context;
     if (!runs) {
         close_redis(loader);
-    } /* else once the thread has ended: the loop does not wait for a store that is silent */
+    } /* otherwise this happens when the thread ends, so that an unresponsive store does not block the loop */
 }

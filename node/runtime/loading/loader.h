@@ -1,9 +1,8 @@
-/* Brings back states that the core has let go of (node/core/cold/cold.h): from Redis, if there is one, else from the
- * region's store, on a thread of its own, so that no write waits behind a read.
+/* Loads states that the core has evicted (node/core/cold/cold.h), from Redis if it is configured, and otherwise from
+ * the region's store. It has its own thread, so that no write waits behind a read.
  *
- * What was kept is checked by its hash wherever it comes from. If the store has lost it, or holds it damaged, the state
- * is made again from the log. Of a store that says nothing for two seconds nobody waits for an answer any more: until
- * it has answered again, GS_ESTORE comes at once. */
+ * Every loaded state is verified by its hash. A state that is missing or damaged in the store is rebuilt from the log.
+ * If the store does not respond for two seconds, loads fail at once with GS_ESTORE until it responds again. */
 #ifndef GS_NODE_SERVE_LOADER_H
 #define GS_NODE_SERVE_LOADER_H
 
@@ -15,42 +14,43 @@
 
 struct gs_loader;
 
-/* On the loop: answers to some of what was asked for. `items` are borrowed for the call. */
+/* Receives the results of some requested loads, on the loop. `items` is borrowed for the call. */
 typedef void (*gs_loader_fn)(void *context, const struct gs_core_loaded *items, uint32_t count);
 
 /* Borrows everything; NULL when out of memory. */
 struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *context);
-/* Where to ask first, and what to fill. Takes it; once. */
+/* Takes ownership of the Redis cache, which the loader fills and queries first. Call it at most once. */
 void gs_loader_set_redis(struct gs_loader *loader, struct gs_redis *redis);
-/* NULL: there is none. */
+/* Returns NULL if the loader has no Redis cache. */
 struct gs_redis *gs_loader_redis(const struct gs_loader *loader);
 
-/* The store that states are read from: one that was opened. GS_ENOMEM, GS_EIO, GS_ECORRUPT. */
+/* Sets the open store from which states are read. Returns 0, GS_ENOMEM, GS_EIO or GS_ECORRUPT. */
 int gs_loader_attach(struct gs_loader *loader, struct gs_store *store);
-/* Another core takes over: what was asked for is not answered any more. */
+/* Discards pending loads without reporting results, because the core is being replaced. */
 void gs_loader_forget(struct gs_loader *loader);
-/* It is going to be closed: what was asked for is forgotten. Waits for nothing. */
+/* Discards pending loads, because the store is about to be closed. Does not wait. */
 void gs_loader_detach(struct gs_loader *loader);
 
-/* Copies the load. It is answered, unless the store is detached before. */
+/* Queues a copy of the load. The callback receives its result, unless the store is detached first. */
 void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *load);
-/* The same at once: a gs_core_fetch_fn whose context is the loader. Blocks. */
+/* Loads a state synchronously. This is a gs_core_fetch_fn whose context is the loader. */
 int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state, bool *ret_is_rebuilt);
 
-/* States that were kept, and may be asked for: Redis gets them now, as their bytes are at hand. */
+/* Copies newly checkpointed states to Redis while their bytes are in memory, because they may be loaded later. */
 void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep);
 
 struct gs_loader_stats {
-    uint64_t from_redis, from_store; /* states; those of the store include … */
-    uint64_t rebuilt;                /* … states that were made from the log */
+    uint64_t from_redis, from_store; /* the number of states loaded from each source */
+    uint64_t rebuilt;                /* the states rebuilt from the log, which `from_store` includes */
     uint64_t failed;
-    uint64_t waiting; /* now */
-    bool is_silent;   /* the store is, and loads fail at once */
+    uint64_t waiting; /* the number of pending loads */
+    bool is_silent;   /* the store is unresponsive, so loads fail at once */
 };
-/* Any thread. */
+/* Any thread may call this function. */
 void gs_loader_get_stats(struct gs_loader *loader, struct gs_loader_stats *ret_stats);
 
-/* Ends the thread; then `closed` is called on the loop, and the loader is gone. Detached before. NULL: at once. */
+/* Ends the thread, frees the loader, and calls `closed` on the loop. Detach the store first. If `loader` is NULL, calls
+ * `closed` at once. */
 void gs_loader_close(struct gs_loader *loader, void (*closed)(void *context), void *context);
 
 #endif

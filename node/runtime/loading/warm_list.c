@@ -20,15 +20,15 @@ struct gs_warm_list {
     const char *directory;
     uv_timer_t timer;
     uv_work_t work;
-    struct gs_buffer names; /* of the run before; owned */
-    bool is_read;           /* they are in memory again, or nobody could say which */
+    struct gs_buffer names; /* the names that the previous process saved; owned */
+    bool is_read;           /* the aggregates were loaded, or their names are unavailable */
     bool working;
     atomic_bool closing;
     void (*closed)(void *context);
     void *closed_context;
 };
 
-/* False: the node is not ready for it. */
+/* Returns false if the node is not ready to load them. */
 static bool read_again(struct gs_warm_list *list) {
     struct gs_reader reader;
     gs_reader_init(&reader, list->names.bytes, list->names.length);
@@ -43,7 +43,7 @@ static bool read_again(struct gs_warm_list *list) {
         size_t length = (size_t)(slash - name.bytes);
         gs_view_release(gs_gateway_view(list->gateway, gs_slice_make(name.bytes, length),
                                         gs_slice_make(slash + 1, name.length - length - 1), &error));
-        if (error != 0 && error != GS_ECORRUPT && error != GS_EGONE) { /* else this one cannot be read, ever */
+        if (error != 0 && error != GS_ECORRUPT && error != GS_EGONE) { /* those two errors are permanent */
             return false;
         }
     }
@@ -53,7 +53,7 @@ static bool read_again(struct gs_warm_list *list) {
 static void note(const struct gs_warm_list *list) {
     struct gs_buffer names = {0};
     gs_view_cache_write_names(gs_gateway_cache(list->gateway), GS_WARM_LIST_MAX, &names);
-    if (names.failed == 0) { /* else the note is older than it could be */
+    if (names.failed == 0) { /* otherwise the previous list remains */
         (void)gs_notes_put(list->directory, note_name, gs_slice_make(names.bytes, names.length));
     }
     gs_buffer_close(&names);

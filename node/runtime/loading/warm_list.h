@@ -1,5 +1,5 @@
-/* What was read most is in memory again soon after a start: the names are noted now and then, and at the end; a start
- * reads them again, in the background, while it serves. */
+/* Warms the cache after a start. The node saves the names of its most read aggregates periodically and at shutdown.
+ * After a start, it loads those aggregates in the background while it serves requests. */
 #ifndef GS_NODE_SERVE_WARM_LIST_H
 #define GS_NODE_SERVE_WARM_LIST_H
 
@@ -9,11 +9,12 @@
 
 struct gs_warm_list;
 
-enum { GS_WARM_LIST_MAX = 20000 /* names */ };
+enum { GS_WARM_LIST_MAX = 20000 /* the most names that are saved */ };
 
-/* `notes_directory` is borrowed (node/store/notes.h). NULL when out of memory. */
+/* `notes_directory` is borrowed (node/store/notes.h). Returns NULL when out of memory. */
 struct gs_warm_list *gs_warm_list_new(uv_loop_t *loop, struct gs_gateway *gateway, const char *notes_directory);
-/* Notes them once more; then `closed` is called on the loop, and it is gone. NULL: at once. */
+/* Saves the names once more, frees the list, and calls `closed` on the loop. If `list` is NULL, calls `closed` at
+ * once. */
 void gs_warm_list_close(struct gs_warm_list *list, void (*closed)(void *context), void *context);
 
 #endif

@@ -1,11 +1,11 @@
-/* What the node does so that a region can hold more state than memory: the first cache level is shared between states
- * and the views that request threads answer with; the others are asked through the loader. */
+/* Lets a region hold more state than fits in memory. States and the views for responses share the first cache level.
+ * The loader queries the other levels. */
 #include "node/core/cold/cold.h"
 #include "node/runtime/gateway/view_cache.h"
 #include "node/runtime/loop/node_impl.h"
 
-/* Each of the two is sure of half, and may have what the other one leaves. A state that was only read leaves before any
- * view does: what the next reader gets is the view. */
+/* States and views are each guaranteed half of the memory budget, and may use what the other leaves. A state that was
+ * only read is evicted before any view, because the next read needs the view. */
 void gs_node_share_room(struct gs_node *node, const struct gs_core_stats *core) {
     struct gs_view_cache_stats views;
     struct gs_view_cache *cache = gs_gateway_cache(node->gateway);

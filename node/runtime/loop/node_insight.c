@@ -1,5 +1,5 @@
-/* What the insight hears of the loop: names before events, events once they are stored, and before they are answered.
- */
+/* Feeds the analytics from the loop. Names are passed before events, and events after they are stored but before their
+ * responses. */
 #include "node/runtime/loop/node_impl.h"
 
 #include "node/base/clock.h"
@@ -15,7 +15,7 @@ int gs_node_open_insight(struct gs_node *node) {
     return node->insight != NULL ? 0 : GS_ENOMEM;
 }
 
-static void tell_names(const struct gs_node *node, struct gs_insight_feed *feed, const struct gs_vector *stored) {
+static void pass_names(const struct gs_node *node, struct gs_insight_feed *feed, const struct gs_vector *stored) {
     char name[GS_FEED_NAME_SIZE];
     for (uint32_t i = 0; i < stored->count; i++) {
         gs_core_write_name(node->core, &stored->heads[i].origin, name, sizeof name);
@@ -30,7 +30,7 @@ void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *even
     }
     const struct gs_vector *stored = gs_core_stored(node->core);
     if (event->type == GS_CORE_START || stored->count > gs_insight_feed_names(feed)) {
-        tell_names(node, feed, stored);
+        pass_names(node, feed, stored);
     }
     if (event->type == GS_CORE_START) {
         gs_insight_feed_start(feed, stored, event->now_ms);

@@ -103,7 +103,7 @@ static void init_handles(struct gs_node *node) {
     node->gather.data = node;
 }
 
-/* A database that is not up yet, as after a power cut: requests are refused until it is. */
+/* The database may not be up yet, as after a power failure. The node rejects requests until it is. */
 static void wait_for_store(struct gs_node *node, const struct gs_problem *problem) {
     gs_log(GS_LOG_ERROR, "store_away", "the store is unavailable: %s; waiting for it", problem->detail);
     node->reloading = true;

@@ -47,7 +47,8 @@ static void on_peer_down(void *context, uint64_t link_id, int error) {
                                                .peer = {.peer = link_id, .replaced = error == GS_EBUSY}});
 }
 
-/* A new core must hear of every link from its beginning, also of those that came up while there was no core. */
+/* A new core must receive every link's events from the beginning, also for links that came up while there was no
+ * core. */
 void gs_node_drop_links(struct gs_node *node) {
     for (uint32_t i = 0; i < node->link_count; i++) {
         (void)gs_transport_drop(node->transport, node->links[i]);

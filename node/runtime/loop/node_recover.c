@@ -14,8 +14,8 @@
 #include <string.h>
 
 enum {
-    RELOAD_DELAY_MS = 1000, /* then doubled … */
-    RELOAD_LAST_MS = 4000,  /* … up to this */
+    RELOAD_DELAY_MS = 1000, /* the first delay, which then doubles */
+    RELOAD_LAST_MS = 4000,  /* the longest delay */
 };
 
 int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
@@ -197,7 +197,7 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
             store->methods->close(store);
             return error;
         }
-        /* Somebody may have what is damaged: the node begins without a core, and heals its log first. */
+        /* A peer may have the damaged records, so the node begins without a core and repairs its log first. */
         snprintf(node->damage, sizeof node->damage, "%s", problem->detail);
     }
     tell_unwitnessed(node);
@@ -355,8 +355,8 @@ static const char *why_reload(const struct gs_node *node) {
                                 : "a commit failed";
 }
 
-/* The one road back from a failed commit: forget everything, and recover as at a start. A node that stops only forgets:
- * what the failed core holds must not be used any more. */
+/* After a failed commit, the node discards its core and recovers as at a start. A stopping node only discards the core,
+ * whose state must not be used any more. */
 void gs_node_reload(struct gs_node *node) {
     node->has_lost_state = node->core != NULL && gs_lost_is_reloading(node->core);
     if (!node->stopping) {

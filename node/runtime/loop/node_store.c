@@ -4,7 +4,7 @@
 #include "node/runtime/loop/node_impl.h"
 
 enum {
-    AWAY_GRACE_MS = 1000, /* for a store that is away: writes wait so long, or until the breaker opens */
+    OUTAGE_GRACE_MS = 1000, /* writes wait this long for an unavailable store, or until the breaker opens */
 };
 
 static void end_measuring(struct gs_node *node, uint64_t commit, int error) {
@@ -68,7 +68,7 @@ static void on_away(void *context, bool away, bool open, const char *reason) {
         gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESTORE);
         gs_log(GS_LOG_ERROR, "store_away",
                "the store is unavailable: %s; reads continue, and writes are rejected until it recovers", reason);
-        uv_timer_start(&node->grace, on_grace_over, AWAY_GRACE_MS, 0);
+        uv_timer_start(&node->grace, on_grace_over, OUTAGE_GRACE_MS, 0);
     } else if (!away && node->store_away) {
         gs_log(GS_LOG_INFO, "store_back", "the store is available again");
         uv_timer_stop(&node->grace);

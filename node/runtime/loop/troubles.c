@@ -12,7 +12,7 @@
 
 enum { SEED_MS = 3000, JOIN_MS = 5000, REDIS_MS = 1000 };
 
-/* Little room: less than this share of the disk, and less than so much. */
+/* Disk space is low if it is below both a fraction of the disk and an absolute size. */
 enum { DISK_SHARE = 20 };
 #define DISK_BYTES (UINT64_C(4) << 30)
 
@@ -25,13 +25,13 @@ struct looking {
     uint32_t count;
 };
 
-/* What it says may change while it lasts. */
+/* A condition's detail text may change while the condition lasts. */
 static bool is_same(const struct gs_trouble *a, const struct gs_trouble *b) {
     return strcmp(a->code, b->code) == 0 && strcmp(a->region, b->region) == 0 &&
            (a->region[0] != '\0' || a->number == b->number);
 }
 
-/* A place for the next one; when there is none, the last one gives way. */
+/* Returns a slot for the next condition. If the list is full, the last entry is replaced. */
 static struct gs_trouble *add(struct looking *looking, const char *code, const char *region) {
     looking->count += looking->count < GS_TROUBLES_MAX ? 1 : 0;
     struct gs_trouble *trouble = &looking->now[looking->count - 1];
@@ -105,7 +105,7 @@ static bool was_there(const struct gs_troubles *troubles, const char *code) {
     return there;
 }
 
-/* Before there is none. It is over when there is half as much again, so that it does not come and go. */
+/* Warns before the disk is full. The condition ends at 1.5 times the threshold, so that it does not flap. */
 static void add_disk(struct looking *looking, const struct gs_node_status *status) {
     uint64_t share = status->disk_size / DISK_SHARE;
     uint64_t least = share < DISK_BYTES ? share : DISK_BYTES;
@@ -121,13 +121,13 @@ void gs_troubles_close(struct gs_troubles *troubles) {
     gs_vector_close(&troubles->aim);
 }
 
-/* Nobody should be sent to a region that has nothing yet of what the others have. */
+/* Clients should not be routed to a region that has none of its peers' data yet. */
 static void add_joining(struct looking *looking, const struct gs_node_status *status) {
     struct gs_node *node = looking->node;
     struct gs_troubles *troubles = &node->troubles;
     if (node->core != NULL && !troubles->joined) {
-        bool alone = status->peer_count == 0; /* there is nobody else */
-        /* Something from before, at the first look, or written here since. */
+        bool alone = status->peer_count == 0; /* the region has no peers */
+        /* The log had events at the first poll, or this region has written some since. */
         bool begun = status->core.peers == 0 && troubles->aim.count == 0 && gs_core_stored(node->core)->count > 0;
         troubles->joined = alone || begun || gs_core_has_joined(node->core, &troubles->aim);
     }
@@ -147,7 +147,7 @@ static const char *region_of(const struct looking *looking, const struct gs_seed
     return entry != NULL ? entry->region : "";
 }
 
-static void add_refused(struct looking *looking, const struct gs_seed_view *seed, uint32_t number, bool alone) {
+static void add_rejected(struct looking *looking, const struct gs_seed_view *seed, uint32_t number, bool alone) {
     const char *region = region_of(looking, seed);
     struct gs_trouble *trouble = add(looking, "refused", region);
     trouble->number = number;
@@ -159,7 +159,7 @@ static void add_refused(struct looking *looking, const struct gs_seed_view *seed
                     "every region needs the new trust file");
 }
 
-/* The operator's own addresses: what is wrong with them is a mistake in a file, and is said in one line. */
+/* A problem with a configured peer address is a configuration error, and is reported in one line. */
 static void add_seed(struct looking *looking, const struct gs_seed_view *seed, uint32_t number) {
     static const struct {
         const char *code, *detail, *remedy;
@@ -194,27 +194,27 @@ static void add_seeds(struct looking *looking, const struct gs_node_status *stat
     struct gs_seed_view seed;
     for (uint32_t i = 0; gs_transport_seed(looking->node->transport, i, &seed); i++) {
         if (seed.trouble == GS_SEED_REFUSES) {
-            add_refused(looking, &seed, i, status->core.peers == 0);
+            add_rejected(looking, &seed, i, status->core.peers == 0);
         } else if (!seed.learned) {
             add_seed(looking, &seed, i);
         }
     }
 }
 
-/* One line for each that begins or is over. */
-static void log_changes(const struct gs_troubles *before, const bool *said, const struct gs_trouble *now,
+/* Logs one line for each condition that begins or ends. */
+static void log_changes(const struct gs_troubles *before, const bool *reported, const struct gs_trouble *now,
                         uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
-        bool new = said[i];
+        bool new = reported[i];
         for (uint32_t j = 0; new &&j < before->count; j++) {
-            new = !(before->said[j] && is_same(&before->seen[j], &now[i]));
+            new = !(before->reported[j] && is_same(&before->seen[j], &now[i]));
         }
         if (new) {
             gs_log(now[i].harmless ? GS_LOG_INFO : GS_LOG_WARNING, now[i].code, "%s; %s", now[i].detail, now[i].remedy);
         }
     }
     for (uint32_t j = 0; j < before->count; j++) {
-        bool over = before->said[j];
+        bool over = before->reported[j];
         for (uint32_t i = 0; over && i < count; i++) {
             over = !is_same(&before->seen[j], &now[i]);
         }
@@ -240,7 +240,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     struct gs_troubles *troubles = &node->troubles;
     struct looking looking = {.node = node};
     uint64_t now_ms = gs_wall_ms();
-    bool said[GS_TROUBLES_MAX] = {false};
+    bool reported[GS_TROUBLES_MAX] = {false};
     if (node->core != NULL) {
         looking.count = gs_core_troubles(node->core, looking.now, GS_TROUBLES_MAX);
         log_incarnation(node, status);
@@ -259,13 +259,13 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
                 trouble->since_ms = troubles->seen[j].since_ms;
             }
         }
-        said[i] = now_ms - trouble->since_ms >= trouble->patience_ms;
-        if ((said[i] || trouble->unready) && (!trouble->harmless || trouble->region[0] != '\0')) {
+        reported[i] = now_ms - trouble->since_ms >= trouble->patience_ms;
+        if ((reported[i] || trouble->unready) && (!trouble->harmless || trouble->region[0] != '\0')) {
             status->troubles[status->trouble_count++] = *trouble;
         }
     }
-    log_changes(troubles, said, looking.now, looking.count);
+    log_changes(troubles, reported, looking.now, looking.count);
     memcpy(troubles->seen, looking.now, sizeof troubles->seen);
-    memcpy(troubles->said, said, sizeof troubles->said);
+    memcpy(troubles->reported, reported, sizeof troubles->reported);
     troubles->count = looking.count;
 }

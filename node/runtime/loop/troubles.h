@@ -1,6 +1,6 @@
-/* What is wrong with this node, for /health, and in the log: a line when it begins, with the way out, and one when it
- * is over. So a peer that is lost, a held batch, a refused link, a retirement are said once each, however often they
- * are tried again. Of the loop. */
+/* Tracks the node's health conditions for /health. It logs one line with the remedy when a condition begins, and one
+ * when it ends. A lost peer, a quarantined batch, a rejected link or a retirement is therefore logged once, regardless
+ * of retries. Only the loop's thread uses this module. */
 #ifndef GS_NODE_SERVE_TROUBLES_H
 #define GS_NODE_SERVE_TROUBLES_H
 
@@ -12,16 +12,16 @@ struct gs_node;
 struct gs_node_status;
 
 struct gs_troubles {
-    struct gs_trouble seen[GS_TROUBLES_MAX]; /* at the last look; since_ms: when they began */
-    bool said[GS_TROUBLES_MAX];              /* patience is over: they are shown, and were logged */
+    struct gs_trouble seen[GS_TROUBLES_MAX]; /* the conditions at the last poll; since_ms is when each began */
+    bool reported[GS_TROUBLES_MAX]; /* the condition has outlasted its grace period, so it is shown and was logged */
     uint32_t count;
-    bool joined;           /* there was something in the log at the start, or what the others have has come */
-    struct gs_vector aim;  /* what an empty region waits for; owned */
-    uint64_t incarnations; /* of the core, as last seen */
+    bool joined;           /* the log was not empty at the start, or the peers' events have arrived since */
+    struct gs_vector aim;  /* the version vector that an empty region must reach; owned */
+    uint64_t incarnations; /* the core's count of incarnations at the last poll */
 };
 
 void gs_troubles_close(struct gs_troubles *troubles);
-/* Looks again, logs what has changed, and writes what is shown into the status. */
+/* Polls the health conditions, logs the changes, and writes the visible conditions to `status`. */
 void gs_troubles_look(struct gs_node *node, struct gs_node_status *status);
 
 #endif

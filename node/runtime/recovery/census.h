@@ -6,8 +6,8 @@
 #include "node/store/store.h"
 
 /* Compares `sum` with the census (node/model/manifest.h) of a complete log. The records that the history index covers
- * are read only if the index disagrees. `beat` is called for each record. GS_ECORRUPT if the census differs or a record
- * is damaged; GS_ESTORE, GS_EIO, GS_ENOMEM. */
+ * are read only if the index disagrees. `beat` is called for each record. Returns GS_ECORRUPT if the census differs or
+ * a record is damaged; GS_ESTORE, GS_EIO, GS_ENOMEM. */
 int gs_census_check(struct gs_store *store, uint64_t sum, void (*beat)(void *context), void *context);
 
 #endif

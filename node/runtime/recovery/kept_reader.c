@@ -24,13 +24,13 @@ struct reading {
     struct gs_store *store;
     const struct gs_kept_taker *taker;
     struct gs_problem *problem;
-    struct batch *open; /* the reader's */
+    struct batch *open; /* the batch that the reading thread is filling */
     pthread_mutex_t lock;
     pthread_cond_t news;
     struct batch *first, **end;
     uint32_t waiting;
-    int stop;  /* why the taker wants no more; 0: it does */
-    int error; /* the reader's last word */
+    int stop;  /* the error with which the consumer has stopped, or 0 */
+    int error; /* the result of the reading thread */
     bool over;
 };
 
@@ -41,7 +41,7 @@ static void free_batch(struct batch *batch) {
     }
 }
 
-/* Takes the batch. 0, or why there is no need for more. */
+/* Takes ownership of the batch. Returns 0, or the error with which the consumer has stopped. */
 static int hand_over(struct reading *reading, struct batch *batch) {
     if (batch == NULL) {
         return 0;
@@ -131,7 +131,7 @@ static int on_state(void *context, const struct gs_keep_state *state) {
 }
 
 static bool wants_bytes(void *context, struct gs_slice type, struct gs_slice id) {
-    static const char own[] = "gs."; /* the node's own stay in memory (node/core/cold) */
+    static const char own[] = "gs."; /* system aggregates stay in memory (node/core/cold) */
     (void)context;
     (void)id;
     return type.length >= sizeof own - 1 && memcmp(type.bytes, own, sizeof own - 1) == 0;

@@ -1,5 +1,5 @@
-/* Reads what a store has kept on a thread of its own, ahead of the core that is made of it: a start takes as long as
- * the slower of the two, not as both. */
+/* Reads a store's checkpoint on a separate thread while the core is being restored from it. A start therefore takes
+ * only as long as the slower of the two tasks. */
 #ifndef GS_NODE_SERVE_KEPT_READER_H
 #define GS_NODE_SERVE_KEPT_READER_H
 

@@ -17,19 +17,19 @@ enum {
     MAGIC_SIZE = 8,
     BOOT_SIZE = 36, /* of /proc/sys/kernel/random/boot_id */
     HEAD_SIZE = MAGIC_SIZE + BOOT_SIZE + GS_PUBLIC_KEY_SIZE + GS_CLUSTER_SIZE,
-    END_SIZE = 8 + GS_HASH_SIZE, /* seq, in this machine's order of bytes, and hash */
-    SUM_SIZE = 16,               /* of all before it */
+    END_SIZE = 8 + GS_HASH_SIZE, /* a sequence number in native byte order, and a hash */
+    SUM_SIZE = 16,               /* the checksum of all preceding bytes */
     SUM_AT = HEAD_SIZE + GS_INCARNATION_SIZE + 8 + 2 * END_SIZE,
     FILE_SIZE = SUM_AT + SUM_SIZE,
     PATH_SIZE = 4096,
-    NAME_BYTES = 8 /* of the key */
+    NAME_BYTES = 8 /* the bytes of the key that name the file */
 };
 
 struct gs_last_run {
-    int file; /* -1: it has ended */
+    int file; /* -1 after the file was closed */
     bool present;
     struct gs_numbered numbered;
-    uint8_t bytes[FILE_SIZE]; /* its head is what must be found there */
+    uint8_t bytes[FILE_SIZE]; /* begins with the header that the file must have */
 };
 
 static uint8_t *put(uint8_t *at, const void *bytes, size_t size) {
@@ -55,7 +55,7 @@ static bool read_boot(uint8_t *ret_boot) {
     return whole;
 }
 
-/* Why a file that was opened is of no use; NULL: it is. */
+/* Returns the reason why an open file is unusable, or NULL. */
 static const char *find_fault(int file) {
     struct statfs system;
     struct stat status;
@@ -91,7 +91,7 @@ static const char *open_file(const char *folder, const gs_public_key *key, struc
     return NULL;
 }
 
-static void look_for_note(struct gs_last_run *last_run) {
+static void read_note(struct gs_last_run *last_run) {
     uint8_t found[FILE_SIZE];
     uint8_t sum[SUM_SIZE];
     if (pread(last_run->file, found, sizeof found, 0) != (ssize_t)sizeof found) {
@@ -127,7 +127,7 @@ struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *ke
         *ret_reason = fault;
         return NULL;
     }
-    look_for_note(last_run);
+    read_note(last_run);
     return last_run;
 }
 
@@ -139,7 +139,7 @@ void gs_last_run_name_machine(gs_instance *machine) {
     if (file >= 0) {
         (void)close(file);
     }
-    if (length >= 32) { /* the name itself is not to leave the machine */
+    if (length >= 32) { /* the raw machine id must not leave the machine */
         crypto_generichash(machine->bytes, sizeof machine->bytes, (const uint8_t *)text, 32, (const uint8_t *)context,
                            sizeof context - 1);
     }
@@ -170,7 +170,7 @@ void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *n
     at = put(at, &numbered->sealed.seq, sizeof numbered->sealed.seq);
     at = put(at, numbered->sealed.hash.bytes, GS_HASH_SIZE);
     sum_up(last_run->bytes, at);
-    /* One call: of a process that is killed all of it is there, or nothing. */
+    /* A single call writes either all or nothing if the process is killed. */
     if (pwrite(last_run->file, last_run->bytes, sizeof last_run->bytes, 0) != (ssize_t)sizeof last_run->bytes) {
         gs_last_run_erase(last_run);
     }

@@ -1,4 +1,4 @@
-/* Opens a store away from the loop: a server that says nothing holds up nobody else. */
+/* Opens a store on another thread, so that an unresponsive database server does not block the loop. */
 #ifndef GS_NODE_SERVE_STORE_OPENER_H
 #define GS_NODE_SERVE_STORE_OPENER_H
 
@@ -6,10 +6,11 @@
 
 #include <uv.h>
 
-/* Takes the store, NULL after an error, for which `problem` has a line. On the loop. */
+/* Runs on the loop and takes ownership of the store. After an error, `store` is NULL and `problem` has the reason. */
 typedef void (*gs_store_opened_fn)(void *context, struct gs_store *store, int error, const struct gs_problem *problem);
 
-/* `url` is borrowed until `opened` is called, which happens once, and later. GS_ENOMEM, GS_EIO. */
+/* Calls `opened` once, after this function has returned, and borrows `url` until then. Returns 0, GS_ENOMEM or
+ * GS_EIO. */
 int gs_store_open_later(uv_loop_t *loop, const char *url, gs_store_opened_fn opened, void *context);
 
 #endif

@@ -11,7 +11,7 @@
 
 struct gs_evacuator;
 
-/* Borrows both. NULL when out of memory. */
+/* Borrows both. Returns NULL when out of memory. */
 struct gs_evacuator *gs_evacuator_new(struct gs_store_thread *store, struct gs_transport *transport);
 /* The store's thread must have ended. NULL is allowed. */
 void gs_evacuator_free(struct gs_evacuator *evacuator);
@@ -19,8 +19,9 @@ void gs_evacuator_free(struct gs_evacuator *evacuator);
 /* Borrows the bytes, and ignores all messages but version vectors. */
 void gs_evacuator_message(struct gs_evacuator *evacuator, uint64_t link, struct gs_slice bytes);
 void gs_evacuator_link_down(struct gs_evacuator *evacuator, uint64_t link);
-/* True if a linked peer has stored the whole log, and so has every other one that has sent a vector and does not need a
- * snapshot itself. A peer that reports a fork, or has other batches under the same numbers, does not have the log. */
+/* Returns true if a linked peer has stored the whole log, and so has every other one that has sent a vector and does
+ * not need a snapshot itself. A peer that reports a fork, or has other batches under the same numbers, does not have
+ * the log. */
 bool gs_evacuator_is_done(const struct gs_evacuator *evacuator);
 
 #endif

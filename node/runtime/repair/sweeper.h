@@ -13,12 +13,12 @@
 
 /* A zeroed value is valid. While `is_working`, the store's thread owns `names`, `next` and `has_more`. */
 struct gs_sweeper {
-    struct gs_arena names; /* of `next` */
+    struct gs_arena names; /* holds the names in `next` */
     struct gs_state_key next;
     bool has_more;
     bool is_working;
     uint64_t due_mono_ms;
-    uint64_t repeat_mono_ms; /* for the pass that follows a rebuilt state; 0: none is due */
+    uint64_t repeat_mono_ms; /* when the pass that follows a rebuilt state is due, or 0 */
     uint64_t rebuilt;        /* the count for which that pass was scheduled */
 };
 

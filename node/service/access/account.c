@@ -58,7 +58,7 @@ struct gs_accounts {
 
     pthread_mutex_t lock;
     struct gs_table table;
-    STAILQ_HEAD(, gs_account) order; /* of the next sweeps */
+    STAILQ_HEAD(, gs_account) order; /* the order in which accounts are swept */
 };
 
 void gs_account_note_rejection(struct gs_account *account, enum gs_budget budget) {

@@ -15,7 +15,7 @@
 struct gs_account;
 struct gs_accounts;
 
-/* NULL when out of memory. */
+/* Returns NULL when out of memory. */
 struct gs_accounts *gs_accounts_new(const struct gs_budget_limits *limits);
 /* Every reference must have been released. NULL is allowed. */
 void gs_accounts_free(struct gs_accounts *accounts);
@@ -28,23 +28,26 @@ void gs_account_release(struct gs_account *account);
 struct gs_meter *gs_account_meter(struct gs_account *account);
 const struct gs_budget_limits *gs_account_limits(const struct gs_account *account);
 
-/* GS_ERATE, with fault->retry_s, unless processor time, sent bytes and unsent bytes all allow another request. */
+/* Returns GS_ERATE, with fault->retry_s, unless processor time, sent bytes and unsent bytes all allow another
+ * request. */
 int gs_account_admit(struct gs_account *account, struct gs_fault *fault);
-/* True if live changes must wait. They use only half of each bucket, which leaves the rest to the player's requests. */
+/* Returns true if live changes must wait. They use only half of each bucket, which leaves the rest to the player's
+ * requests. */
 bool gs_account_defers_changes(struct gs_account *account);
 void gs_account_charge_time(struct gs_account *account, uint64_t busy_us);
 void gs_account_charge_sent(struct gs_account *account, uint64_t bytes);
 
-/* Takes bytes from the daily budget. GS_ERATE with fault->retry_s, or GS_ETOOBIG if they exceed the whole budget. */
+/* Takes bytes from the daily budget. Returns GS_ERATE with fault->retry_s, or GS_ETOOBIG if they exceed the whole
+ * budget. */
 int gs_account_reserve_write(struct gs_account *account, uint64_t bytes, struct gs_fault *fault);
 void gs_account_refund_write(struct gs_account *account, uint64_t bytes);
 /* Charges memory that a write has added to a state. It stays in use, so a player can add only one hour's part of the
  * daily budget per hour. Beyond that, gs_account_reserve_write fails. */
 void gs_account_charge_growth(struct gs_account *account, uint64_t bytes);
 
-/* GS_ETOOBIG if one response or message cannot have this many bytes. */
+/* Returns GS_ETOOBIG if one response or message cannot have this many bytes. */
 int gs_account_admit_size(struct gs_account *account, uint64_t bytes, struct gs_problem *problem);
-/* The same, or GS_ERATE if they do not fit beside the bytes that are unsent now. */
+/* Works like gs_account_admit_size, and also returns GS_ERATE if the bytes would exceed the budget for unsent bytes. */
 int gs_account_admit_response(struct gs_account *account, uint64_t bytes, struct gs_problem *problem);
 
 /* The unsent bytes in one buffer. Zero-initialize. It holds a reference to the account while they are not 0. */

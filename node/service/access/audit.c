@@ -30,7 +30,7 @@ static enum gs_audit_kind kind_of(const struct gs_route *route, int status) {
     return (route->scopes & WRITING) != 0 ? GS_AUDIT_WRITE : GS_AUDIT_READ;
 }
 
-/* The rules that a write breaks, each once. Their names are few, whatever the write was: what is summed stays small. */
+/* Lists each violated rule once. There are few rule names, so the number of summed audit entries stays small. */
 static void name_rules(const struct gs_violations *violations, struct gs_buffer *out) {
     struct gs_slice named[NAMED_MAX];
     uint32_t count = 0;

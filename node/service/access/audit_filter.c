@@ -12,7 +12,7 @@ enum { SCAN_ENTRIES = 1000, SCANS_MAX = 10 };
 
 struct page {
     const struct gs_principal *principal;
-    struct gs_buffer subject; /* of the principal, as a JSON string */
+    struct gs_buffer subject; /* the principal's subject, as a JSON string */
     uint32_t room;            /* entries that still fit */
     uint64_t last;            /* the number of the last entry on the page */
 };

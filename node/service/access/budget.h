@@ -8,7 +8,7 @@
 #include "node/service/access/account.h"
 #include "node/service/request/request.h"
 
-enum { GS_PLAYER_CONNECTIONS_MAX = 24 /* that stay open, WebSockets included */, GS_BUDGET_RECHECK_MS = 50 };
+enum { GS_PLAYER_CONNECTIONS_MAX = 24 /* a player's open connections and WebSockets */, GS_BUDGET_RECHECK_MS = 50 };
 
 /* Sets the account of a player's request, which has just been authenticated, and starts to measure processor time. */
 void gs_budget_begin(struct gs_request *request);
@@ -21,15 +21,16 @@ void gs_budget_suspend(struct gs_request *request, bool has_output);
  * step that settles them. Without enough bytes, the command can only return the result of an earlier attempt. */
 void gs_budget_attach(struct gs_request *request, struct gs_command *command);
 
-/* Checks the size of a successful response: GS_ETOOBIG or GS_ERATE. That of a write becomes 204 instead. */
+/* Checks the size of a successful response, and returns 0, GS_ETOOBIG or GS_ERATE. If the response to a write is too
+ * large, it becomes a 204 instead. */
 int gs_budget_fit_response(struct gs_request *request, struct gs_fault *fault);
 
-/* The next two accept any request. */
+/* The next two functions also accept a request without an account. */
 
-/* Counts the request as a stream or wait until it ends. May be repeated. GS_ERATE, GS_ENOMEM. */
+/* Counts the request as a stream or wait until it ends. The call may be repeated. Returns 0, GS_ERATE or GS_ENOMEM. */
 int gs_budget_begin_wait(struct gs_request *request, struct gs_fault *fault);
 
-/* True if the front must close the connection after the response, because the player has too many. */
+/* Returns true if the front must close the connection after the response, because the player has too many. */
 static inline bool gs_budget_closes_connection(const struct gs_request *request) {
     return request->budget.account != NULL &&
            gs_account_count_connections(request->budget.account, 0) > GS_PLAYER_CONNECTIONS_MAX;

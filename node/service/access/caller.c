@@ -22,7 +22,7 @@ struct gs_credentials {
     unsigned bans_seen;       /* the generation of the bans that `banned_until_ms` reflects */
     uint64_t banned_until_ms; /* 0: the subject is not banned */
     struct gs_principal principal;
-    struct gs_account *account; /* of a player: a reference */
+    struct gs_account *account; /* a reference to a player's account */
     int connections;            /* counted in the account: 1, or 0 for a worker's link, which many clients share */
     size_t token_length;
     char token[];

@@ -24,9 +24,9 @@ struct gs_caller {
     bool may_block;   /* disk reads may run on the front's thread; otherwise they run on the service's pool */
 
     /* Set by the service. */
-    bool admitted;                            /* by gs_service_admit: requests carry no token and no X-Forwarded-For */
-    bool needs_token;                         /* admitted by a ticket: requests are rejected until gs_service_renew */
-    struct in6_addr client;                   /* of an admitted caller, behind trusted proxies */
+    bool admitted;    /* gs_service_admit has accepted the caller, so requests carry no token or X-Forwarded-For */
+    bool needs_token; /* admitted by a ticket: requests are rejected until gs_service_renew */
+    struct in6_addr client;                   /* an admitted caller's address, as trusted proxies report it */
     struct gs_credentials *credentials;       /* a reference, or NULL */
     uint64_t request_us, previous_request_us; /* monotonic: when the last two requests began; 0: there was none */
 };
@@ -39,7 +39,7 @@ const struct gs_principal *gs_caller_principal(const struct gs_caller *caller);
 
 enum gs_token_state { GS_TOKEN_VALID, GS_TOKEN_BANNED, GS_TOKEN_EXPIRED, GS_TOKEN_REVOKED };
 
-/* Whether the token of an admitted caller would still be accepted at the wall time `now_ms`. */
+/* Returns whether the token of an admitted caller would still be accepted at the wall time `now_ms`. */
 enum gs_token_state gs_caller_check(struct gs_service *service, struct gs_caller *caller, uint64_t now_ms);
 
 /* The rest is for the service itself. */
@@ -48,16 +48,17 @@ enum gs_token_state gs_caller_check(struct gs_service *service, struct gs_caller
  * kind of missing or invalid token; GS_ENOMEM. If tokens are not required: GS_EFORBIDDEN unless Host names this
  * machine, which prevents DNS rebinding. */
 int gs_request_authenticate(struct gs_request *request, struct gs_fault *fault);
-/* The same with a token that the request does not carry in a header. */
+/* Works like gs_request_authenticate, for a token that is not in a header. */
 int gs_request_authenticate_token(struct gs_request *request, struct gs_slice token, struct gs_fault *fault);
-/* The bearer token in the Authorization header; empty if there is none. GS_EREQUEST if the header is repeated. */
+/* The bearer token in the Authorization header; empty if there is none. Returns GS_EREQUEST if the header is
+ * repeated. */
 int gs_request_bearer(const struct gs_request *request, struct gs_slice *ret_token, struct gs_fault *fault);
 /* The token of an authenticated request, borrowed; empty if tokens are not required. */
 struct gs_slice gs_request_token(const struct gs_request *request);
-/* GS_EBANNED, with the end of the ban, if the subject is banned now. Never if tokens are not required. */
+/* Returns GS_EBANNED, with the end of the ban, if the subject is banned now. Never if tokens are not required. */
 int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
-/* For an authenticated request that lasts: whether its token would still be accepted. Like gs_request_check_ban, it
- * must not be called from a disk step. */
+/* Checks whether the token of a long-running request would still be accepted. Like gs_request_check_ban, it must not be
+ * called from a disk step. */
 enum gs_token_state gs_request_check_token(struct gs_request *request);
 
 /* Any thread may use these four. Retaining returns its argument, and releasing accepts NULL. */

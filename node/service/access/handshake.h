@@ -4,7 +4,7 @@
 
 #include "node/service/request/request.h"
 
-/* Sets request->principal. GS_ERATE, GS_EFORBIDDEN, GS_ETOKEN, GS_EBANNED, GS_EREQUEST, GS_ENOMEM. */
+/* Sets request->principal. Returns 0, GS_ERATE, GS_EFORBIDDEN, GS_ETOKEN, GS_EBANNED, GS_EREQUEST or GS_ENOMEM. */
 int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struct gs_fault *fault);
 /* The checks of gs_service_renew; `present` is the principal of the connection. */
 int gs_handshake_check_renewal(struct gs_request *request, struct gs_slice token, const struct gs_principal *present,

@@ -12,7 +12,7 @@
  * GS_EFORBIDDEN, or GS_EINVAL for an invalid name in the path. */
 int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault);
 
-/* GS_EFORBIDDEN unless the token covers every aggregate of the type. */
+/* Returns GS_EFORBIDDEN unless the token covers every aggregate of the type. */
 int gs_patterns_require_type(const struct gs_principal *principal, struct gs_slice type, struct gs_problem *problem);
 
 /* Replaces `json`, a response document of the request's route, with a copy that lacks each value that the route lists

@@ -18,9 +18,9 @@ static inline bool gs_request_is_player(const struct gs_request *request) {
 /* For the authenticated request of a player, before its body is read: checks the route, the query parameters and the
  * announced size, and counts the request (player_quota.h). GS_EFORBIDDEN, GS_EBODY, or an error of the quota. */
 int gs_player_admit(struct gs_request *request, struct gs_fault *fault);
-/* GS_EBODY if a player's body or message of this many bytes is too large. */
+/* Returns GS_EBODY if a player's body or message of this many bytes is too large. */
 int gs_player_check_size(uint64_t bytes, struct gs_problem *problem);
-/* GS_EFORBIDDEN if the canonical body of a PATCH has a member that only servers may send. */
+/* Returns GS_EFORBIDDEN if the canonical body of a PATCH has a member that only servers may send. */
 int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem);
 
 /* Removes from the rejection of a write what the player may not see: always rights, and unless `may_read`, everything
@@ -28,7 +28,7 @@ int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem);
 void gs_player_redact_fault(struct gs_fault *fault, bool may_read);
 /* Appends a state document or another response with only the members on the allow list, also in each of its `items`. */
 void gs_player_write_document(struct gs_slice json, struct gs_buffer *out);
-/* The same for the body of a successful response. 0 or GS_ENOMEM. */
+/* Applies gs_player_write_document to the body of a successful response. Returns 0 or GS_ENOMEM. */
 int gs_player_redact_response(struct gs_response *response);
 
 #endif

@@ -19,7 +19,7 @@ static inline uint32_t gs_players_share(uint32_t limit) {
 
 struct gs_player_quotas;
 
-/* NULL when out of memory. NULL may be freed; every claim must have been released. */
+/* Returns NULL when out of memory. NULL may be freed; every claim must have been released. */
 struct gs_player_quotas *gs_player_quotas_new(void);
 void gs_player_quotas_free(struct gs_player_quotas *quotas);
 

@@ -12,7 +12,7 @@ struct gs_trouble;
 
 struct gs_provider_status {
     struct gs_key_fetcher_status fetcher;
-    uint32_t keys;     /* that can verify tokens */
+    uint32_t keys;     /* the number of keys that can verify tokens */
     uint64_t verified; /* valid signatures that were not in the cache */
 };
 
@@ -22,10 +22,10 @@ int gs_provider_new(const struct gs_provider_config *config, struct gs_keyring *
 /* NULL is allowed. */
 void gs_provider_free(struct gs_provider *provider);
 
-/* Borrowed. */
+/* The result is borrowed. */
 struct gs_key_fetcher *gs_provider_fetcher(const struct gs_provider *provider);
 void gs_provider_get_status(const struct gs_provider *provider, struct gs_provider_status *ret_status);
-/* False if the provider has no health condition. */
+/* Returns false if the provider has no health condition. */
 bool gs_provider_get_trouble(const struct gs_provider *provider, struct gs_trouble *ret_trouble);
 
 #endif

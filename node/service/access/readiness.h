@@ -14,14 +14,14 @@ enum { GS_READINESS_HOLD_MS = 2000 };
 /* A step for a request whose route is known. It continues with `next` if the node serves the request. */
 int gs_readiness_admit(struct gs_request *request, gs_step_fn next);
 
-/* For a request that cannot wait: 0 or GS_EBUSY. */
+/* Checks a request that cannot wait for the catch-up. Returns 0 or GS_EBUSY. */
 int gs_readiness_check(const struct gs_request *request, struct gs_fault *fault);
 
 /* For a write whose handler has not begun: GS_EBUSY if the node is stopping, or 0. Unlike GS_ESHUTDOWN, that error
  * tells clients that this attempt was not applied. */
 int gs_readiness_check_write(const struct gs_request *request, struct gs_fault *fault);
 
-/* True for a rejection during a catch-up, which is not audited. */
+/* Returns true for a rejection during a catch-up, which is not audited. */
 bool gs_readiness_is_rejection(const struct gs_request *request, const struct gs_fault *fault);
 
 #endif

@@ -7,16 +7,16 @@
 
 #include "node/service/request/request.h"
 
-/* True for a write with an Idempotency-Key. The route must be known. */
+/* Returns true for a write with an Idempotency-Key. The route must be known. */
 bool gs_retry_is_possible(const struct gs_request *request);
 
-/* True if the request must not write, because the node is catching up or the request has `replayOnly=true`. */
+/* Returns true if the request must not write, because the node is catching up or the request has `replayOnly=true`. */
 bool gs_retry_is_required(const struct gs_request *request);
 
 /* Rejects such a request whose key is unknown. Returns GS_EBUSY. */
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault);
 
-/* For a request that has failed. If its write is applied, replaces an error that would deny that. */
+/* Corrects the fault of a failed request if its write was applied but the error would imply otherwise. */
 void gs_retry_correct_fault(struct gs_request *request);
 
 #endif

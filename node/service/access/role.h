@@ -13,10 +13,11 @@ enum { GS_ROLE_HOLD_MS = 10000 };
 /* A step for a request whose route is known. It continues with `next` if the process serves the request. */
 int gs_role_admit(struct gs_request *request, gs_step_fn next);
 
-/* For a handshake, which cannot wait: 0 or GS_ESTANDBY. */
+/* Checks the role for a handshake, which cannot wait. Returns 0 or GS_ESTANDBY. */
 int gs_role_check(const struct gs_request *request, struct gs_fault *fault);
 
-/* True for a rejection by a standby. It is not audited, because only the active process writes to the database. */
+/* Returns true for a rejection by a standby. It is not audited, because only the active process writes to the
+ * database. */
 bool gs_role_is_rejection(const struct gs_fault *fault);
 
 #endif

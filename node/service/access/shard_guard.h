@@ -22,7 +22,8 @@ struct gs_shard_tally {
 void gs_shard_tally_add(struct gs_shard_tally *tally, struct gs_slice type, struct gs_slice id);
 /* Adds the ids that begin with `prefix`, if the prefix determines their tag. */
 void gs_shard_tally_add_prefix(struct gs_shard_tally *tally, struct gs_slice type, struct gs_slice prefix);
-/* GS_ECROSSSHARD if the aggregates belong to several shards, and GS_EWRONGSHARD if all belong to one other shard. */
+/* Returns GS_ECROSSSHARD if the aggregates belong to several shards, and GS_EWRONGSHARD if all belong to one other
+ * shard. */
 int gs_shard_tally_check(const struct gs_shard_tally *tally, const char *field, struct gs_fault *fault);
 
 /* Checks the aggregates of a routed request, then the shard that it names, then its causal token: GS_EWRONGSHARD,
@@ -32,7 +33,7 @@ int gs_shard_guard(struct gs_request *request, struct gs_fault *fault);
 /* Checks the shard that a WebSocket handshake names. A node without shards accepts any. */
 int gs_shard_guard_handshake(struct gs_request *request, struct gs_fault *fault);
 
-/* True if the request has a causal token that another shard issued, for which the request must not wait. */
+/* Returns true if the request has a causal token that another shard issued, for which the request must not wait. */
 bool gs_shard_has_foreign_token(const struct gs_request *request);
 /* Rejects a causal token or cursor of another shard. Returns GS_EINVAL. */
 int gs_shard_reject_foreign(const char *field, struct gs_problem *problem);

@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* A ticket is the base64url form of random bytes, followed by its index in two bytes. */
-enum { NAME_BYTES = 24 /* 32 characters */, INDEX_BYTES = 2, OF_ONE_TOKEN = 64 /* then its oldest one goes */ };
+enum { NAME_BYTES = 24 /* 32 characters */, INDEX_BYTES = 2, OF_ONE_TOKEN = 64 /* then the oldest is dropped */ };
 
 /* What issuing a ticket scans, apart from the rest so that a scan reads little memory. */
 struct slot {
@@ -40,7 +40,7 @@ struct gs_tickets *gs_tickets_new(void) {
     return tickets;
 }
 
-static void forget(struct gs_tickets *tickets, uint32_t index) {
+static void discard(struct gs_tickets *tickets, uint32_t index) {
     gs_buffer_close(&tickets->items[index].token);
     tickets->slots[index].until_ms = 0;
 }
@@ -48,7 +48,7 @@ static void forget(struct gs_tickets *tickets, uint32_t index) {
 void gs_tickets_free(struct gs_tickets *tickets) {
     if (tickets != NULL) {
         for (uint32_t i = 0; i < tickets->used; i++) {
-            forget(tickets, i);
+            discard(tickets, i);
         }
         pthread_mutex_destroy(&tickets->lock);
         free(tickets);
@@ -67,7 +67,7 @@ static uint64_t hash_holder(const struct gs_tickets *tickets, struct gs_slice na
 struct census {
     uint32_t first_free; /* GS_TICKETS_MAX: there is none */
     uint32_t of_players;
-    uint32_t of_holder, oldest; /* their number, and the index of one */
+    uint32_t of_holder, oldest; /* the holder's number of tickets, and the index of its oldest */
 };
 
 static struct census take_census(struct gs_tickets *tickets, uint64_t holder, uint64_t now_ms) {
@@ -78,7 +78,7 @@ static struct census take_census(struct gs_tickets *tickets, uint64_t holder, ui
     struct census census = {.first_free = tickets->used};
     for (uint32_t i = tickets->used; i-- > 0;) {
         if (slots[i].until_ms != 0 && slots[i].until_ms <= now_ms) {
-            forget(tickets, i);
+            discard(tickets, i);
         }
         if (slots[i].until_ms == 0) {
             census.first_free = i;
@@ -123,7 +123,7 @@ int gs_tickets_write(struct gs_tickets *tickets, struct gs_slice token, struct g
     const struct census census = take_census(tickets, holder, now_ms);
     int error = choose_slot(&census, is_player, &index, problem);
     if (error == 0) {
-        forget(tickets, index);
+        discard(tickets, index);
         ticket.name[NAME_BYTES - INDEX_BYTES] = (uint8_t)(index >> 8);
         ticket.name[NAME_BYTES - 1] = (uint8_t)index;
         tickets->items[index] = ticket;
@@ -153,7 +153,7 @@ bool gs_tickets_take(struct gs_tickets *tickets, struct gs_slice ticket, struct 
                        sodium_memcmp(tickets->items[index].name, name, sizeof name) == 0;
     if (found) {
         gs_buffer_append(ret_token, tickets->items[index].token.bytes, tickets->items[index].token.length);
-        forget(tickets, index);
+        discard(tickets, index);
     }
     pthread_mutex_unlock(&tickets->lock);
     return found;

@@ -1,6 +1,7 @@
-/* Tickets: a token for those who cannot send a header, as browsers that open a WebSocket.
+/* Tickets authenticate clients that cannot send a header, such as browsers that open a WebSocket.
  *
- * A ticket stands for a token that was good when it was written, for GS_TICKET_MS, once. Any thread may call. */
+ * A ticket represents a token that was valid when the ticket was issued. It can be used once, within GS_TICKET_MS. Any
+ * thread may call these functions. */
 #ifndef GS_NODE_SERVICE_TICKETS_H
 #define GS_NODE_SERVICE_TICKETS_H
 
@@ -11,15 +12,16 @@ struct gs_tickets;
 
 enum { GS_TICKET_MS = 30000, GS_TICKET_SIZE = 33, GS_TICKETS_MAX = 16384, GS_PLAYER_TICKETS_MAX = 8 };
 
-/* NULL when out of memory; NULL may be freed. */
+/* Returns NULL when out of memory; NULL may be freed. */
 struct gs_tickets *gs_tickets_new(void);
 void gs_tickets_free(struct gs_tickets *tickets);
 
-/* `player` is the subject of a player token, and otherwise empty. GS_ERATE: the player has too many unused tickets.
- * GS_EOVERLOADED: all tickets, or the share of players, are unused. GS_ENOMEM. */
+/* Issues a ticket. `player` is the subject of a player token, and otherwise empty. Returns GS_ERATE if the player has
+ * too many unused tickets, GS_EOVERLOADED if unused tickets fill the table or the players' share of it, or
+ * GS_ENOMEM. */
 int gs_tickets_write(struct gs_tickets *tickets, struct gs_slice token, struct gs_slice player,
                      char ret_ticket[GS_TICKET_SIZE], struct gs_problem *problem);
-/* Appends the ticket's token; it is used up then. False: there is no such ticket. */
+/* Consumes the ticket and appends its token. Returns false if there is no such ticket. */
 bool gs_tickets_take(struct gs_tickets *tickets, struct gs_slice ticket, struct gs_buffer *ret_token);
 
 #endif

@@ -1,5 +1,5 @@
-/* What follows from the verification of a request's token: the error response, a counter, a line in the log, and a new
- * fetch of the provider's keys. Any thread. */
+/* Reports the result of verifying a request's token. It sets the error response, updates a counter, logs a line, and
+ * can request a new fetch of the provider's keys. Any thread may call it. */
 #ifndef GS_NODE_SERVICE_ACCESS_TOKEN_REPORT_H
 #define GS_NODE_SERVICE_ACCESS_TOKEN_REPORT_H
 
@@ -10,7 +10,7 @@
 
 struct gs_request;
 
-enum { GS_TOKEN_LOG_PAUSE_MS = 1000 }; /* between two lines about the same flaw */
+enum { GS_TOKEN_LOG_PAUSE_MS = 1000 }; /* the minimum time between two log lines with the same reason */
 
 /* Zero-initialize. */
 struct gs_token_reports {

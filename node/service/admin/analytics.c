@@ -1,5 +1,5 @@
-/* What changes, how fast, and what is odd (node/insight). A token that is limited to some aggregates learns only of
- * types of which it may see every one: the counts of a type cannot be taken apart. */
+/* The analytics routes: changes, rates and anomalies (node/insight). A token with aggregate patterns sees only the
+ * types that it covers completely, because a type's counts cannot be split. */
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
@@ -26,14 +26,14 @@ static struct gs_slice show_actor(void *erased, struct gs_slice actor, uint64_t 
     return gs_erased_show_actor(erased, actor, gs_hlc_from_ms(since_ms));
 }
 
-static struct gs_insight_question read_question(const struct gs_request *request) {
-    struct gs_insight_question question = {.cluster = gs_query_is(request, "scope", "cluster"),
-                                           .type = gs_query_text(request, "type"),
-                                           .covers = covers,
-                                           .context = request->principal,
-                                           .is_erased = is_erased,
-                                           .show_actor = show_actor,
-                                           .erased = gs_gateway_erased(request->service->gateway)};
+static struct gs_insight_query read_question(const struct gs_request *request) {
+    struct gs_insight_query question = {.cluster = gs_query_is(request, "scope", "cluster"),
+                                        .type = gs_query_text(request, "type"),
+                                        .covers = covers,
+                                        .context = request->principal,
+                                        .is_erased = is_erased,
+                                        .show_actor = show_actor,
+                                        .erased = gs_gateway_erased(request->service->gateway)};
     for (int window = 0; window < GS_WINDOW_COUNT; window++) {
         if (gs_query_is(request, "window", gs_window_names[window])) {
             question.window = (enum gs_window)window;
@@ -44,16 +44,16 @@ static struct gs_insight_question read_question(const struct gs_request *request
 
 /* Steps that lock the feed are disk steps, because a background thread may hold the lock for long. The state is the
  * command that has counted the aggregates, or NULL. */
-static int answer_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int respond_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_command *counted = request->state;
-    struct gs_insight_question question = read_question(request);
+    struct gs_insight_query question = read_question(request);
     struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
     question.has_total = counted != NULL;
     question.total = counted != NULL ? counted->result.list.count : 0;
-    struct gs_insight *insight = gs_insight_feed_look(feed);
+    struct gs_insight *insight = gs_insight_feed_lock(feed);
     question.now_ms = gs_wall_ms();
     int error = gs_insight_write_state(insight, &question, &response->body);
-    gs_insight_feed_end(feed);
+    gs_insight_feed_unlock(feed);
     response->status = 200;
     return error == 0 ? 0 : gs_fault_set(fault, error);
 }
@@ -61,11 +61,11 @@ static int answer_state(struct gs_request *request, struct gs_response *response
 static int after_count(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response, (void)fault;
     request->state = gs_step_result(request);
-    return gs_await_disk(request, answer_state);
+    return gs_await_disk(request, respond_state);
 }
 
 int gs_handle_get_state_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_insight_question question = read_question(request);
+    struct gs_insight_query question = read_question(request);
     (void)response;
     int error =
         question.type.length > 0 ? gs_patterns_require_type(request->principal, question.type, &fault->problem) : 0;
@@ -74,7 +74,7 @@ int gs_handle_get_state_analytics(struct gs_request *request, struct gs_response
     }
     if (request->principal->limited && question.type.length == 0) { /* no total exists for a subset of the types */
         request->state = NULL;
-        return gs_await_disk(request, answer_state);
+        return gs_await_disk(request, respond_state);
     }
     struct gs_command *command = gs_step_command(request, GS_COMMAND_LIST);
     if (command == NULL) {
@@ -85,7 +85,7 @@ int gs_handle_get_state_analytics(struct gs_request *request, struct gs_response
     return gs_await_success(request, command, after_count);
 }
 
-/* A conflict counts when it was detected; false: it is too old to. */
+/* Counts a conflict at its time of detection. Returns false if it is too old. */
 static bool note_conflict(struct gs_insight *insight, const struct gs_conflict_item *item, uint64_t since_ms) {
     uint64_t at_ms = gs_hlc_ms(item->detected);
     if (at_ms >= since_ms) {
@@ -124,21 +124,21 @@ static bool note_page(struct ledger_scan *scan, struct gs_insight_feed *feed, st
 
 static int ask_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-static int answer_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_insight_question question = read_question(request);
+static int respond_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_insight_query question = read_question(request);
     struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
-    struct gs_insight *insight = gs_insight_feed_look(feed);
+    struct gs_insight *insight = gs_insight_feed_lock(feed);
     bool more = note_page(request->state, feed, insight);
     question.now_ms = gs_wall_ms();
     int error = !more && gs_insight_write_events(insight, &question, &response->body) != 0 ? GS_ENOMEM : 0;
-    gs_insight_feed_end(feed);
+    gs_insight_feed_unlock(feed);
     response->status = 200;
     return error != 0 ? gs_fault_set(fault, error) : more ? gs_step_then(request, ask_conflicts) : 0;
 }
 
 static int after_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response, (void)fault;
-    return gs_await_disk(request, answer_events);
+    return gs_await_disk(request, respond_events);
 }
 
 static int ask_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

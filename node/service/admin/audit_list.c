@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-/* A filter has the audit's name for it, or that of history and conflicts. Both at once leave a problem. */
+/* A filter has two names: the audit log's, and that of history and conflicts. Using both is an error. */
 static const char *either(const struct gs_request *request, const char *name, const char *other,
                           struct gs_problem *problem) {
     bool has_other = gs_query_text(request, other).bytes != NULL;

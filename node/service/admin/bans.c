@@ -1,5 +1,5 @@
-/* Bans: a subject whose requests every region refuses (node/model/ban.h). A decision is an event on gs.ban/ID:
- * it travels to every region, and stays in the history with who made it. */
+/* The routes for bans. Every region rejects the requests of a banned subject (node/model/ban.h). Each decision is an
+ * event on gs.ban/ID, so it is replicated and stays in the history with its actor. */
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
 #include "node/service/history/subject.h"
@@ -53,7 +53,7 @@ static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struc
     return 0;
 }
 
-/* Absent or null: for ever. */
+/* An absent or null value means a permanent ban. */
 static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, struct gs_fault *fault) {
     struct gs_reader reader;
     uint64_t ms = 0;
@@ -103,7 +103,7 @@ static int decide(struct gs_request *request, const struct gs_ban *ban, struct g
     return error;
 }
 
-/* Whoever bans can still lift it: so nobody locks out all who could, alone and by mistake. */
+/* The banning subject must remain able to lift the ban, so that one mistake cannot lock out all administrators. */
 static int check_bannable(const struct gs_request *request, const struct gs_ban *ban, struct gs_fault *fault) {
     if (gs_slice_compare(ban->subject, ban->by) == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subject",

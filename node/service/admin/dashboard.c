@@ -1,5 +1,5 @@
-/* The dashboard: a page, and the files that it loads. Anybody gets them; what they show needs a token, or none if the
- * node wants none. */
+/* Serves the dashboard's page and assets. They need no token, but the data that they show does if the node requires
+ * tokens. */
 #include "node/dashboard/dashboard.h"
 #include "node/service/handlers.h"
 #include "node/service/request/text.h"
@@ -9,8 +9,8 @@
 
 enum { POLICY_SIZE = 512 };
 
-/* The name in the Host header without its port; empty if it has what a policy could misread (an IPv6 address, too,
- * which policies do not know). */
+/* Returns the Host header's name without its port. The result is empty if a Content-Security-Policy could misread it,
+ * as with an IPv6 address. */
 static struct gs_slice find_host(const struct gs_request *request) {
     struct gs_slice value = {0};
     struct gs_slice host = {0};
@@ -29,8 +29,8 @@ static struct gs_slice find_host(const struct gs_request *request) {
     return host;
 }
 
-/* Its own scripts and styles, and requests to this node's two ports: nothing else, whatever the state that it shows
- * may say. */
+/* The policy allows only the dashboard's own scripts and styles and requests to this node's two ports, whatever the
+ * displayed state contains. */
 static const char *write_policy(struct gs_request *request) {
     char *text = gs_arena_alloc(&request->arena, POLICY_SIZE);
     struct gs_slice host = find_host(request);
@@ -61,8 +61,8 @@ static bool takes_gzip(const struct gs_request *request) {
     return false;
 }
 
-static int answer(struct gs_request *request, struct gs_slice name, struct gs_response *response,
-                  struct gs_fault *fault) {
+static int respond(struct gs_request *request, struct gs_slice name, struct gs_response *response,
+                   struct gs_fault *fault) {
     const struct gs_dashboard_file *file = gs_dashboard_file(name);
     if (file == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, NULL, "the dashboard has no such file");
@@ -71,7 +71,7 @@ static int answer(struct gs_request *request, struct gs_slice name, struct gs_re
     if (response->policy == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    response->shared = "no-cache"; /* kept, and asked for again: a node that was upgraded has another page */
+    response->shared = "no-cache"; /* browsers must revalidate, because an upgrade changes the page */
     response->content_type = file->type;
     response->status = gs_request_if_none_match(request, file->etag) ? 304 : 200;
     gs_response_header(response, "ETag", file->etag);
@@ -88,9 +88,9 @@ static int answer(struct gs_request *request, struct gs_slice name, struct gs_re
 }
 
 int gs_handle_get_dashboard(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, gs_text_slice("index.html"), response, fault);
+    return respond(request, gs_text_slice("index.html"), response, fault);
 }
 
 int gs_handle_get_dashboard_file(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, request->target.segments[1], response, fault);
+    return respond(request, request->target.segments[1], response, fault);
 }

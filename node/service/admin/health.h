@@ -1,4 +1,4 @@
-/* What /health says of a node's status; /metrics says the same. */
+/* The node's status, as /health and /metrics report it. */
 #ifndef GS_NODE_SERVICE_ROUTES_HEALTH_H
 #define GS_NODE_SERVICE_ROUTES_HEALTH_H
 
@@ -7,7 +7,8 @@
 
 struct gs_service;
 
-/* Since the core's thread last turned. From GS_LOOP_STUCK_MS on the node is down. */
+/* Limits for the time since the event loop last completed an iteration. At GS_LOOP_STUCK_MS, the node counts as
+ * down. */
 enum { GS_LOOP_SLOW_MS = 2000, GS_LOOP_STUCK_MS = 10000 };
 
 struct gs_health {
@@ -18,7 +19,7 @@ struct gs_health {
     bool live;
     bool ready; /* the process should get requests */
     bool degraded;
-    bool few_peers; /* fewer links than addresses, and than regions that are to be linked */
+    bool few_peers; /* the node has fewer links than peer addresses, and fewer than expected peer regions */
 };
 
 /* Fills in all members in place: a second copy would take a quarter of a request thread's stack. */

@@ -1,8 +1,8 @@
-/* GET /history: events of all aggregates, found by who wrote them, what they are, what they changed, and when.
+/* GET /history searches the events of all aggregates by actor, event type, change and time.
  *
- * In the order in which this region applied them, newest first unless ?order=asc. The finder leads from one record that
- * may have such events to the next; the cursor is the next event to look at. A page is bounded in records, too: one
- * that has found nothing need not be the last. */
+ * Results are in the order in which this region applied them, newest first unless ?order=asc. The search index yields
+ * the candidate records, and the cursor is the next event to examine. A page also has a limit on records, so an empty
+ * page need not be the last. */
 #include "node/model/actor.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"
@@ -42,7 +42,7 @@ static bool is_wanted(const struct gs_finder_question *question, const struct gs
            (question->event_type.length == 0 || gs_slice_compare(question->event_type, event->event_type) == 0);
 }
 
-/* Shows the event, if it is wanted and there is room; else it is where the next page begins. */
+/* Appends the event if it matches. If the page is full, the next page begins at this event. */
 static int show_event(struct search *search, uint32_t number, struct gs_fault *fault) {
     const struct gs_past_filter filter = {.covers = covers, .context = search};
     size_t length = search->out->length;
@@ -64,7 +64,7 @@ static int show_event(struct search *search, uint32_t number, struct gs_fault *f
     return 0;
 }
 
-/* Of a record that is gone nothing is shown. */
+/* Skips a record that retention has removed. */
 static int show_record(struct search *search, struct gs_fault *fault) {
     int error = gs_past_record_load(&search->look->past, search->place.position, &search->record, &fault->problem);
     uint32_t count = error == 0 ? search->record.head.count : 0;

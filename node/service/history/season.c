@@ -17,7 +17,7 @@ struct reading {
     struct gs_season season;
     struct gs_schema renames;
     struct gs_entries_query query;
-    /* Of the step that is running. */
+    /* These members belong to the running step. */
     struct gs_response *response;
     struct gs_problem *problem;
 };

@@ -1,4 +1,4 @@
-/* GET /state/{type}/{id}/entries?season=N: a leaderboard as that season left it, late scores included. */
+/* Serves GET /state/{type}/{id}/entries?season=N: the leaderboard at the end of that season, including late scores. */
 #ifndef GS_NODE_SERVICE_HISTORY_SEASON_H
 #define GS_NODE_SERVICE_HISTORY_SEASON_H
 

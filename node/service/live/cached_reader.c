@@ -10,7 +10,7 @@ struct reader {
     struct gs_history_pool *pool;
     struct gs_commit_feed *feed;
     struct gs_commit_cache cache;
-    uint64_t generation; /* of the store to which the cache belongs */
+    uint64_t generation; /* the generation of the store to which the cache belongs */
     uint64_t next;       /* gs_cached_reader_seek */
 
     /* As of the last read transaction of the store. */

@@ -13,10 +13,10 @@
 #include "node/runtime/gateway/commit_feed.h"
 
 /* Borrows both arguments, and becomes the feed's consumer and the pool's follower. `begin` can also return the errors
- * of gs_history_follow. NULL when out of memory. */
+ * of gs_history_follow. Returns NULL when out of memory. */
 struct gs_history_reader *gs_cached_reader_new(struct gs_history_pool *pool, struct gs_commit_feed *feed);
 
-/* The next transaction reads on from `position`. It starts from the store if the cache has evicted that record. */
+/* Makes the next transaction continue at `position`. It starts from the store if the cache has evicted that record. */
 void gs_cached_reader_seek(struct gs_history_reader *history, uint64_t position);
 /* The next transaction takes the end of the log from the store, which can be ahead of the feed. */
 void gs_cached_reader_refresh(struct gs_history_reader *history);

@@ -1,29 +1,31 @@
-/* What a subscription that is behind hears next. For this folder. */
+/* Builds the next message of a live query that is behind the log. This header is private to its folder. */
 #ifndef GS_NODE_STREAM_CATCH_UP_H
 #define GS_NODE_STREAM_CATCH_UP_H
 
 #include "node/service/live/hub.h"
 
-/* Changes mark it from now on, or no longer. */
-void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription);
-void gs_hub_unwatch(struct gs_subscription *subscription);
-/* What the client waits for, from now on. */
+/* These two start and stop watching. While a live query is watched, a matching change marks it as behind. */
+void gs_hub_watch(struct gs_hub *hub, struct gs_live_query *query);
+void gs_hub_unwatch(struct gs_live_query *query);
+/* Records what the client is waiting for. */
 void gs_hub_wait(struct gs_hub *hub, struct gs_client *client, enum gs_client_wait waits);
 
-/* It cannot go on from where it is: it is told the reason, and sent the states anew. */
-void gs_subscription_reset(struct gs_subscription *subscription, const char *reason);
-/* It has heard everything up to the head. */
-void gs_subscription_settle(struct gs_subscription *subscription);
+/* Resets a live query that cannot continue from its position. The client receives the reason and then current
+ * states. */
+void gs_live_query_reset(struct gs_live_query *query, const char *reason);
+/* Records that the live query has been sent every change up to the hub's head. */
+void gs_live_query_settle(struct gs_live_query *query);
 
-/* Each writes the subscription's next message. 1: it has; 0: nothing is left to be said; GS_EBUSY: there is, in a
- * moment. Other errors end the connection. */
-int gs_catch_up(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out);
-int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out);
+/* Each function writes the live query's next message. Returns 1 if it wrote one, 0 if nothing is left to send, or
+ * GS_EBUSY if the caller must retry shortly. Other errors end the connection. */
+int gs_catch_up(struct gs_hub *hub, struct gs_live_query *query, struct gs_buffer *out);
+int gs_snapshot_page(struct gs_hub *hub, struct gs_live_query *query, struct gs_buffer *out);
 
-/* The hub lags behind the log. True once it has read every write that was acknowledged before `now_news`. */
-bool gs_snapshot_has_reached_now(const struct gs_hub *hub, struct gs_subscription *subscription);
+/* The hub lags behind the log. Returns true once it has read every write that was acknowledged before `now_news`. */
+bool gs_snapshot_has_reached_now(const struct gs_hub *hub, struct gs_live_query *query);
 
-/* Sets `has_volatile`: is one of the subscription's types volatile now? Waits for the core, and has its errors. */
-int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscription);
+/* Sets `has_volatile` to whether one of the live query's types is volatile now. Waits for the core, and returns its
+ * errors. */
+int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_live_query *query);
 
 #endif

@@ -10,7 +10,7 @@ static const struct gs_slice no_name = {(const uint8_t *)"gs.nothing", sizeof "g
 static const struct gs_path no_path = {.depth = 1, .names = &no_name};
 const struct gs_view_fields gs_change_no_fields = {.paths = &no_path, .count = 1};
 
-/* Is one path the other, or above it? */
+/* Returns true if the paths are equal or one is an ancestor of the other. */
 static bool meet(struct gs_slice a, struct gs_slice b) {
     struct gs_slice shorter = a.length < b.length ? a : b;
     struct gs_slice longer = a.length < b.length ? b : a;
@@ -18,13 +18,12 @@ static bool meet(struct gs_slice a, struct gs_slice b) {
            (shorter.length == longer.length || longer.bytes[shorter.length] == '/');
 }
 
-static bool meets_field(const struct gs_subscription *subscription, const struct gs_path *path,
-                        struct gs_buffer *text) {
+static bool meets_field(const struct gs_live_query *query, const struct gs_path *path, struct gs_buffer *text) {
     text->length = 0;
     gs_path_write(path, text);
     bool met = text->failed != 0;
-    for (uint32_t i = 0; i < subscription->field_count && !met; i++) {
-        met = meet(gs_slice_make(text->bytes, text->length), subscription->fields[i]);
+    for (uint32_t i = 0; i < query->field_count && !met; i++) {
+        met = meet(gs_slice_make(text->bytes, text->length), query->fields[i]);
     }
     return met;
 }
@@ -34,12 +33,12 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
     struct gs_buffer text = {0};
     struct gs_arena arena = {0};
     struct gs_schema renames;
-    bool touched = ask->subscription->field_count == 0 || delta->erases ||
+    bool touched = ask->query->field_count == 0 || delta->erases ||
                    gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
         struct gs_spellings spellings = {.schema = &renames, .of = &delta->changes[i].path};
         while (!touched && gs_spellings_next(&spellings)) {
-            touched = meets_field(ask->subscription, &spellings.path, &text);
+            touched = meets_field(ask->query, &spellings.path, &text);
         }
     }
     gs_arena_close(&arena);
@@ -74,15 +73,16 @@ static void write_event(const struct gs_tail *tail, const struct gs_past_record 
     gs_json_end_object(out);
 }
 
-/* What the events of a change say about it. */
-struct said {
-    uint32_t known; /* that the client got in another region */
-    bool touched;   /* a field that is wanted */
+/* A summary of a change's events. */
+struct summary {
+    uint32_t known; /* the number of events that the client received in another region */
+    bool touched;   /* an event has changed a requested field */
 };
 
 /* Names the events, oldest first; leaves the last one's record loaded. */
 static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_history_entry *entries,
-                        uint32_t count, struct gs_past_record **ret_record, struct said *said, struct gs_buffer *out) {
+                        uint32_t count, struct gs_past_record **ret_record, struct summary *summary,
+                        struct gs_buffer *out) {
     gs_json_array(out, NULL);
     for (uint32_t i = count; i-- > 0;) {
         int error = gs_tail_record(tail, entries[i].position, ret_record);
@@ -95,13 +95,13 @@ static int write_events(struct gs_tail *tail, const struct gs_change_ask *ask, c
         if (delta == NULL) {
             return GS_ECORRUPT;
         }
-        const struct gs_origin_progress *heard = gs_progress_find(&ask->subscription->progress, &record->head.origin);
+        const struct gs_origin_progress *heard = gs_live_progress_find(&ask->query->progress, &record->head.origin);
         if (heard != NULL && heard->passed >= event->seq) {
-            said->known++;
+            summary->known++;
             continue;
         }
-        said->touched = said->touched || touches(tail, ask, delta);
-        write_event(tail, record, event, !ask->subscription->is_player, out);
+        summary->touched = summary->touched || touches(tail, ask, delta);
+        write_event(tail, record, event, !ask->query->is_player, out);
     }
     gs_json_end_array(out);
     return out->failed;
@@ -115,8 +115,8 @@ static bool takes_away(const struct gs_delta *delta) {
     return found;
 }
 
-/* What the log does not tell: whether anything is left of the aggregate, and of a volatile one its version. If it has
- * changed again already, the change that follows says so. */
+/* Writes what the log does not record: whether the aggregate still exists, and a volatile aggregate's version. If the
+ * aggregate has changed again, the next change reports that. */
 static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     bool is_volatile = ask->to == ask->from;
     uint8_t level = 0;
@@ -169,7 +169,7 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     if (record == NULL) {
         return write_outcome(tail, ask, out);
     }
-    const bool is_player = ask->subscription->is_player;
+    const bool is_player = ask->query->is_player;
     int error = gs_past_change_write(&tail->past, record, event, &only, ask->ops && !is_player, out);
     if (error == 0 && ask->ops && is_player) {
         error = write_ops_for_player(delta_of(&record->events[event], ask), out);
@@ -177,17 +177,17 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     return error == 0 && takes_away(delta_of(&record->events[event], ask)) ? write_outcome(tail, ask, out) : error;
 }
 
-void gs_change_write_document(struct gs_gateway *gateway, const struct gs_subscription *subscription,
-                              struct gs_slice document, struct gs_buffer *out) {
+void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, struct gs_slice document,
+                              struct gs_buffer *out) {
     struct gs_buffer redacted = {0};
-    if (subscription->is_player) {
+    if (query->is_player) {
         gs_player_write_document(document, &redacted);
         document = gs_slice_make(redacted.bytes, redacted.length);
     }
     if (redacted.failed != 0) {
         out->failed = redacted.failed;
-    } else if (subscription->show.count > 0) {
-        gs_fields_write_document(&subscription->show, gateway, document, out);
+    } else if (query->show.count > 0) {
+        gs_fields_write_document(&query->show, gateway, document, out);
     } else {
         gs_buffer_append(out, document.bytes, document.length);
     }
@@ -198,8 +198,8 @@ void gs_change_write_document(struct gs_gateway *gateway, const struct gs_subscr
 static void write_state(const struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
     struct gs_slice document = ask->view->json;
     struct gs_buffer cut = {0};
-    if (ask->subscription->show.count > 0 || ask->subscription->is_player) {
-        gs_change_write_document(tail->gateway, ask->subscription, document, &cut);
+    if (ask->query->show.count > 0 || ask->query->is_player) {
+        gs_change_write_document(tail->gateway, ask->query, document, &cut);
         document = gs_slice_make(cut.bytes, cut.length);
     }
     if (cut.failed == 0) {
@@ -210,12 +210,12 @@ static void write_state(const struct gs_tail *tail, const struct gs_change_ask *
     gs_buffer_close(&cut);
 }
 
-/* The members of a state, or of the only event; else names alone. */
+/* Writes the members of the state or of the only event, and otherwise only the names. */
 static int write_content(struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_past_record *record,
                          uint32_t event, struct gs_buffer *out) {
     if (ask->view != NULL && ask->view->json.length > 2) {
         write_state(tail, ask, out);
-    } else if (ask->view != NULL) { /* of a volatile aggregate that is gone nothing is left to show */
+    } else if (ask->view != NULL) { /* a deleted volatile aggregate has no state to send */
         gs_json_slice(out, "aggregateType", ask->type);
         gs_json_slice(out, "aggregateId", ask->id);
     }
@@ -230,22 +230,22 @@ int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struc
     const struct gs_history_range range = {.first = ask->from + 1, .last = ask->to, .descending = true};
     struct gs_past_record *record = NULL;
     struct gs_buffer events = {0};
-    struct said said = {.touched = ask->to == ask->from};
+    struct summary summary = {.touched = ask->to == ask->from};
     uint32_t count = 0;
     struct gs_history_reader *reader = tail->past.reader;
     int error = ask->to == ask->from ? 0
                                      : reader->methods->entries(reader, ask->type, ask->id, &range, entries,
                                                                 GS_CHANGE_EVENTS_MAX, &count);
-    said.touched = said.touched || count < ask->to - ask->from; /* by events that are too many to name, or forgotten */
+    summary.touched = summary.touched || count < ask->to - ask->from; /* unlisted or removed events may match */
     if (error == 0 && count == 0 && ask->view == NULL && ask->to != ask->from) {
         error = GS_EGONE;
     }
-    error = error == 0 ? write_events(tail, ask, entries, count, &record, &said, &events) : error;
-    *ret_wanted = error == 0 && said.touched;
+    error = error == 0 ? write_events(tail, ask, entries, count, &record, &summary, &events) : error;
+    *ret_wanted = error == 0 && summary.touched;
     if (*ret_wanted) {
         error = write_content(tail, ask, record, count > 0 ? entries[0].event : 0, out);
         gs_json_raw(out, "events", count == 0 ? gs_slice_make("[]", 2) : gs_slice_make(events.bytes, events.length));
-        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->to - ask->from - said.known);
+        gs_json_uint(out, "merged", ask->to == ask->from ? 1 : ask->to - ask->from - summary.known);
     }
     gs_buffer_close(&events);
     return error != 0 ? error : out->failed;

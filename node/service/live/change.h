@@ -1,35 +1,37 @@
-/* A change as clients read it: several versions of one aggregate, in one. */
+/* Builds "change" messages. One message can merge several versions of an aggregate. */
 #ifndef GS_NODE_STREAM_CHANGE_H
 #define GS_NODE_STREAM_CHANGE_H
 
-#include "node/service/live/subscription.h"
+#include "node/service/live/live_query.h"
 #include "node/service/live/tail.h"
 
-enum { GS_CHANGE_EVENTS_MAX = 20 /* that are named */ };
+enum { GS_CHANGE_EVENTS_MAX = 20 /* the most events that one change lists */ };
 
-/* For a view of which only the version, and whether it exists, are wanted: of a large aggregate no state is written. */
+/* Selects no fields, for a caller that needs only an aggregate's version and existence. The core then does not render
+ * the state of a large aggregate. */
 extern const struct gs_view_fields gs_change_no_fields;
 
 struct gs_change_ask {
     uint64_t hash; /* gs_recent_hash of the aggregate */
     struct gs_slice type;
     struct gs_slice id;
-    uint64_t from, to; /* what came after the version `from`, up to `to`; the same: the aggregate is volatile */
-    bool ops;          /* of the last version, which is the only one */
-    const struct gs_view *view;                 /* the state at `to`; NULL: without it */
-    const struct gs_subscription *subscription; /* its `fields`, `show` and progress shape the change */
+    /* The change covers the versions after `from`, up to `to`. They are equal for a volatile aggregate. */
+    uint64_t from, to;
+    bool ops;                          /* whether to include the operations; the change then covers only one version */
+    const struct gs_view *view;        /* the state at `to`, or NULL to omit the state */
+    const struct gs_live_query *query; /* its `fields`, `show` and progress shape the change */
     const struct gs_view *unlogged; /* the state after a change that is in no record, even if it is not sent; or NULL */
-    const struct gs_access_loss *loss; /* the player's, as known when the change was chosen; or NULL */
+    /* the player's loss of read access, as known when the change was chosen; or NULL */
+    const struct gs_access_loss *loss;
 };
 
-/* Appends a state document as the subscription's client gets it: with the fields of `show`, and redacted for a player.
- */
-void gs_change_write_document(struct gs_gateway *gateway, const struct gs_subscription *subscription,
-                              struct gs_slice document, struct gs_buffer *out);
+/* Appends a state document for the live query's client. It has the fields of `show`, and is redacted for a player. */
+void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, struct gs_slice document,
+                              struct gs_buffer *out);
 
-/* Appends the members of "change" but for its id and cursor, unless the subscription does not want the change: then
- * `ret_wanted` is false. GS_EGONE: what there is to say of it is no longer kept. GS_EBUSY: ask again in a moment. Other
- * errors: gs_past_record_load. */
+/* Appends the members of "change", except its id and cursor. If the live query filters the change out, sets
+ * `ret_wanted` to false instead. Returns GS_EGONE if retention has removed the events, GS_EBUSY if the caller must
+ * retry shortly, or an error of gs_past_record_load. */
 int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted);
 
 #endif

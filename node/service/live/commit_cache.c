@@ -19,7 +19,7 @@ struct aggregate {
 struct addition {
     struct gs_commit_cache *cache;
     uint64_t position;
-    struct gs_slice record;    /* that is being projected */
+    struct gs_slice record;    /* the record that is being projected */
     struct aggregate **loaded; /* by the numbers that the projection was given */
     uint32_t loaded_count, loaded_capacity;
 };

@@ -11,7 +11,7 @@
 
 enum {
     GS_COMMIT_CACHE_RECORDS = 4096,
-    GS_COMMIT_CACHE_BYTES = 4 * 1024 * 1024, /* of records; one commit may exceed either limit */
+    GS_COMMIT_CACHE_BYTES = 4 * 1024 * 1024, /* the total size of the records; one commit may exceed either limit */
     GS_COMMIT_CACHE_ORIGIN = 1 << 20         /* the first origin number in version lists; stores use lower ones */
 };
 
@@ -27,7 +27,7 @@ struct gs_commit_cache {
     uint32_t count, capacity;
     size_t bytes;
     struct gs_table aggregates;
-    gs_origin *origins; /* by number, from GS_COMMIT_CACHE_ORIGIN */
+    gs_origin *origins; /* indexed by origin number minus GS_COMMIT_CACHE_ORIGIN */
     uint32_t origin_count, origin_capacity;
 };
 
@@ -35,8 +35,8 @@ struct gs_commit_cache {
 void gs_commit_cache_clear(struct gs_commit_cache *cache);
 void gs_commit_cache_close(struct gs_commit_cache *cache);
 
-/* Copies a commit. GS_ECORRUPT: it does not continue the cached positions or versions. GS_ENOMEM. An error clears the
- * cache. */
+/* Copies a commit. Returns GS_ECORRUPT if it does not continue the cached positions or versions, or GS_ENOMEM. An error
+ * clears the cache. */
 int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit);
 
 /* The results of these two are borrowed until the cache changes. NULL: not cached. */

@@ -75,7 +75,7 @@ void gs_feed_follow_end_read(struct gs_feed_follow *follow) {
     follow->look = (struct gs_look){0};
 }
 
-/* What the log held before its first record that is whole. */
+/* Adds the events that precede the log's first complete record. */
 static void take_base(struct gs_feed_follow *follow, const struct gs_base *base) {
     for (uint32_t i = 0; i < base->heads.count; i++) {
         gs_causal_token_raise(follow->cut, &base->heads.heads[i].origin, base->heads.heads[i].seq);
@@ -215,7 +215,7 @@ int gs_feed_follow_stream(struct gs_request *request, gs_step_fn poll) {
 void gs_feed_follow_write_cursor(struct gs_feed_follow *follow, struct gs_buffer *out) {
     char token[GS_CAUSAL_TOKEN_MAX + 1] = "";
     if (!follow->knows_cut && follow->feed.place.position > follow->last) {
-        /* At the end the log holds at least what the node said before the look. */
+        /* At its end, the log has at least the events that the node had stored before this read. */
         *follow->cut = *follow->stored;
         follow->knows_cut = true;
     }

@@ -8,21 +8,21 @@
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/history/feed.h"
 
-/* The first member of a use case's zeroed state, whose close function calls gs_feed_follow_close. */
+/* A follower must be the first member of a use case's zeroed state, whose close function calls gs_feed_follow_close. */
 struct gs_feed_follow {
     struct gs_feed feed;
-    struct gs_look look; /* during a read */
+    struct gs_look look; /* the read transaction, which is open only during a read */
     struct gs_cursor_log log;
     struct gs_cursor *since;        /* in the request's arena; NULL if the client gave no cursor */
-    const char *parameter;          /* that carried the cursor */
-    struct gs_causal_token *cut;    /* the events before the feed's place, if `knows_cut` */
+    const char *parameter;          /* the name of the parameter that carried the cursor */
+    struct gs_causal_token *cut;    /* the events before the feed's position; valid if `knows_cut` is true */
     struct gs_causal_token *stored; /* the events that the node had stored before this read */
     bool at_end;                    /* the follower begins after the last event */
     bool knows_cut, placed;
     uint64_t last;    /* the last record of this read */
     uint64_t news;    /* the count of change notifications before this read */
-    gs_step_fn poll;  /* of a follower that waits: the step that looks for changes */
-    gs_step_fn after; /* and the step that follows each wait */
+    gs_step_fn poll;  /* the step with which a waiting follower polls for changes */
+    gs_step_fn after; /* the step that follows each wait */
     uint64_t sent_ms; /* see gs_event_stream_send */
 };
 
@@ -34,10 +34,10 @@ void gs_feed_follow_close(struct gs_feed_follow *follow);
 
 /* Runs `step` as a disk step, which reads the feed between gs_feed_follow_begin_read and gs_feed_follow_end_read. */
 int gs_feed_follow_await_read(struct gs_request *request, gs_step_fn step);
-/* GS_EGONE, and the errors of gs_look_open. The read must be ended in any case. */
+/* Returns 0, GS_EGONE or an error of gs_look_open. The caller must end the read even after an error. */
 int gs_feed_follow_begin_read(struct gs_feed_follow *follow, struct gs_fault *fault);
 void gs_feed_follow_end_read(struct gs_feed_follow *follow);
-/* During a read: appends the cursor of the feed's place. */
+/* Appends the cursor of the feed's position. Call it during a read. */
 void gs_feed_follow_write_cursor(struct gs_feed_follow *follow, struct gs_buffer *out);
 
 /* Waits for changes until the monotonic `until_ms`, and at most until the token must be checked. Then runs `poll` if

@@ -13,16 +13,16 @@
 
 enum {
     WATCHERS = 16384,
-    SOON_MS = 1,        /* for the index */
-    HURRY_MS = 4,       /* between demands for the index, each of which costs writers some of the disk … */
-    HURRY_MANY_MS = 20, /* … so that they are rarer where more than HURRY_FEW records wait */
+    SOON_MS = 1,        /* the polling interval for the index */
+    HURRY_MS = 4,       /* the time between requests to update the index, which compete with writes for the disk */
+    HURRY_MANY_MS = 20, /* that time if more than HURRY_FEW records are waiting */
     HURRY_FEW = 2,
-    FREQUENT_MS = 5,    /* commits that are closer together are read in batches, … */
-    BATCH_MS = 10,      /* … this often, which saves wake-ups and merges the changes of busy aggregates */
-    WAITING_MS = 5,     /* for the core, or other regions */
-    AWAY_MS = 100,      /* for a store that does not answer */
-    DISTANT_MS = 200,   /* between looks at clients that wait for other regions */
-    IDLE_RECORDS = 1024 /* more than these are passed over after a time without clients */
+    FREQUENT_MS = 5,      /* commits that are closer together are read in batches */
+    BATCH_MS = 10,        /* the batch interval, which saves wake-ups and merges the changes of busy aggregates */
+    WAITING_MS = 5,       /* the polling interval for the core or other regions */
+    UNAVAILABLE_MS = 100, /* the polling interval for an unavailable store */
+    DISTANT_MS = 200,     /* the polling interval for clients that wait for other regions */
+    IDLE_RECORDS = 1024   /* a longer backlog is skipped after a time without clients */
 };
 
 static const struct gs_slice no_id;
@@ -50,7 +50,7 @@ void gs_hub_close(struct gs_hub *hub) {
     gs_recent_close(&hub->recent);
     gs_recent_close(&hub->unlogged);
     gs_journal_close(&hub->journal);
-    gs_place_release(hub->head);
+    gs_live_position_release(hub->head);
     gs_hub_views_free(hub->views);
     free(hub->scratch);
     free(hub->watchers);
@@ -76,8 +76,7 @@ struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *pri
 
 /* Every change walks its chain, so a live query is in it once, however often it names the aggregate. */
 static bool repeats_selector(const struct gs_selector *chain, const struct gs_selector *selector) {
-    for (; chain != NULL && chain->subscription == selector->subscription && !selector->is_prefix;
-         chain = chain->next) {
+    for (; chain != NULL && chain->query == selector->query && !selector->is_prefix; chain = chain->next) {
         if (chain->hash == selector->hash && gs_selector_matches(chain, selector->type, selector->id)) {
             return true;
         }
@@ -85,9 +84,9 @@ static bool repeats_selector(const struct gs_selector *chain, const struct gs_se
     return false;
 }
 
-void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription) {
-    for (uint32_t i = 0; i < subscription->selector_count; i++) {
-        struct gs_selector *selector = &subscription->selectors[i];
+void gs_hub_watch(struct gs_hub *hub, struct gs_live_query *query) {
+    for (uint32_t i = 0; i < query->selector_count; i++) {
+        struct gs_selector *selector = &query->selectors[i];
         selector->hash = gs_recent_hash(&hub->recent, selector->type, selector->is_prefix ? no_id : selector->id);
         struct gs_selector **chain = &hub->watchers[selector->hash & (hub->watcher_count - 1)];
         if (repeats_selector(*chain, selector)) {
@@ -102,15 +101,15 @@ void gs_hub_watch(struct gs_hub *hub, struct gs_subscription *subscription) {
         }
         *chain = selector;
     }
-    gs_subscription_sort_selectors(subscription);
+    gs_live_query_sort_selectors(query);
 }
 
-void gs_hub_unwatch(struct gs_subscription *subscription) {
-    if (subscription->client->account != NULL) {
-        gs_account_end_query(subscription->client->account, 0);
+void gs_hub_unwatch(struct gs_live_query *query) {
+    if (query->client->account != NULL) {
+        gs_account_end_query(query->client->account, 0);
     }
-    for (uint32_t i = 0; i < subscription->selector_count; i++) {
-        struct gs_selector *selector = &subscription->selectors[i];
+    for (uint32_t i = 0; i < query->selector_count; i++) {
+        struct gs_selector *selector = &query->selectors[i];
         *selector->link = selector->next;
         if (selector->next != NULL) {
             selector->next->link = selector->link;
@@ -125,10 +124,10 @@ void gs_hub_leave(struct gs_hub *hub, struct gs_client *client) {
     }
     hub->client_count--;
     gs_hub_wait(hub, client, GS_WAITS_NOT);
-    for (struct gs_subscription *one = client->subscriptions, *next; one != NULL; one = next) {
+    for (struct gs_live_query *one = client->queries, *next; one != NULL; one = next) {
         next = one->next;
         gs_hub_unwatch(one);
-        gs_subscription_free(one);
+        gs_live_query_free(one);
     }
     gs_buffer_close(&client->replies);
     free(client);
@@ -144,11 +143,11 @@ void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) 
     gs_buffer_byte(&client->replies, 0);
 }
 
-void gs_hub_fall_behind(struct gs_hub *hub, struct gs_subscription *subscription) {
-    if (subscription->step == GS_STEP_FOLLOW && !subscription->behind) {
-        subscription->behind = true;
-        subscription->place = gs_place_retain(hub->head);
-        hub->wake(subscription->client->owner);
+void gs_hub_fall_behind(struct gs_hub *hub, struct gs_live_query *query) {
+    if (query->step == GS_STEP_FOLLOW && !query->behind) {
+        query->behind = true;
+        query->place = gs_live_position_retain(hub->head);
+        hub->wake(query->client->owner);
     }
 }
 
@@ -156,7 +155,7 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     struct gs_selector *selector = hub->watchers[hash & (hub->watcher_count - 1)];
     for (; selector != NULL; selector = selector->next) {
         if (selector->hash == hash && gs_selector_matches(selector, type, id)) {
-            gs_hub_fall_behind(hub, selector->subscription);
+            gs_hub_fall_behind(hub, selector->query);
         }
     }
 }
@@ -178,24 +177,25 @@ static int on_record(void *context, const struct gs_past_record *record) {
 static int move_head(struct gs_hub *hub) {
     struct gs_buffer cursor = {0};
     gs_tail_write_cursor(&hub->tail, &cursor);
-    struct gs_place *head = cursor.failed != 0 ? NULL
-                                               : gs_place_new(hub->unlogged.tick, hub->tail.position + 1,
-                                                              gs_slice_make(cursor.bytes, cursor.length));
+    struct gs_live_position *head = cursor.failed != 0
+                                        ? NULL
+                                        : gs_live_position_new(hub->unlogged.tick, hub->tail.position + 1,
+                                                               gs_slice_make(cursor.bytes, cursor.length));
     gs_buffer_close(&cursor);
     if (head == NULL) {
         return GS_ENOMEM;
     }
-    gs_place_release(hub->head);
+    gs_live_position_release(hub->head);
     hub->head = head;
     return 0;
 }
 
-/* Volatile changes may have been missed: subscriptions that may hold such states have to get them anew. */
+/* Volatile changes may have been missed, so live queries with volatile states must receive them again. */
 static void begin_run(struct gs_hub *hub) {
     hub->run = (uint64_t)randombytes_random() << 16 | randombytes_uniform(UINT16_MAX) | 1;
     hub->generation = hub->tail.generation;
     for (struct gs_client *client = hub->clients; client != NULL; client = client->next) {
-        for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
+        for (struct gs_live_query *one = client->queries; one != NULL; one = one->next) {
             if (one->has_volatile && (one->step == GS_STEP_FOLLOW || one->behind)) {
                 one->volatile_is_stale = true;
                 gs_hub_fall_behind(hub, one);
@@ -204,7 +204,7 @@ static void begin_run(struct gs_hub *hub) {
     }
 }
 
-/* Nothing is known of what was before the end of the log. */
+/* Starts at the end of the log, without data about earlier changes. */
 static int begin(struct gs_hub *hub) {
     gs_journal_close(&hub->journal);
     gs_recent_begin(&hub->recent, hub->tail.position);
@@ -216,25 +216,25 @@ static int begin(struct gs_hub *hub) {
     return error;
 }
 
-/* Places in the log of before mean nothing any more. */
+/* Resets all live queries, because their positions are no longer valid. */
 static void reset_all(struct gs_hub *hub) {
     for (struct gs_client *client = hub->clients; client != NULL; client = client->next) {
-        for (struct gs_subscription *one = client->subscriptions; one != NULL; one = one->next) {
+        for (struct gs_live_query *one = client->queries; one != NULL; one = one->next) {
             if (one->step == GS_STEP_FOLLOW || one->behind) {
-                gs_subscription_reset(one, "history_gone");
+                gs_live_query_reset(one, "history_gone");
             }
         }
         hub->wake(client->owner);
     }
 }
 
-/* The volatile aggregates that have changed: the log knows nothing of them. */
+/* Collects the changed volatile aggregates, which are not in the log. */
 static int take_names(struct gs_hub *hub) {
     struct gs_buffer names = {0};
     int error = 0;
     if (gs_news_take_names(gs_gateway_news(hub->tail.gateway), &names)) {
         begin_run(hub);
-        reset_all(hub); /* nobody knows which are missing */
+        reset_all(hub); /* the missing names are unknown */
     }
     for (size_t at = 0; at < names.length && error == 0;) {
         const char *name = (const char *)names.bytes + at;
@@ -276,9 +276,9 @@ static void wake_waiting(struct gs_hub *hub, enum gs_client_wait waits) {
     }
 }
 
-/* Thousands may come from a region that has fallen, with cursors that this one has not caught up with: each look at
- * them costs as much as a message to each. True: another one is due in DISTANT_MS. */
-static bool look_after_distant(struct gs_hub *hub, uint64_t now_ms) {
+/* After a region fails, thousands of clients may arrive with cursors that are ahead of this region. Polling them costs
+ * as much as sending each a message. Returns true if another poll is due in DISTANT_MS. */
+static bool poll_distant(struct gs_hub *hub, uint64_t now_ms) {
     uint64_t news = gs_news_count(gs_gateway_news(hub->tail.gateway));
     if (hub->distant == 0 || news == hub->distant_news) {
         return false;
@@ -292,12 +292,12 @@ static bool look_after_distant(struct gs_hub *hub, uint64_t now_ms) {
     return false;
 }
 
-/* A look at the log of now, which may be another one than before. */
-static int look(struct gs_hub *hub) {
-    int error = gs_tail_look(&hub->tail);
+/* Begins a read transaction on the current log, which may have been replaced. */
+static int begin_read(struct gs_hub *hub) {
+    int error = gs_tail_begin_read(&hub->tail);
     if (error == 0 && hub->idle && hub->tail.last - hub->tail.position > IDLE_RECORDS) {
         hub->tail.begun = false;
-        error = gs_tail_look(&hub->tail);
+        error = gs_tail_begin_read(&hub->tail);
         error = error == 0 ? GS_EWENTBACK : error;
     }
     if (error == GS_EWENTBACK || (error == 0 && hub->head == NULL)) {
@@ -311,7 +311,7 @@ static int look(struct gs_hub *hub) {
     return error;
 }
 
-/* What was written since the last turn. */
+/* Reads the records written since the last iteration. */
 static int read_on(struct gs_hub *hub, bool *ret_more) {
     uint64_t position = hub->tail.position;
     int error = gs_tail_read(&hub->tail, on_record, hub, ret_more);
@@ -323,7 +323,7 @@ static int read_on(struct gs_hub *hub, bool *ret_more) {
     return error;
 }
 
-/* Has the index written that is waited for. After how many milliseconds it is worth another look. */
+/* Requests the index update that the hub is waiting for. Returns the milliseconds until the next poll. */
 static uint32_t hurry(struct gs_hub *hub, uint64_t now_ms) {
     uint64_t behind = hub->tail.last - hub->tail.indexed;
     uint64_t pause_ms = behind > HURRY_FEW ? HURRY_MANY_MS : HURRY_MS;
@@ -336,25 +336,25 @@ static uint32_t hurry(struct gs_hub *hub, uint64_t now_ms) {
     return SOON_MS;
 }
 
-/* Notes that a turn has read `records`. */
+/* Records that an iteration has read `records`. */
 static bool commits_are_frequent(struct gs_hub *hub, uint64_t records, uint64_t now_ms) {
     const bool frequent = now_ms - hub->read_ms < records * FREQUENT_MS;
     hub->read_ms = records > 0 ? now_ms : hub->read_ms;
     return frequent;
 }
 
-uint32_t gs_hub_turn(struct gs_hub *hub) {
+uint32_t gs_hub_iterate(struct gs_hub *hub) {
     bool more = false;
     if (hub->client_count == 0) {
         return 0;
     }
     uint64_t news = gs_news_count(gs_gateway_news(hub->tail.gateway));
-    int error = look(hub);
+    int error = begin_read(hub);
     uint64_t position = hub->tail.position;
     uint64_t now_ms = gs_mono_ms();
-    hub->turns += error == 0 ? 1 : 0;
+    hub->iterations += error == 0 ? 1 : 0;
     if (error == 0) {
-        hub->turn_news = news;
+        hub->iteration_news = news;
         gs_players_take_reports(hub);
     }
     error = error == 0 ? read_on(hub, &more) : error;
@@ -363,9 +363,9 @@ uint32_t gs_hub_turn(struct gs_hub *hub) {
         hub->woken_ms = now_ms;
         wake_waiting(hub, GS_WAITS_A_MOMENT);
     }
-    bool distant = look_after_distant(hub, now_ms);
+    bool distant = poll_distant(hub, now_ms);
     if (error != 0) {
-        return AWAY_MS;
+        return UNAVAILABLE_MS;
     }
     if ((more && hub->tail.position >= hub->tail.indexed) || (waiting && gs_tail_is_ahead_of_index(&hub->tail))) {
         return hurry(hub, now_ms);

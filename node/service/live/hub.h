@@ -1,83 +1,88 @@
-/* The hub: who has subscribed to what, and what each client hears next.
+/* The hub tracks the live queries of all clients, and selects each client's next message.
  *
- *     log ──tail──▶ journal: the changes of each record ──scan──▶ subscriptions that are behind ──▶ messages
+ *     log ──tail──▶ journal: the changes of each record ──scan──▶ live queries that are behind ──▶ messages
  *
- * The hub queues no changes. A change marks the subscriptions that it concerns as behind; a client that can take a
- * message is sent the next change in the log after its progress. So a client that does not read costs what one does
- * that reads, however much happens. With a large backlog it is sent each aggregate once, at its first unsent change.
+ * The hub queues no changes. A change marks the matching live queries as behind. When a client can take a message, it
+ * receives the next change in the log after its progress. A client that stops reading therefore costs no more than one
+ * that reads. With a large backlog, it receives each aggregate once, at its first unsent change.
  *
- * What holds for each subscription
- * 1. All changes before its progress, and up to the versions in `shown`, were sent, or do not concern it.
- * 2. A message's cursor is a place of which 1 holds when the message has arrived.
- * 3. Versions of an aggregate rise from message to message, each by `merged`.
- * 4. Messages are in the order of the first event that each stands for.
+ * These invariants hold for each live query:
+ * 1. All matching changes before its progress, and up to the versions in `shown`, were sent.
+ * 2. Invariant 1 holds for a message's cursor once that message has arrived.
+ * 3. An aggregate's version increases by `merged` from one message to the next.
+ * 4. Messages are ordered by the first event that each covers.
  *
- * One thread owns a hub (listener.h). It may wait for the core (views, lists), never for the index. */
+ * One thread owns a hub (listener.h). It may wait for the core (views, lists), but never for the index. */
 #ifndef GS_NODE_STREAM_HUB_H
 #define GS_NODE_STREAM_HUB_H
 
-#include "node/service/live/subscription.h"
+#include "node/service/live/live_query.h"
 #include "node/service/live/tail.h"
 
 #include <sys/queue.h>
 
 enum {
-    GS_SINGLE_CHANGES_MAX = 100,  /* changes of an aggregate that come one by one to who wants its operations */
-    GS_ORDERED_CHANGES_MAX = 16,  /* with a backlog of so many, only neighbouring changes are merged */
-    GS_PAST_RECORDS_READ = 200000 /* that a pattern scans from before `recent`; beyond, states are sent anew */
+    /* A query for operations receives up to this many pending changes of an aggregate separately. */
+    GS_SINGLE_CHANGES_MAX = 100,
+    GS_ORDERED_CHANGES_MAX = 16, /* up to this backlog, only adjacent changes are merged */
+    /* A pattern scans at most this many records that are older than `recent`. Beyond that, the query is reset. */
+    GS_PAST_RECORDS_READ = 200000
 };
 
 struct gs_client {
-    struct gs_client *next, **link;       /* of the hub */
+    struct gs_client *next, **link;       /* the links in the hub's list of clients */
     const struct gs_principal *principal; /* borrowed */
-    struct gs_account *account;           /* of a player, or NULL; borrowed, and set by the owner */
-    struct gs_subscription *subscriptions;
-    struct gs_subscription *turn; /* whose it is next; NULL: the first one's */
-    uint32_t subscription_count, selector_count;
+    struct gs_account *account;           /* a player's account, or NULL; borrowed, and set by the owner */
+    struct gs_live_query *queries;
+    struct gs_live_query *next_query; /* the live query to serve next, or NULL for the first one */
+    uint32_t query_count, selector_count;
     struct gs_buffer replies; /* whole messages, each with a NUL after it */
-    size_t replied;           /* bytes of them that were handed out */
+    size_t replied;           /* the number of bytes of `replies` that were already returned */
     enum gs_client_wait {
         GS_WAITS_NOT,
-        GS_WAITS_A_MOMENT, /* there is something, but not yet */
+        GS_WAITS_A_MOMENT, /* a message is pending, but cannot be built yet */
         GS_WAITS_FOR_REGIONS
     } waits;
-    TAILQ_ENTRY(gs_client) of_waiters; /* unless it is GS_WAITS_NOT */
-    void *owner;                       /* whoever called gs_hub_join */
+    TAILQ_ENTRY(gs_client) of_waiters; /* the link in the hub's `waiters`, unless `waits` is GS_WAITS_NOT */
+    void *owner;                       /* the argument of gs_hub_join */
 };
 
 struct gs_hub {
     struct gs_tail tail;
     struct gs_journal journal;
     struct gs_recent recent;       /* the newest version of each aggregate that has changed in the log */
-    struct gs_recent unlogged;     /* volatile and repaired aggregates; the same secret */
-    uint64_t run;                  /* random, not 0: identifies the time in which `unlogged` has missed nothing */
-    uint64_t generation;           /* of the store, when the run began */
+    struct gs_recent unlogged;     /* changes of volatile and repaired aggregates; it shares the secret of `recent` */
+    uint64_t run;                  /* a random nonzero id for the period in which `unlogged` has missed no change */
+    uint64_t generation;           /* the store's generation when `run` was chosen */
     struct gs_cursor *scratch;     /* owned; for use within one call */
-    struct gs_place *head;         /* the end of what was read */
-    struct gs_selector **watchers; /* chains by hash */
+    struct gs_live_position *head; /* the position up to which the hub has read the log */
+    struct gs_selector **watchers; /* a chained hash table of the watched selectors */
     uint32_t watcher_count;
     struct gs_client *clients;
     uint32_t client_count;
-    struct gs_hub_views *views; /* views.c */
-    uint64_t turns;
-    uint64_t turn_news; /* gs_news_count before the last successful turn read the end of the log */
-    bool idle;          /* there were no clients: what was written meanwhile need not be read */
-    TAILQ_HEAD(, gs_client) waiters[GS_WAITS_FOR_REGIONS + 1]; /* by what they wait for; the hub must not be moved */
-    uint32_t waiting;                                          /* clients */
-    uint64_t woken_ms;                                         /* when those were woken last */
-    uint32_t distant;                  /* clients that wait for other regions: woken rarely, and only after news */
-    uint64_t distant_ms, distant_news; /* when that was, and after how many of them */
-    uint64_t read_ms;                  /* when a turn last read a record */
-    uint64_t hurried_ms;               /* when the index was asked for last */
-    uint64_t hurried_for;              /* up to this record */
-    void (*wake)(void *owner);         /* the client has something to read now; may be called again and again */
+    struct gs_hub_views *views; /* the cache of states and change texts (views.c) */
+    uint64_t iterations;
+    uint64_t iteration_news; /* gs_news_count before the last successful gs_hub_iterate read the end of the log */
+    bool idle;               /* the hub had no clients, so it can skip the records written meanwhile */
+    /* The waiting clients, indexed by gs_client_wait. Because of these lists, the hub must not be moved. */
+    TAILQ_HEAD(, gs_client) waiters[GS_WAITS_FOR_REGIONS + 1];
+    uint32_t waiting;  /* the number of clients with GS_WAITS_A_MOMENT */
+    uint64_t woken_ms; /* when the waiting clients were last woken */
+    /* The number of clients that wait for other regions. They are woken rarely, and only after a change
+     * notification. */
+    uint32_t distant;
+    uint64_t distant_ms, distant_news; /* the time and the notification count when those clients were last woken */
+    uint64_t read_ms;                  /* when the hub last read a record */
+    uint64_t hurried_ms;               /* when the hub last requested an update of the index */
+    uint64_t hurried_for;              /* the last record that the requested update must cover */
+    void (*wake)(void *owner);         /* reports that a client has a message to read; calls may be repeated */
 };
 
-/* `wake`, gateway and region are borrowed. GS_ENOMEM. */
+/* `wake`, gateway and region are borrowed. Returns 0 or GS_ENOMEM. */
 int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner));
-void gs_hub_close(struct gs_hub *hub); /* there are no clients any more */
+void gs_hub_close(struct gs_hub *hub); /* all clients must have left */
 
-/* Borrows the principal. NULL when out of memory. */
+/* Borrows the principal. Returns NULL when out of memory. */
 struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner);
 void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 
@@ -85,28 +90,28 @@ void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, struct gs_problem *problem);
 /* Handles a message, which is MessagePack if `packed`; an invalid one gets an error message. Unless NULL, `limited` is
  * the error with which a `subscribe` is rejected. GS_ENOMEM: end the connection. */
-int gs_hub_hear(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
-                const struct gs_problem *limited);
+int gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
+                   const struct gs_problem *limited);
 
 /* Borrows another principal. Queues `notice`, then ends each live query that the principal could not begin, with an
  * error message. GS_ENOMEM: end the connection. */
 int gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice);
 
-/* Reads what has been written; wakes whom it concerns. After how many milliseconds it has to be called again; 0: after
- * the next news. */
-uint32_t gs_hub_turn(struct gs_hub *hub);
+/* Reads new records and wakes the affected clients. Returns the milliseconds until the next call is due, or 0 if it is
+ * due only after the next change notification. */
+uint32_t gs_hub_iterate(struct gs_hub *hub);
 
-/* Writes the client's next message. 1: there is one; 0: there is none now, `wake` tells of the next. Else an error:
- * the connection has to end, and its client resumes. */
+/* Writes the client's next message and returns 1. Returns 0 if there is none until the next `wake`. After an error, the
+ * connection must be closed, and the client resumes from its cursor. */
 int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *out);
 
-/* The subscription may have something to send from here on, and its client is woken. */
-void gs_hub_fall_behind(struct gs_hub *hub, struct gs_subscription *subscription);
+/* Marks the live query as possibly having unsent changes, and wakes its client. */
+void gs_hub_fall_behind(struct gs_hub *hub, struct gs_live_query *query);
 
-/* Is there something that gs_hub_next may say? */
+/* Returns true if gs_hub_next may have a message for the client. */
 bool gs_client_has_more(const struct gs_client *client);
 
-/* Adds a message of one's own. */
+/* Queues a message that the caller has built. */
 void gs_client_reply(struct gs_client *client, const struct gs_buffer *message);
 
 #endif

@@ -16,13 +16,13 @@ enum {
     BATCH_MESSAGES = 16, /* received or built for one listener, before the others are served */
     BATCH_BYTES = 16384, /* a batch ends with the message that exceeds this */
     SERVED_MAX = 256,    /* listeners between two checks for new work */
-    REST_MS = 50         /* without a turn, after which the hub's read transaction ends */
+    REST_MS = 50         /* the idle time after which the hub's read transaction ends */
 };
 
 /* A message of the client, or a renewal with its notice. */
 struct input {
     STAILQ_ENTRY(input) link;
-    struct gs_credentials *credentials; /* of a renewal: a reference */
+    struct gs_credentials *credentials; /* a reference to a renewal's credentials */
     struct gs_problem limited;          /* its code is 0 unless a rate limit was exceeded */
     size_t length;
     uint8_t bytes[];
@@ -33,7 +33,7 @@ STAILQ_HEAD(input_queue, input);
 struct gs_listener {
     struct gs_listeners *all;
     void *owner;
-    struct gs_account *account; /* of a player, or NULL; borrowed from the credentials, whose subject stays */
+    struct gs_account *account; /* a player's account, or NULL; borrowed from the credentials, whose subject stays */
     bool packed;
     atomic_size_t backlog; /* bytes of inputs */
 
@@ -66,7 +66,7 @@ struct gs_listeners {
     void *context;
     pthread_t thread;
     bool has_thread;
-    atomic_bool has_changes; /* the log has grown since the last turn began */
+    atomic_bool has_changes; /* the log has grown since the hub's last iteration began */
     atomic_bool has_ready;   /* `ready` may not be empty */
 
     pthread_mutex_t lock;
@@ -157,8 +157,8 @@ static int handle_input(struct gs_listener *listener) {
         input->credentials = previous;
         error = gs_client_renew(listener->client, gs_credentials_principal(listener->credentials), bytes);
     } else {
-        error = gs_hub_hear(hub, listener->client, bytes, listener->packed,
-                            input->limited.code != 0 ? &input->limited : NULL);
+        error = gs_hub_receive(hub, listener->client, bytes, listener->packed,
+                               input->limited.code != 0 ? &input->limited : NULL);
     }
     atomic_fetch_sub(&listener->backlog, sizeof *input + input->length);
     free_input(input);
@@ -268,7 +268,7 @@ static void serve_due(struct gs_listeners *all) {
     }
 }
 
-/* A scheduled turn is not brought forward: the hub has chosen its time. */
+/* A scheduled iteration is not brought forward, because the hub has chosen its time. */
 static bool needs_turn(struct gs_listeners *all, uint64_t now_ms) {
     if (all->turn_ms != 0) {
         return now_ms >= all->turn_ms;
@@ -283,7 +283,7 @@ static void run_timers(struct gs_listeners *all) {
     }
     if (needs_turn(all, now_ms)) {
         atomic_store(&all->has_changes, false);
-        uint32_t again_ms = gs_hub_turn(&all->hub);
+        uint32_t again_ms = gs_hub_iterate(&all->hub);
         all->turn_ms = again_ms > 0 ? now_ms + again_ms : 0;
         if (again_ms > 0) {
             atomic_store(&all->has_changes, true); /* so that no commit wakes the thread before then */
@@ -291,7 +291,7 @@ static void run_timers(struct gs_listeners *all) {
         all->rest_ms = now_ms + REST_MS;
     } else if (all->rest_ms != 0 && now_ms >= all->rest_ms) {
         all->rest_ms = 0;
-        gs_tail_rest(&all->hub.tail);
+        gs_tail_end_read(&all->hub.tail);
     }
 }
 
@@ -325,11 +325,11 @@ static void *run_hub(void *context) {
         pthread_mutex_lock(&all->lock);
     }
     pthread_mutex_unlock(&all->lock);
-    gs_tail_rest(&all->hub.tail);
+    gs_tail_end_read(&all->hub.tail);
     return NULL;
 }
 
-/* The core's thread. Without clients the flag stays set, so that writes wake nobody. */
+/* Runs on the core's thread. Without clients the flag stays set, so that writes wake no thread. */
 static void on_changes(void *context) {
     struct gs_listeners *all = context;
     if (!atomic_exchange(&all->has_changes, true)) {

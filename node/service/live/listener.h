@@ -17,9 +17,9 @@ struct gs_listeners;
 enum { GS_LISTENER_BACKLOG_MAX = 262144 /* bytes of the client's messages that the hub has not handled */ };
 
 /* Starts the thread, which calls `notify` with a lock held to schedule gs_listeners_collect. A service has at most one
- * set of listeners, which borrows it. NULL without memory or a thread. */
+ * set of listeners, which borrows it. Returns NULL without memory or a thread. */
 struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)(void *context), void *context);
-/* Ends the thread. May be repeated. NULL is allowed. */
+/* Ends the thread. The call may be repeated. NULL is allowed. */
 void gs_listeners_stop(struct gs_listeners *listeners);
 /* Every listener must have been closed. NULL is allowed. */
 void gs_listeners_free(struct gs_listeners *listeners);
@@ -27,21 +27,22 @@ void gs_listeners_free(struct gs_listeners *listeners);
  * this module. */
 void gs_listeners_collect(struct gs_listeners *listeners, void (*wake)(void *owner));
 
-/* Retains the credentials. `packed`: all messages are MessagePack. NULL when out of memory. */
+/* Retains the credentials. `packed`: all messages are MessagePack. Returns NULL when out of memory. */
 struct gs_listener *gs_listener_open(struct gs_listeners *listeners, struct gs_credentials *credentials, bool packed,
                                      void *owner);
 /* NULL is allowed. */
 void gs_listener_close(struct gs_listener *listener);
 
-/* Copies a message for gs_hub_hear, which describes `limited`. GS_ENOMEM. */
+/* Copies a message for gs_hub_receive, which describes `limited`. Returns 0 or GS_ENOMEM. */
 int gs_listener_receive(struct gs_listener *listener, struct gs_slice message, const struct gs_problem *limited);
 /* Retains new credentials. After the messages received so far, the hub checks the live queries against them and sends
- * `notice`, which is JSON and is copied. GS_ENOMEM. */
+ * `notice`, which is JSON and is copied. Returns 0 or GS_ENOMEM. */
 int gs_listener_renew(struct gs_listener *listener, struct gs_credentials *credentials, struct gs_slice notice);
-/* True if the front must not read from the connection until a later `wake`. */
+/* Returns true if the front must not read from the connection until a later `wake`. */
 bool gs_listener_is_full(const struct gs_listener *listener);
 
-/* As gs_outbox_take. After an error the front closes the connection, and the client resumes from its cursor. */
+/* Returns the next message like gs_outbox_take. After an error, the front closes the connection, and the client resumes
+ * from its cursor. */
 int gs_listener_next(struct gs_listener *listener, struct gs_slice *ret_message);
 
 #endif

@@ -1,26 +1,27 @@
-#include "node/service/live/subscription.h"
+#include "node/service/live/live_query.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { SHOWN_FIRST = 16 };
 
-struct gs_place *gs_place_new(uint64_t tick, uint64_t position, struct gs_slice cursor) {
-    struct gs_place *place = malloc(sizeof *place + cursor.length + 1);
+struct gs_live_position *gs_live_position_new(uint64_t tick, uint64_t position, struct gs_slice cursor) {
+    struct gs_live_position *place = malloc(sizeof *place + cursor.length + 1);
     if (place != NULL) {
-        *place = (struct gs_place){.references = 1, .tick = tick, .position = position, .length = cursor.length};
+        *place =
+            (struct gs_live_position){.references = 1, .tick = tick, .position = position, .length = cursor.length};
         memcpy(place->cursor, cursor.bytes, cursor.length);
         place->cursor[cursor.length] = '\0';
     }
     return place;
 }
 
-struct gs_place *gs_place_retain(struct gs_place *place) {
+struct gs_live_position *gs_live_position_retain(struct gs_live_position *place) {
     place->references++;
     return place;
 }
 
-void gs_place_release(struct gs_place *place) {
+void gs_live_position_release(struct gs_live_position *place) {
     if (place != NULL && --place->references == 0) {
         free(place);
     }

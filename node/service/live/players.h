@@ -26,23 +26,25 @@
 
 /* Applies the core's reports to all admitted queries, and wakes the affected clients. */
 void gs_players_take_reports(struct gs_hub *hub);
-/* Checks 1 and 2, which run before a message is built. 0; GS_EACCESS; GS_EBUSY, also if the
- * query was reset; GS_ENOMEM. */
-int gs_players_review(struct gs_hub *hub, struct gs_subscription *subscription);
-/* The reported loss of an aggregate of the query, or NULL. Borrowed from the query. */
-const struct gs_access_loss *gs_players_find_loss(const struct gs_subscription *subscription, struct gs_slice type,
+/* Runs checks 1 and 2 (see above) before a message is built. Returns 0, GS_EACCESS, GS_ENOMEM or GS_EBUSY. The result
+ * is also GS_EBUSY if the query was reset. */
+int gs_players_review(struct gs_hub *hub, struct gs_live_query *query);
+/* Returns the player's reported loss of read access to the aggregate, or NULL. The query owns the result. */
+const struct gs_access_loss *gs_players_find_loss(const struct gs_live_query *query, struct gs_slice type,
                                                   struct gs_slice id);
-/* True if all logged changes before a loss were sent. `next` is the next unsent one, or NULL. */
-bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_subscription *subscription,
+/* Returns true if all logged changes before a loss of read access were sent. `next` is the next unsent change, or
+ * NULL. */
+bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_live_query *query,
                              const struct gs_journal_change *next);
 /* Notes that the query was sent this state, so that it is not repeated before the end. Ignores servers. */
-void gs_players_note_sent(const struct gs_hub *hub, struct gs_subscription *subscription, struct gs_slice type,
+void gs_players_note_sent(const struct gs_hub *hub, struct gs_live_query *query, struct gs_slice type,
                           struct gs_slice id, const struct gs_view *view);
-/* Check 3. Returns 0 at once for a server. GS_EBUSY if a report has arrived since the review. */
-int gs_players_check_change(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_change_ask *ask);
+/* Checks a change against the aggregate's current readers (check 3). Returns 0 at once for a server, and GS_EBUSY if a
+ * report has arrived since gs_players_review. */
+int gs_players_check_change(struct gs_hub *hub, struct gs_live_query *query, const struct gs_change_ask *ask);
 /* Schedules the check that follows an erasure, if it is due. */
-void gs_players_follow_erasure(struct gs_hub *hub, struct gs_subscription *subscription);
+void gs_players_follow_erasure(struct gs_hub *hub, struct gs_live_query *query);
 /* Checks all aggregates of a player's query against their current readers. */
-int gs_players_check_all(struct gs_hub *hub, struct gs_subscription *subscription);
+int gs_players_check_all(struct gs_hub *hub, struct gs_live_query *query);
 
 #endif

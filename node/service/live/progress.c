@@ -5,12 +5,12 @@
 
 enum { ORIGINS_FIRST = 4 };
 
-void gs_progress_close(struct gs_progress *progress) {
+void gs_live_progress_close(struct gs_live_progress *progress) {
     free(progress->origins);
-    *progress = (struct gs_progress){0};
+    *progress = (struct gs_live_progress){0};
 }
 
-int gs_progress_copy(const struct gs_progress *progress, struct gs_progress *ret_copy) {
+int gs_live_progress_copy(const struct gs_live_progress *progress, struct gs_live_progress *ret_copy) {
     struct gs_origin_progress *origins = calloc(progress->origin_count + 1, sizeof *origins);
     if (origins == NULL) {
         return GS_ENOMEM;
@@ -24,7 +24,7 @@ int gs_progress_copy(const struct gs_progress *progress, struct gs_progress *ret
     return 0;
 }
 
-static struct gs_origin_progress *find(const struct gs_progress *progress, const gs_origin *origin) {
+static struct gs_origin_progress *find(const struct gs_live_progress *progress, const gs_origin *origin) {
     for (uint32_t i = 0; i < progress->origin_count; i++) {
         if (gs_origin_equal(&progress->origins[i].origin, origin)) {
             return &progress->origins[i];
@@ -33,11 +33,12 @@ static struct gs_origin_progress *find(const struct gs_progress *progress, const
     return NULL;
 }
 
-const struct gs_origin_progress *gs_progress_find(const struct gs_progress *progress, const gs_origin *origin) {
+const struct gs_origin_progress *gs_live_progress_find(const struct gs_live_progress *progress,
+                                                       const gs_origin *origin) {
     return find(progress, origin);
 }
 
-struct gs_origin_progress *gs_progress_add(struct gs_progress *progress, const gs_origin *origin) {
+struct gs_origin_progress *gs_live_progress_add(struct gs_live_progress *progress, const gs_origin *origin) {
     struct gs_origin_progress *entry = find(progress, origin);
     if (entry == NULL && gs_array_grow(NULL, (void *)&progress->origins, progress->origin_count,
                                        &progress->origin_capacity, ORIGINS_FIRST, sizeof *entry) == 0) {
@@ -47,8 +48,8 @@ struct gs_origin_progress *gs_progress_add(struct gs_progress *progress, const g
     return entry;
 }
 
-bool gs_progress_has(const struct gs_progress *progress, const struct gs_journal_record *record,
-                     const struct gs_journal_change *change) {
+bool gs_live_progress_has(const struct gs_live_progress *progress, const struct gs_journal_record *record,
+                          const struct gs_journal_change *change) {
     const struct gs_origin_progress *entry = find(progress, &record->origin);
     uint64_t seq = record->first_seq + change->event;
     return (record->position == progress->position && change->event < progress->event) ||
@@ -62,7 +63,7 @@ static void raise_passed(struct gs_origin_progress *entry, uint64_t seq) {
     }
 }
 
-void gs_progress_skip(struct gs_progress *progress, uint64_t position) {
+void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position) {
     progress->position = position;
     progress->event = progress->index = 0;
     if (progress->window_end == 0 || position < progress->window_end) {
@@ -76,8 +77,8 @@ void gs_progress_skip(struct gs_progress *progress, uint64_t position) {
     }
 }
 
-int gs_progress_pass(struct gs_progress *progress, const struct gs_journal_record *record, uint32_t index) {
-    struct gs_origin_progress *entry = gs_progress_add(progress, &record->origin);
+int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index) {
+    struct gs_origin_progress *entry = gs_live_progress_add(progress, &record->origin);
     if (entry == NULL) {
         return GS_ENOMEM;
     }
@@ -90,7 +91,7 @@ int gs_progress_pass(struct gs_progress *progress, const struct gs_journal_recor
     }
     raise_passed(entry, record->first_seq + event - 1);
     if (whole) {
-        gs_progress_skip(progress, record->position + 1);
+        gs_live_progress_skip(progress, record->position + 1);
         return 0;
     }
     if (record->first_seq + event == entry->passed + 1 && record->changes[index].part > entry->parts) {
@@ -101,17 +102,17 @@ int gs_progress_pass(struct gs_progress *progress, const struct gs_journal_recor
     return 0;
 }
 
-void gs_progress_restart_window(struct gs_progress *progress) {
+void gs_live_progress_restart_window(struct gs_live_progress *progress) {
     for (uint32_t i = 0; progress->window_end != 0 && i < progress->origin_count; i++) {
         struct gs_origin_progress *entry = &progress->origins[i];
         entry->first = entry->parts > 0 ? entry->passed + 2 : 0; /* an event that is passed in part does not count */
     }
 }
 
-int gs_progress_open_window(struct gs_progress *progress, uint64_t end, const struct gs_causal_head *heads,
-                            uint32_t head_count) {
+int gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end, const struct gs_causal_head *heads,
+                                 uint32_t head_count) {
     for (uint32_t i = 0; i < head_count; i++) {
-        struct gs_origin_progress *entry = gs_progress_add(progress, &heads[i].origin);
+        struct gs_origin_progress *entry = gs_live_progress_add(progress, &heads[i].origin);
         if (entry == NULL) {
             return GS_ENOMEM;
         }
@@ -119,6 +120,6 @@ int gs_progress_open_window(struct gs_progress *progress, uint64_t end, const st
     }
     progress->window_end = end;
     progress->window++;
-    gs_progress_restart_window(progress);
+    gs_live_progress_restart_window(progress);
     return 0;
 }

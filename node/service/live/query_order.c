@@ -6,8 +6,8 @@
 #include <globalstate/json.h>
 
 struct search {
-    struct gs_subscription *query; /* NULL unless the message is a valid `subscribe` */
-    struct gs_buffer names;        /* an array of struct gs_read_key */
+    struct gs_live_query *query; /* NULL unless the message is a valid `subscribe` */
+    struct gs_buffer names;      /* an array of struct gs_read_key */
 };
 
 static void add_name(struct search *search, struct gs_slice type, struct gs_slice id) {
@@ -26,9 +26,9 @@ static void add_if_selected(void *context, struct gs_slice type, struct gs_slice
 }
 
 static void add_selected(struct search *search, const struct gs_pipeline *pipeline) {
-    const struct gs_subscription *query = search->query;
+    const struct gs_live_query *query = search->query;
     if (query->has_patterns) {
-        gs_pipeline_visit_lanes(pipeline, add_if_selected, search);
+        gs_pipeline_visit_queues(pipeline, add_if_selected, search);
         return;
     }
     for (uint32_t i = 0; i < query->selector_count; i++) {
@@ -36,7 +36,7 @@ static void add_selected(struct search *search, const struct gs_pipeline *pipeli
     }
 }
 
-/* The hub reports invalid messages. The lane of a live query has the type "*", which no aggregate can have. */
+/* The hub reports invalid messages. The request queue of a live query has the type "*", which no aggregate can have. */
 int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
                          bool packed, struct gs_message_handler handler) {
     struct search search = {0};
@@ -50,7 +50,7 @@ int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *c
         if (gs_id_valid(id)) {
             add_name(&search, gs_text_slice("*"), id);
         }
-        error = body.length > 0 ? gs_subscription_read(body, gs_caller_principal(caller), &search.query, &problem) : 0;
+        error = body.length > 0 ? gs_live_query_read(body, gs_caller_principal(caller), &search.query, &problem) : 0;
     }
     if (search.query != NULL) {
         add_selected(&search, pipeline);
@@ -60,7 +60,7 @@ int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *c
         error = gs_pipeline_defer(pipeline, caller, message, (const void *)search.names.bytes,
                                   (uint32_t)(search.names.length / sizeof(struct gs_read_key)), handler);
     }
-    gs_subscription_free(search.query);
+    gs_live_query_free(search.query);
     gs_buffer_close(&search.names);
     gs_buffer_close(&parsed);
     return error;

@@ -7,7 +7,8 @@
 
 #include "node/service/pipeline/pipeline.h"
 
-/* Passes an untrusted message to gs_pipeline_defer with the lanes in which it must wait. Returns 0 or GS_ENOMEM. */
+/* Passes an untrusted message to gs_pipeline_defer with the request queues in which it must wait. Returns 0 or
+ * GS_ENOMEM. */
 int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
                          bool packed, struct gs_message_handler handler);
 

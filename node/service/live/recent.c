@@ -8,7 +8,7 @@
 
 enum { BUCKETS_FIRST = 256, NAME_MAX_BYTES = 512 };
 
-static void forget_items(struct gs_recent *recent) {
+static void free_items(struct gs_recent *recent) {
     for (uint32_t i = 0; i < recent->bucket_count; i++) {
         for (struct gs_recent_item *item = recent->buckets[i], *next; item != NULL; item = next) {
             next = item->next;
@@ -18,7 +18,7 @@ static void forget_items(struct gs_recent *recent) {
 }
 
 void gs_recent_close(struct gs_recent *recent) {
-    forget_items(recent);
+    free_items(recent);
     free(recent->buckets);
     free(recent->order);
     recent->buckets = NULL;
@@ -106,7 +106,7 @@ static void take_out(struct gs_recent *recent, struct gs_recent_item *item) {
     free(item);
 }
 
-static void forget_oldest(struct gs_recent *recent) {
+static void evict_oldest(struct gs_recent *recent) {
     tidy_order(recent);
     uint32_t gone = recent->order_count / 4;
     for (uint32_t i = 0; i < gone; i++) {
@@ -117,7 +117,7 @@ static void forget_oldest(struct gs_recent *recent) {
     recent->order_count -= gone;
 }
 
-/* Room for one more in the order: what is no longer true leaves it before it grows. */
+/* Reserves one entry in `order`. Outdated entries are removed before the array grows. */
 static int reserve_order(struct gs_recent *recent) {
     if (recent->order_count < recent->order_capacity) {
         return 0;
@@ -152,7 +152,7 @@ int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type
                    uint64_t version) {
     struct gs_recent_item *item = gs_recent_find(recent, hash, type, id);
     if (item == NULL && recent->count >= GS_RECENT_MAX) {
-        forget_oldest(recent);
+        evict_oldest(recent);
     }
     if (reserve_order(recent) != 0) {
         return GS_ENOMEM;

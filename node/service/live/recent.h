@@ -1,44 +1,44 @@
-/* Which aggregates have changed lately, each once, in the order of their last changes.
+/* A table of recently changed aggregates. Each appears once, ordered by its last change.
  *
- * A reader remembers one number, and finds here what has changed since, however often. Changes have ticks, which rise:
- * the record's position in the log, then a count. What changed at or before `floor` may not be here.
+ * Each change has an increasing *tick*, which consists of the record's position in the log and a counter. A reader
+ * stores one tick, and finds all aggregates that have changed since. Changes at or before `floor` may be missing.
  *
- * Bounded: past GS_RECENT_MAX aggregates the quarter that changed longest ago goes, and the floor rises. */
+ * Above GS_RECENT_MAX aggregates, the table evicts the oldest quarter and raises the floor. */
 #ifndef GS_NODE_STREAM_RECENT_H
 #define GS_NODE_STREAM_RECENT_H
 
 #include <globalstate/memory.h>
 
-enum { GS_RECENT_MAX = 262144, GS_TICK_BITS = 22 /* for changes between two records */ };
+enum { GS_RECENT_MAX = 262144, GS_TICK_BITS = 22 /* the counter's bits in a tick */ };
 
 struct gs_recent_item {
-    struct gs_recent_item *next; /* of the same bucket */
+    struct gs_recent_item *next; /* the next item in the same bucket */
     uint64_t hash, type_hash;
     uint64_t changed; /* tick of its last change */
-    uint64_t version; /* since then; 0: the change is in no record */
+    uint64_t version; /* the version after the last change, or 0 if that change is not in the log */
     uint32_t type_length;
     uint32_t key_length;
     uint8_t key[]; /* "type/id" */
 };
 
-/* Zero-initialise but for the secret; gs_recent_begin, gs_recent_close. */
+/* Zero-initialize the table, set `secret`, and call gs_recent_begin. Free it with gs_recent_close. */
 struct gs_recent {
-    uint8_t secret[16]; /* so that nobody can choose names of one bucket */
+    uint8_t secret[16]; /* the hash key, which prevents clients from choosing names that collide */
     uint64_t floor;
-    uint64_t tick; /* of the last change */
+    uint64_t tick; /* the tick of the last change */
     struct gs_recent_item **buckets;
     uint32_t bucket_count, count;
     struct gs_recent_order {
         uint64_t tick;
-        struct gs_recent_item *item; /* it has changed again since if its own tick is another */
+        struct gs_recent_item *item; /* this entry is outdated if the item's own tick differs */
     } * order;
     uint32_t order_count, order_capacity;
 };
 
-/* An empty table of what changes after the record at `position`. The secret stays. */
+/* Empties the table, which then tracks the changes after the record at `position`. The secret is unchanged. */
 void gs_recent_begin(struct gs_recent *recent, uint64_t position);
 void gs_recent_close(struct gs_recent *recent);
-/* The record up to which the table does not reach back. */
+/* Returns the position of the last record whose changes may be missing from the table. */
 static inline uint64_t gs_recent_floor(const struct gs_recent *recent) {
     return recent->floor >> GS_TICK_BITS;
 }
@@ -52,14 +52,15 @@ static inline struct gs_slice gs_recent_id(const struct gs_recent_item *item) {
 
 uint64_t gs_recent_hash(const struct gs_recent *recent, struct gs_slice type, struct gs_slice id);
 
-/* The aggregate has changed, in the record at `position` or, if it is volatile (`version` 0), after it. `hash`
- * is its gs_recent_hash. GS_ENOMEM: nothing has changed. */
+/* Records a change of the aggregate in the record at `position`, or after that record if the aggregate is volatile
+ * (`version` is 0). `hash` is its gs_recent_hash. After GS_ENOMEM, the table is unchanged. */
 int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id, uint64_t position,
                    uint64_t version);
-/* Borrowed until the next change; NULL: it has not changed since the floor. */
+/* Returns the aggregate's item, which is valid until the next change, or NULL if it has not changed since the floor. */
 struct gs_recent_item *gs_recent_find(const struct gs_recent *recent, uint64_t hash, struct gs_slice type,
                                       struct gs_slice id);
-/* Those that changed last after `tick`, in order: the first index of `order`; then each whose item has that tick. */
+/* Returns the index of the first entry of `order` after `tick`. The caller iterates from there, and skips entries whose
+ * item has a different tick. */
 uint32_t gs_recent_after(const struct gs_recent *recent, uint64_t tick);
 
 #endif

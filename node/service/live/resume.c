@@ -16,12 +16,12 @@
 enum { HAS_VOLATILE = 1, HAS_SNAPSHOT = 2, HAS_ORIGINS = 4, HAS_WINDOW = 8 };
 enum { ANNEX_ORIGINS_MAX = 24 /* with more, a cursor has no window */ };
 
-static uint32_t checksum(const struct gs_subscription *subscription, uint64_t position, uint64_t event,
+static uint32_t checksum(const struct gs_live_query *query, uint64_t position, uint64_t event,
                          const uint8_t log[GS_CURSOR_LOG_SIZE]) {
     static const uint8_t key[crypto_shorthash_KEYBYTES];
     uint8_t bytes[(3 * sizeof(uint64_t)) + GS_CURSOR_LOG_SIZE];
     uint8_t hash[crypto_shorthash_BYTES];
-    const uint64_t numbers[] = {subscription->fingerprint, position, event};
+    const uint64_t numbers[] = {query->fingerprint, position, event};
     for (size_t i = 0; i < sizeof numbers; i++) {
         bytes[i] = (uint8_t)(numbers[i / 8] >> (8 * (i % 8)));
     }
@@ -32,80 +32,80 @@ static uint32_t checksum(const struct gs_subscription *subscription, uint64_t po
 
 /* After one cut, an event over several aggregates comes again as a whole. A connection that has not come past its first
  * event counts the parts, so that the next one gets further. */
-static uint32_t parts_of(const struct gs_subscription *subscription, const struct gs_origin_progress *entry) {
-    bool is_current = gs_origin_equal(&entry->origin, &subscription->last_origin);
-    return subscription->resumed && (!is_current || subscription->events_begun <= 1) ? entry->parts : 0;
+static uint32_t parts_of(const struct gs_live_query *query, const struct gs_origin_progress *entry) {
+    bool is_current = gs_origin_equal(&entry->origin, &query->last_origin);
+    return query->resumed && (!is_current || query->events_begun <= 1) ? entry->parts : 0;
 }
 
-static bool is_in_annex(const struct gs_subscription *subscription, const struct gs_origin_progress *entry) {
-    return parts_of(subscription, entry) > 0 || entry->limit > entry->passed ||
+static bool is_in_annex(const struct gs_live_query *query, const struct gs_origin_progress *entry) {
+    return parts_of(query, entry) > 0 || entry->limit > entry->passed ||
            (entry->first != 0 && entry->first <= entry->passed);
 }
 
-static uint32_t count_origins(const struct gs_subscription *subscription) {
+static uint32_t count_origins(const struct gs_live_query *query) {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < subscription->progress.origin_count; i++) {
-        count += is_in_annex(subscription, &subscription->progress.origins[i]) ? 1 : 0;
+    for (uint32_t i = 0; i < query->progress.origin_count; i++) {
+        count += is_in_annex(query, &query->progress.origins[i]) ? 1 : 0;
     }
     return count <= ANNEX_ORIGINS_MAX ? count : 0;
 }
 
-static void write_origins(const struct gs_subscription *subscription, uint32_t count, struct gs_buffer *annex) {
+static void write_origins(const struct gs_live_query *query, uint32_t count, struct gs_buffer *annex) {
     gs_write_array(annex, count);
-    for (uint32_t i = 0; i < subscription->progress.origin_count; i++) {
-        const struct gs_origin_progress *entry = &subscription->progress.origins[i];
-        if (is_in_annex(subscription, entry)) {
+    for (uint32_t i = 0; i < query->progress.origin_count; i++) {
+        const struct gs_origin_progress *entry = &query->progress.origins[i];
+        if (is_in_annex(query, entry)) {
             gs_write_bin(annex, entry->origin.bytes, GS_ORIGIN_SIZE);
-            gs_write_uint(annex, parts_of(subscription, entry));
+            gs_write_uint(annex, parts_of(query, entry));
             gs_write_uint(annex, entry->first);
             gs_write_uint(annex, entry->limit);
         }
     }
 }
 
-static void write_annex(const struct gs_hub *hub, const struct gs_subscription *subscription, uint64_t position,
+static void write_annex(const struct gs_hub *hub, const struct gs_live_query *query, uint64_t position,
                         struct gs_buffer *annex) {
-    uint32_t origins = count_origins(subscription);
-    bool in_snapshot = subscription->step == GS_STEP_SNAPSHOT;
-    uint32_t flags = (subscription->has_volatile ? HAS_VOLATILE : 0U) | (in_snapshot ? HAS_SNAPSHOT : 0U) |
+    uint32_t origins = count_origins(query);
+    bool in_snapshot = query->step == GS_STEP_SNAPSHOT;
+    uint32_t flags = (query->has_volatile ? HAS_VOLATILE : 0U) | (in_snapshot ? HAS_SNAPSHOT : 0U) |
                      (origins > 0 ? HAS_ORIGINS : 0U) |
-                     (origins > 0 && subscription->progress.window_end != 0 ? HAS_WINDOW : 0U);
+                     (origins > 0 && query->progress.window_end != 0 ? HAS_WINDOW : 0U);
     if (flags == 0) {
         return;
     }
     gs_write_uint(annex, flags);
-    gs_write_uint(annex, checksum(subscription, position, subscription->progress.event, hub->tail.log.id));
-    if (subscription->has_volatile) {
-        gs_write_uint(annex, subscription->volatile_is_stale ? 0 : hub->run);
-        gs_write_uint(annex, subscription->behind ? subscription->unlogged_tick : hub->unlogged.tick);
+    gs_write_uint(annex, checksum(query, position, query->progress.event, hub->tail.log.id));
+    if (query->has_volatile) {
+        gs_write_uint(annex, query->volatile_is_stale ? 0 : hub->run);
+        gs_write_uint(annex, query->behind ? query->unlogged_tick : hub->unlogged.tick);
     }
     if (in_snapshot) {
-        gs_write_uint(annex, subscription->page_selector);
-        gs_write_str(annex, subscription->page_after, strlen(subscription->page_after));
+        gs_write_uint(annex, query->page_selector);
+        gs_write_str(annex, query->page_after, strlen(query->page_after));
     }
     if (origins > 0) {
-        write_origins(subscription, origins, annex);
+        write_origins(query, origins, annex);
     }
 }
 
-void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_subscription *subscription, struct gs_buffer *out) {
-    if (!subscription->behind && !subscription->has_volatile) {
+void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_live_query *query, struct gs_buffer *out) {
+    if (!query->behind && !query->has_volatile) {
         gs_buffer_append(out, hub->head->cursor, hub->head->length);
         return;
     }
-    const struct gs_progress *progress = &subscription->progress;
-    uint64_t position = subscription->behind ? progress->position : hub->tail.position + 1;
+    const struct gs_live_progress *progress = &query->progress;
+    uint64_t position = query->behind ? progress->position : hub->tail.position + 1;
     struct gs_causal_token *cut = &hub->scratch->cut;
     struct gs_buffer annex = {0};
     char token[GS_CAUSAL_TOKEN_MAX + 1];
     cut->count = 0;
-    for (uint32_t i = 0; !subscription->behind && i < hub->tail.head_count; i++) {
+    for (uint32_t i = 0; !query->behind && i < hub->tail.head_count; i++) {
         gs_causal_token_raise(cut, &hub->tail.heads[i].origin, hub->tail.heads[i].seq);
     }
     for (uint32_t i = 0; i < progress->origin_count; i++) {
         gs_causal_token_raise(cut, &progress->origins[i].origin, progress->origins[i].passed);
     }
-    write_annex(hub, subscription, position, &annex);
+    write_annex(hub, query, position, &annex);
     int error = annex.failed != 0 ? annex.failed : gs_cursor_add_annex(cut, gs_slice_make(annex.bytes, annex.length));
     gs_buffer_close(&annex);
     out->failed = out->failed != 0 ? out->failed : error;
@@ -113,13 +113,13 @@ void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_subscription *su
     gs_cursor_write(position, progress->event, &hub->tail.log, gs_slice_make(token, strlen(token)), out);
 }
 
-static int begin_progress(struct gs_progress *progress, const struct gs_cursor *cursor, uint64_t position,
+static int begin_progress(struct gs_live_progress *progress, const struct gs_cursor *cursor, uint64_t position,
                           uint64_t event) {
-    gs_progress_close(progress);
+    gs_live_progress_close(progress);
     progress->position = position;
     progress->event = event < GS_BATCH_EVENTS_MAX ? (uint32_t)event : GS_BATCH_EVENTS_MAX;
     for (uint32_t i = 0; cursor->has_cut && i < cursor->cut.count; i++) {
-        struct gs_origin_progress *entry = gs_progress_add(progress, &cursor->cut.heads[i].origin);
+        struct gs_origin_progress *entry = gs_live_progress_add(progress, &cursor->cut.heads[i].origin);
         if (entry == NULL) {
             return GS_ENOMEM;
         }
@@ -128,17 +128,17 @@ static int begin_progress(struct gs_progress *progress, const struct gs_cursor *
     return 0;
 }
 
-int gs_resume_from_place(struct gs_hub *hub, struct gs_subscription *subscription) {
-    struct gs_place *place = subscription->place;
+int gs_resume_from_place(struct gs_hub *hub, struct gs_live_query *query) {
+    struct gs_live_position *place = query->place;
     if (place == NULL) {
         return 0;
     }
     int error = gs_cursor_parse(gs_slice_make(place->cursor, place->length), hub->scratch) ? 0 : GS_EFORMAT;
-    error = error == 0 ? begin_progress(&subscription->progress, hub->scratch, place->position, 0) : error;
+    error = error == 0 ? begin_progress(&query->progress, hub->scratch, place->position, 0) : error;
     if (error == 0) {
-        subscription->unlogged_tick = place->tick;
-        gs_place_release(place);
-        subscription->place = NULL;
+        query->unlogged_tick = place->tick;
+        gs_live_position_release(place);
+        query->place = NULL;
     }
     return error;
 }
@@ -154,17 +154,17 @@ struct annex {
     struct gs_origin_progress origins[ANNEX_ORIGINS_MAX];
 };
 
-static void read_annex(const struct gs_subscription *subscription, const struct gs_cursor *since, struct annex *annex) {
+static void read_annex(const struct gs_live_query *query, const struct gs_cursor *since, struct annex *annex) {
     struct gs_reader reader;
     gs_reader_init(&reader, since->annex, since->annex_length);
     *annex = (struct annex){.flags = gs_read_u32(&reader, UINT32_MAX)};
-    bool matches = gs_read_uint(&reader) == checksum(subscription, since->position, since->event, since->log);
+    bool matches = gs_read_uint(&reader) == checksum(query, since->position, since->event, since->log);
     if ((annex->flags & HAS_VOLATILE) != 0) {
         annex->run = gs_read_uint(&reader);
         annex->tick = gs_read_uint(&reader);
     }
     if ((annex->flags & HAS_SNAPSHOT) != 0) {
-        annex->selector = gs_read_u32(&reader, subscription->selector_count - 1);
+        annex->selector = gs_read_u32(&reader, query->selector_count - 1);
         annex->after = gs_read_str(&reader, GS_ID_BYTES_MAX);
         matches = matches && (annex->after.length == 0 || gs_id_valid(annex->after));
     }
@@ -201,11 +201,11 @@ static uint64_t find_window_end(const struct gs_tail *tail, const struct annex *
     return end;
 }
 
-static int take_origins(struct gs_hub *hub, struct gs_subscription *subscription, const struct annex *annex) {
-    struct gs_progress *progress = &subscription->progress;
+static int take_origins(struct gs_hub *hub, struct gs_live_query *query, const struct annex *annex) {
+    struct gs_live_progress *progress = &query->progress;
     /* Whether single changes were merged depends on a count of events in the window. Where an origin's events in it
      * begin is known only from the offset, until one is passed; so another log leaves such an origin out. */
-    bool knows_all = gs_subscription_merges_all(subscription) || gs_cursor_is_of(subscription->since, &hub->tail.log);
+    bool knows_all = gs_live_query_merges_all(query) || gs_cursor_is_of(query->since, &hub->tail.log);
     uint64_t end = (annex->flags & HAS_WINDOW) != 0 ? find_window_end(&hub->tail, annex) : 0;
     if (end > progress->position) {
         progress->window_end = end;
@@ -213,7 +213,7 @@ static int take_origins(struct gs_hub *hub, struct gs_subscription *subscription
         progress->inherited = true;
     }
     for (uint32_t i = 0; i < annex->origin_count; i++) {
-        struct gs_origin_progress *entry = gs_progress_add(progress, &annex->origins[i].origin);
+        struct gs_origin_progress *entry = gs_live_progress_add(progress, &annex->origins[i].origin);
         if (entry == NULL) {
             return GS_ENOMEM;
         }
@@ -225,45 +225,45 @@ static int take_origins(struct gs_hub *hub, struct gs_subscription *subscription
 }
 
 /* Volatile changes are known only to the run of the hub that saw them. */
-static void take_volatile(const struct gs_hub *hub, struct gs_subscription *subscription, const struct annex *annex) {
+static void take_volatile(const struct gs_hub *hub, struct gs_live_query *query, const struct annex *annex) {
     bool is_known = annex->is_valid && (annex->flags & HAS_VOLATILE) != 0 && annex->run == hub->run &&
                     annex->tick <= hub->unlogged.tick;
-    subscription->has_volatile = subscription->has_volatile || (annex->flags & HAS_VOLATILE) != 0;
-    subscription->volatile_is_stale = subscription->has_volatile && !is_known;
-    subscription->unlogged_tick = is_known ? annex->tick : hub->unlogged.tick;
+    query->has_volatile = query->has_volatile || (annex->flags & HAS_VOLATILE) != 0;
+    query->volatile_is_stale = query->has_volatile && !is_known;
+    query->unlogged_tick = is_known ? annex->tick : hub->unlogged.tick;
 }
 
-static int follow(struct gs_hub *hub, struct gs_subscription *subscription, uint64_t position, uint64_t event) {
+static int follow(struct gs_hub *hub, struct gs_live_query *query, uint64_t position, uint64_t event) {
     struct annex annex;
-    read_annex(subscription, subscription->since, &annex);
-    int error = gs_snapshot_find_volatile(hub, subscription);
-    error = error == 0 ? begin_progress(&subscription->progress, subscription->since, position, event) : error;
-    error = error == 0 && annex.is_valid ? take_origins(hub, subscription, &annex) : error;
+    read_annex(query, query->since, &annex);
+    int error = gs_snapshot_find_volatile(hub, query);
+    error = error == 0 ? begin_progress(&query->progress, query->since, position, event) : error;
+    error = error == 0 && annex.is_valid ? take_origins(hub, query, &annex) : error;
     if (error != 0) {
         return error;
     }
-    take_volatile(hub, subscription, &annex);
+    take_volatile(hub, query, &annex);
     bool in_snapshot = (annex.flags & HAS_SNAPSHOT) != 0;
-    if (in_snapshot && (!annex.is_valid || subscription->volatile_is_stale)) {
-        gs_subscription_reset(subscription, "history_gone");
+    if (in_snapshot && (!annex.is_valid || query->volatile_is_stale)) {
+        gs_live_query_reset(query, "history_gone");
         return 0;
     }
     if (annex.after.length > 0) {
-        memcpy(subscription->page_after, annex.after.bytes, annex.after.length);
+        memcpy(query->page_after, annex.after.bytes, annex.after.length);
     }
-    subscription->page_after[annex.after.length] = '\0';
-    subscription->page_selector = annex.selector;
-    subscription->step = in_snapshot ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
-    subscription->behind = subscription->resumed = true;
-    gs_subscription_note_ahead(subscription, hub->turns); /* the token may cover events that the hub has not read */
-    free(subscription->since);
-    subscription->since = NULL;
+    query->page_after[annex.after.length] = '\0';
+    query->page_selector = annex.selector;
+    query->step = in_snapshot ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
+    query->behind = query->resumed = true;
+    gs_live_query_note_ahead(query, hub->iterations); /* the token may cover events that the hub has not read */
+    free(query->since);
+    query->since = NULL;
     return 0;
 }
 
-int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscription) {
+int gs_resume_from_cursor(struct gs_hub *hub, struct gs_live_query *query) {
     struct gs_tail *tail = &hub->tail;
-    const struct gs_cursor *since = subscription->since;
+    const struct gs_cursor *since = query->since;
     struct gs_causal_lag lag;
     uint64_t position = 0;
     uint64_t event = 0;
@@ -272,29 +272,29 @@ int gs_resume_from_cursor(struct gs_hub *hub, struct gs_subscription *subscripti
         if (!gs_cursor_is_lost(since, tail->gateway)) {
             return GS_ENOTCAUGHTUP;
         }
-        gs_subscription_reset(subscription, "history_gone");
+        gs_live_query_reset(query, "history_gone");
         return 0;
     }
-    if (subscription->is_player) { /* the player may not have been a reader of the events since the cursor */
-        int denied = gs_players_check_all(hub, subscription);
+    if (query->is_player) { /* the player may not have been a reader of the events since the cursor */
+        int denied = gs_players_check_all(hub, query);
         if (denied == 0) {
-            gs_subscription_reset(subscription, "history_gone");
+            gs_live_query_reset(query, "history_gone");
         }
         return denied;
     }
     int error =
-        gs_cursor_find_above(since, &tail->log, tail->past.reader, gs_scan_floor(hub, subscription), &position, &event);
-    if (error == GS_EINVAL && (subscription->doubted_turn == 0 || subscription->doubted_turn == hub->turns)) {
-        subscription->doubted_turn = hub->turns; /* the cursor may be newer than the hub's view of the log */
+        gs_cursor_find_above(since, &tail->log, tail->past.reader, gs_scan_floor(hub, query), &position, &event);
+    if (error == GS_EINVAL && (query->doubted_iteration == 0 || query->doubted_iteration == hub->iterations)) {
+        query->doubted_iteration = hub->iterations; /* the cursor may be newer than the hub's view of the log */
         gs_cached_reader_refresh(tail->reader);
         return GS_EBUSY;
     }
     if (error == GS_EGONE || error == GS_EINVAL) {
-        gs_subscription_reset(subscription, "history_gone");
+        gs_live_query_reset(query, "history_gone");
         return 0;
     }
     if (error != 0 || position > tail->position + 1) {
         return error != 0 ? error : GS_EBUSY;
     }
-    return follow(hub, subscription, position, event);
+    return follow(hub, query, position, event);
 }

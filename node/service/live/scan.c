@@ -5,15 +5,15 @@ enum {
     WORK_MAX = 262144,
     RECORD_WORK = 4,    /* a cached summary */
     STORE_WORK = 256,   /* a record or an index entry that is read from the store */
-    NEAR_RECORDS = 256, /* so few are scanned rather than skipped by the index … */
-    NAME_RECORDS = 8,   /* … and so many more for each aggregate that would have to be looked up */
-    NAMES_MAX = GS_SUBSCRIPTION_AGGREGATES_MAX
+    NEAR_RECORDS = 256, /* up to this many records are scanned without the index */
+    NAME_RECORDS = 8,   /* the addition to that limit for each aggregate that would need a lookup */
+    NAMES_MAX = GS_LIVE_QUERY_AGGREGATES_MAX
 };
 
-uint64_t gs_scan_floor(const struct gs_hub *hub, const struct gs_subscription *subscription) {
+uint64_t gs_scan_floor(const struct gs_hub *hub, const struct gs_live_query *query) {
     uint64_t floor = 0;
-    for (uint32_t i = 0; hub->tail.base.position > 0 && i < subscription->selector_count; i++) {
-        uint64_t own = gs_base_floor(&hub->tail.base, subscription->selectors[i].type);
+    for (uint32_t i = 0; hub->tail.base.position > 0 && i < query->selector_count; i++) {
+        uint64_t own = gs_base_floor(&hub->tail.base, query->selectors[i].type);
         floor = own > floor ? own : floor;
     }
     return floor;
@@ -26,7 +26,7 @@ int gs_scan_newest(struct gs_scan *scan, const struct gs_journal_change *change,
         *ret_version = item->version;
         return 0;
     }
-    gs_subscription_note_ahead(scan->subscription, hub->turns); /* the index may be ahead of the hub */
+    gs_live_query_note_ahead(scan->query, hub->iterations); /* the index may be ahead of the hub */
     scan->work += STORE_WORK;
     struct gs_history_reader *reader = hub->tail.past.reader;
     int error = reader->methods->version(reader, change->type, change->id, ret_version);
@@ -53,11 +53,11 @@ int gs_scan_reload(struct gs_scan *scan) {
     return error;
 }
 
-static bool is_in_window(const struct gs_progress *progress, const struct gs_shown_item *shown) {
+static bool is_in_window(const struct gs_live_progress *progress, const struct gs_shown_item *shown) {
     return progress->window_end != 0 && shown->window == progress->window;
 }
 
-/* The aggregates that may have a change for the subscription. */
+/* The aggregates that may have a change for the live query. */
 struct names {
     struct name {
         uint64_t hash;
@@ -75,25 +75,24 @@ static void add_name(struct names *names, uint64_t hash, struct gs_slice type, s
 }
 
 static void find_names(struct gs_scan *scan, struct names *names) {
-    const struct gs_subscription *subscription = scan->subscription;
+    const struct gs_live_query *query = scan->query;
     const struct gs_recent *recent = &scan->hub->recent;
     uint64_t tick = scan->progress->position << GS_TICK_BITS;
     bool reaches = scan->progress->position > gs_recent_floor(recent);
     names->count = 0;
-    names->complete = reaches || !subscription->has_patterns;
-    for (uint32_t i = 0; !subscription->has_patterns && i < subscription->selector_count; i++) {
-        const struct gs_selector *selector = &subscription->selectors[i];
+    names->complete = reaches || !query->has_patterns;
+    for (uint32_t i = 0; !query->has_patterns && i < query->selector_count; i++) {
+        const struct gs_selector *selector = &query->selectors[i];
         const struct gs_recent_item *item = gs_recent_find(recent, selector->hash, selector->type, selector->id);
         if (!reaches || (item != NULL && item->changed > tick)) {
             add_name(names, selector->hash, selector->type, selector->id);
         }
     }
     for (uint32_t at = gs_recent_after(recent, tick);
-         subscription->has_patterns && names->complete && at < recent->order_count; at++) {
+         query->has_patterns && names->complete && at < recent->order_count; at++) {
         const struct gs_recent_item *item = recent->order[at].item;
         if (item->changed == recent->order[at].tick &&
-            gs_subscription_wants(subscription, item->hash, item->type_hash, gs_recent_type(item),
-                                  gs_recent_id(item))) {
+            gs_live_query_wants(query, item->hash, item->type_hash, gs_recent_type(item), gs_recent_id(item))) {
             add_name(names, item->hash, gs_recent_type(item), gs_recent_id(item));
         }
     }
@@ -102,8 +101,8 @@ static void find_names(struct gs_scan *scan, struct names *names) {
 /* Lowers `*position` to the record with the aggregate's next change that has to be examined. */
 static int find_next_change(struct gs_scan *scan, const struct name *name, uint64_t *position) {
     struct gs_history_reader *reader = scan->hub->tail.past.reader;
-    const struct gs_progress *progress = scan->progress;
-    const struct gs_shown_item *shown = gs_shown_find(&scan->subscription->shown, name->hash);
+    const struct gs_live_progress *progress = scan->progress;
+    const struct gs_shown_item *shown = gs_shown_find(&scan->query->shown, name->hash);
     struct gs_history_entry entry;
     uint64_t newest = 0;
     uint64_t version = 0;
@@ -128,12 +127,12 @@ static int find_next_change(struct gs_scan *scan, const struct name *name, uint6
 /* Where few aggregates have changed in many records, the index says which record comes next. Attempts are spaced so
  * that they cost no more than the scan between them. */
 static int skip_records(struct gs_scan *scan) {
-    struct gs_progress *progress = scan->progress;
+    struct gs_live_progress *progress = scan->progress;
     uint64_t end = progress->window_end != 0 ? progress->window_end : scan->hub->tail.position + 1;
     uint64_t left = end - progress->position;
     struct names names;
     progress->skip_at = progress->position + NEAR_RECORDS;
-    if (left <= (scan->subscription->has_patterns ? NEAR_RECORDS : scan->subscription->selector_count)) {
+    if (left <= (scan->query->has_patterns ? NEAR_RECORDS : scan->query->selector_count)) {
         return 0;
     }
     find_names(scan, &names);
@@ -147,7 +146,7 @@ static int skip_records(struct gs_scan *scan) {
         error = find_next_change(scan, &names.items[i], &end);
     }
     if (error == 0 && end > progress->position) {
-        gs_progress_skip(progress, end);
+        gs_live_progress_skip(progress, end);
         progress->skip_at = end + 1 + ((uint64_t)names.count * NAME_RECORDS);
     }
     return error;
@@ -165,7 +164,8 @@ static int count_in_window(struct gs_scan *scan, const struct name *name, const 
     for (uint32_t i = 0; i < found && error == 0 && entries[i].position <= scan->hub->tail.position; i++) {
         const struct gs_journal_record *record = NULL;
         error = load(scan, entries[i].position, &record);
-        const struct gs_origin_progress *entry = error == 0 ? gs_progress_find(scan->progress, &record->origin) : NULL;
+        const struct gs_origin_progress *entry =
+            error == 0 ? gs_live_progress_find(scan->progress, &record->origin) : NULL;
         uint64_t seq = entry != NULL ? record->first_seq + entries[i].event : 0;
         if (entry == NULL || seq < entry->first || seq > entry->limit ||
             (range->descending && (entry->first == 0 || seq > entry->passed))) {
@@ -176,16 +176,16 @@ static int count_in_window(struct gs_scan *scan, const struct name *name, const 
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* Finds out whether an earlier connection has sent the aggregate merged (progress.h), and notes the answer. In doubt it
- * has not: then a change is repeated, never lost. Uses the journal. */
+/* Determines and records whether an earlier connection has sent a merged change of the aggregate (progress.h). If that
+ * is uncertain, the change is repeated, so it is never lost. Uses the journal. */
 static int examine_inherited(struct gs_scan *scan, const struct gs_journal_change *change) {
-    struct gs_subscription *subscription = scan->subscription;
+    struct gs_live_query *query = scan->query;
     struct gs_journal_name copy;
     gs_journal_name_copy(change, &copy);
     const struct name name = {.hash = change->hash, .type = copy.type, .id = copy.id};
     const struct gs_history_range before = {.first = 1, .last = change->version - 1, .descending = true};
     const struct gs_history_range after = {.first = change->version, .last = change->version + GS_SINGLE_CHANGES_MAX};
-    uint32_t enough = gs_subscription_merges_all(subscription) ? 1 : GS_SINGLE_CHANGES_MAX + 1;
+    uint32_t enough = gs_live_query_merges_all(query) ? 1 : GS_SINGLE_CHANGES_MAX + 1;
     uint32_t count = 0;
     uint64_t newest = 0;
     int error = gs_scan_newest(scan, change, &newest);
@@ -197,7 +197,7 @@ static int examine_inherited(struct gs_scan *scan, const struct gs_journal_chang
     }
     const struct gs_shown_item shown = {
         .hash = name.hash, .window = scan->progress->window, .covers_window = count >= enough};
-    return error == 0 ? gs_shown_put(&subscription->shown, &shown) : error;
+    return error == 0 ? gs_shown_put(&query->shown, &shown) : error;
 }
 
 /* Passes a change that a state or a merged change has covered already. */
@@ -205,9 +205,9 @@ static int pass_shown(struct gs_scan *scan, const struct gs_shown_item *shown, u
     uint64_t newest = 0;
     bool is_older = scan->progress->window_end != 0 && !is_in_window(scan->progress, shown);
     int error = is_older ? gs_scan_newest(scan, &scan->record->changes[index], &newest) : 0;
-    error = error == 0 ? gs_progress_pass(scan->progress, scan->record, index + 1) : error;
+    error = error == 0 ? gs_live_progress_pass(scan->progress, scan->record, index + 1) : error;
     if (error == 0 && shown->version < newest) {
-        gs_progress_restart_window(scan->progress); /* the client lacks later events of this aggregate */
+        gs_live_progress_restart_window(scan->progress); /* the client lacks later events of this aggregate */
     }
     return error;
 }
@@ -216,9 +216,9 @@ static int pass_shown(struct gs_scan *scan, const struct gs_shown_item *shown, u
 static int examine(struct gs_scan *scan, uint32_t index) {
     const struct gs_journal_record *record = scan->record;
     const struct gs_journal_change *change = &record->changes[index];
-    struct gs_progress *progress = scan->progress;
-    const struct gs_shown_item *shown = gs_shown_find(&scan->subscription->shown, change->hash);
-    int error = gs_progress_pass(progress, record, index);
+    struct gs_live_progress *progress = scan->progress;
+    const struct gs_shown_item *shown = gs_shown_find(&scan->query->shown, change->hash);
+    int error = gs_live_progress_pass(progress, record, index);
     if (error != 0) {
         return error;
     }
@@ -229,41 +229,40 @@ static int examine(struct gs_scan *scan, uint32_t index) {
         return examine_inherited(scan, change);
     }
     if (shown != NULL && shown->covers_window && is_in_window(progress, shown) &&
-        record->first_seq + change->event <= gs_progress_find(progress, &record->origin)->limit) {
-        return gs_progress_pass(progress, record, index + 1);
+        record->first_seq + change->event <= gs_live_progress_find(progress, &record->origin)->limit) {
+        return gs_live_progress_pass(progress, record, index + 1);
     }
     scan->change = change;
     return 1;
 }
 
 static int scan_record(struct gs_scan *scan) {
-    struct gs_progress *progress = scan->progress;
+    struct gs_live_progress *progress = scan->progress;
     int error = load(scan, progress->position, &scan->record);
     if (error == GS_ENOTFOUND && progress->position <= scan->hub->tail.base.position) {
-        gs_progress_skip(progress, progress->position + 1); /* it held only events of other types */
+        gs_live_progress_skip(progress, progress->position + 1); /* it held only events of other types */
         return 0;
     }
     if (error != 0) {
         return error;
     }
     const struct gs_journal_record *record = scan->record;
-    uint64_t bits = scan->subscription->hash_bits;
+    uint64_t bits = scan->query->hash_bits;
     for (uint32_t index = progress->index; index < record->change_count; index++, scan->work++) {
         const struct gs_journal_change *change = &record->changes[index];
         if ((bits & (gs_hash_bit(change->hash) | gs_hash_bit(change->type_hash))) != 0 &&
-            gs_subscription_wants(scan->subscription, change->hash, change->type_hash, change->type, change->id) &&
-            !gs_progress_has(progress, record, change)) {
+            gs_live_query_wants(scan->query, change->hash, change->type_hash, change->type, change->id) &&
+            !gs_live_progress_has(progress, record, change)) {
             return examine(scan, index);
         }
     }
-    return gs_progress_pass(progress, record, record->change_count);
+    return gs_live_progress_pass(progress, record, record->change_count);
 }
 
 int gs_scan_next(struct gs_scan *scan) {
     const struct gs_tail *tail = &scan->hub->tail;
-    struct gs_progress *progress = scan->progress;
-    if (progress->position <= tail->base.position &&
-        progress->position <= gs_scan_floor(scan->hub, scan->subscription)) {
+    struct gs_live_progress *progress = scan->progress;
+    if (progress->position <= tail->base.position && progress->position <= gs_scan_floor(scan->hub, scan->query)) {
         return GS_EGONE;
     }
     int result = 0;

@@ -5,12 +5,12 @@
 #include "node/history/past.h"
 
 struct gs_schema_point {
-    uint64_t position; /* of the record with the schema's event */
-    uint64_t version;  /* of the aggregate before that event; 0 if the log has no earlier event of it */
+    uint64_t position; /* the position of the record with the schema's event */
+    uint64_t version;  /* the aggregate's version before that event, or 0 if the log has no earlier event of it */
 };
 
-/* GS_ENOTFOUND: the reader does not see that event yet. GS_EGONE: retention has removed it. Or an error of the store.
- */
+/* Returns 0, GS_ENOTFOUND if the reader does not see the schema's event yet, GS_EGONE if retention has removed it, or
+ * an error of the store. */
 int gs_schema_point_find(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
                          uint64_t schema_version, struct gs_schema_point *ret_point);
 

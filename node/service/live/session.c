@@ -33,11 +33,11 @@ struct gs_session {
     struct gs_listener *listener;  /* NULL until a message needs the hub, which is idle without listeners */
     struct gs_player_claim *claim; /* NULL for a server */
     struct gs_player_socket socket;
-    struct gs_unsent unsent; /* in the front */
+    struct gs_unsent unsent; /* the bytes that the front has not sent */
     bool packed;
     bool ended;         /* it has no live queries, and starts none */
-    bool notified;      /* that its token is about to expire */
-    bool listener_next; /* responses and live messages take turns */
+    bool notified;      /* the client was notified that its token is about to expire */
+    bool listener_next; /* responses and live messages alternate */
 };
 
 struct gs_sessions {

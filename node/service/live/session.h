@@ -13,11 +13,12 @@
 struct gs_session;
 struct gs_sessions;
 
-/* Sizes of a client's messages, in bytes. A request whose body is too large still gets a response up to the first. */
+/* The size limits of a client's messages, in bytes. Up to GS_SESSION_REQUEST_MAX, a request whose body is too large
+ * still gets a response. */
 enum { GS_SESSION_REQUEST_MAX = 4 * 1024 * 1024, GS_SESSION_MESSAGE_MAX = 65536 };
 
 struct gs_sessions_config {
-    uint32_t limit; /* of open sessions */
+    uint32_t limit; /* the maximum number of open sessions */
     /* Any thread may call it, with locks held: it must only schedule gs_sessions_work. */
     void (*notify)(void *context);
     void *context;
@@ -28,16 +29,16 @@ struct gs_sessions_config {
     void (*replace)(void *owner);
 };
 
-/* A service has at most one set of sessions, which borrows it. NULL without memory or a thread. */
+/* A service has at most one set of sessions, which borrows it. Returns NULL without memory or a thread. */
 struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_sessions_config *config);
 /* Admits no more sessions, and ends all live queries. From then on, `notify` is called only while gs_sessions_busy is
- * true. May be repeated. NULL is allowed. */
+ * true. The call may be repeated. NULL is allowed. */
 void gs_sessions_stop(struct gs_sessions *sessions);
 /* Every session must have been closed, and gs_sessions_busy must be false. NULL is allowed. */
 void gs_sessions_free(struct gs_sessions *sessions);
 
 uint32_t gs_sessions_count(const struct gs_sessions *sessions);
-/* True while a request is in progress, even one of a closed session. */
+/* Returns true while a request is in progress, even one of a closed session. */
 bool gs_sessions_busy(const struct gs_sessions *sessions);
 /* Calls `visit` with the owners of up to `limit` sessions: those that have waited longest for a visit.
  * `visit` must not open or close a session. */
@@ -48,17 +49,17 @@ void gs_sessions_visit(struct gs_sessions *sessions, uint32_t limit, void (*visi
 int64_t gs_sessions_work(struct gs_sessions *sessions);
 
 /* Admits and audits a handshake, as gs_service_admit does, and closes the request. `caller` has the members that a
- * front sets, and is copied. `packed`: all messages are MessagePack. NULL if the client is rejected: handshake->fault
- * then holds the reason. */
+ * front sets, and is copied. `packed`: all messages are MessagePack. Returns NULL if the client is rejected:
+ * handshake->fault then holds the reason. */
 struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs_caller *caller,
                                    struct gs_request *handshake, struct gs_slice ticket, bool packed, void *owner);
 /* The connection begins to close: live queries end, and only responses remain to be sent. The front passes no further
- * messages. May be repeated. */
+ * messages. The call may be repeated. */
 void gs_session_end(struct gs_session *session);
 /* The client may read no further message: live queries and `take` requests end. Other requests still run, and the front
- * may pass more. May be repeated. */
+ * may pass more. The call may be repeated. */
 void gs_session_leave(struct gs_session *session);
-/* As gs_pipeline_reject_waiting. */
+/* Calls gs_pipeline_reject_waiting for the session's requests. */
 void gs_session_reject_waiting(struct gs_session *session);
 /* Ends live queries, cancels requests, and discards their responses. */
 void gs_session_cancel(struct gs_session *session);
@@ -79,7 +80,7 @@ int gs_session_receive(struct gs_session *session, struct gs_slice message);
 /* True if the front must not read from the connection. It checks again after each `wake`, once it has sent messages,
  * and once a second. */
 bool gs_session_is_full(const struct gs_session *session);
-/* True if every request has received its response. */
+/* Returns true if every request has received its response. */
 bool gs_session_is_idle(const struct gs_session *session);
 
 /* The size in bytes above which the front closes the connection instead of assembling a message. */

@@ -1,5 +1,5 @@
-/* The states that a subscription begins with, page by page, each page at one cut. What changes meanwhile comes after
- * the last page: the versions that were shown are remembered until then. */
+/* Sends a live query's initial states in pages, each of which is consistent. Concurrent changes follow the last page,
+ * so the sent versions are retained until then. */
 #include "node/service/live/catch_up.h"
 
 #include "node/model/command.h"
@@ -19,7 +19,7 @@ static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
     return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
 }
 
-/* The ids after `after` that begin with the selector's, at most PAGE. A list may end before that, and go on. */
+/* Lists up to PAGE ids after `after` that have the selector's prefix. A shorter page need not be the last. */
 static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, struct gs_slice after,
                     struct gs_command *read, bool *ret_more) {
     struct gs_command *list = gs_command_new(GS_COMMAND_LIST);
@@ -48,33 +48,32 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
 }
 
 /* The next page of a pattern, or several selectors that each name one aggregate. */
-static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read) {
-    const struct gs_selector *selector = &subscription->selectors[subscription->page_selector];
-    const uint32_t most = subscription->is_player ? GS_PLAYER_AGGREGATES_MAX : PAGE; /* one read admits a player */
-    if (subscription->from_now && !subscription->is_player) {
-        subscription->from_now = false;
-        subscription->page_selector = subscription->selector_count;
+static int choose_keys(struct gs_hub *hub, struct gs_live_query *query, struct gs_command *read) {
+    const struct gs_selector *selector = &query->selectors[query->page_selector];
+    const uint32_t most = query->is_player ? GS_PLAYER_AGGREGATES_MAX : PAGE; /* one read admits a player */
+    if (query->from_now && !query->is_player) {
+        query->from_now = false;
+        query->page_selector = query->selector_count;
         return 0;
     }
     if (selector->is_prefix) {
-        struct gs_slice after = gs_slice_make(subscription->page_after, strlen(subscription->page_after));
+        struct gs_slice after = gs_slice_make(query->page_after, strlen(query->page_after));
         bool more = false;
         int error = list_ids(hub, selector, after, read, &more);
         if (error == 0 && more) {
             struct gs_slice last = read->request.read.keys[read->request.read.count - 1].aggregate_id;
-            memcpy(subscription->page_after, last.bytes, last.length);
-            subscription->page_after[last.length] = '\0';
+            memcpy(query->page_after, last.bytes, last.length);
+            query->page_after[last.length] = '\0';
         } else if (error == 0) {
-            subscription->page_after[0] = '\0';
-            subscription->page_selector++;
+            query->page_after[0] = '\0';
+            query->page_selector++;
         }
         return error;
     }
     struct gs_read_key *keys = gs_arena_alloc(&read->arena, most * sizeof *keys);
-    while (keys != NULL && read->request.read.count < most &&
-           subscription->page_selector < subscription->selector_count &&
-           !subscription->selectors[subscription->page_selector].is_prefix) {
-        selector = &subscription->selectors[subscription->page_selector++];
+    while (keys != NULL && read->request.read.count < most && query->page_selector < query->selector_count &&
+           !query->selectors[query->page_selector].is_prefix) {
+        selector = &query->selectors[query->page_selector++];
         keys[read->request.read.count++] =
             (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = selector->id};
     }
@@ -82,17 +81,16 @@ static int choose_keys(struct gs_hub *hub, struct gs_subscription *subscription,
     return keys == NULL ? GS_ENOMEM : 0;
 }
 
-static bool shows_states(const struct gs_subscription *subscription) {
-    return subscription->content != GS_CONTENT_NONE &&
-           gs_subscription_takes_states(subscription, subscription->client->principal);
+static bool shows_states(const struct gs_live_query *query) {
+    return query->content != GS_CONTENT_NONE && gs_live_query_takes_states(query, query->client->principal);
 }
 
-/* Who does not want states, or may not see them, learns which version there is. */
-static void write_item(struct gs_gateway *gateway, const struct gs_subscription *subscription,
-                       const struct gs_read_key *key, const struct gs_view *view, struct gs_buffer *out) {
-    if (shows_states(subscription)) {
+/* A client that does not request states, or may not read them, receives only the version. */
+static void write_item(struct gs_gateway *gateway, const struct gs_live_query *query, const struct gs_read_key *key,
+                       const struct gs_view *view, struct gs_buffer *out) {
+    if (shows_states(query)) {
         gs_json_name(out, NULL);
-        gs_change_write_document(gateway, subscription, view->json, out);
+        gs_change_write_document(gateway, query, view->json, out);
         return;
     }
     gs_json_object(out, NULL);
@@ -103,74 +101,71 @@ static void write_item(struct gs_gateway *gateway, const struct gs_subscription 
     gs_json_end_object(out);
 }
 
-static int write_items(struct gs_hub *hub, struct gs_subscription *subscription, const struct gs_command *read,
+static int write_items(struct gs_hub *hub, struct gs_live_query *query, const struct gs_command *read,
                        struct gs_buffer *out) {
-    const struct gs_principal *principal = subscription->client->principal;
+    const struct gs_principal *principal = query->client->principal;
     int error = 0;
     for (uint32_t i = 0; i < read->request.read.count && error == 0; i++) {
         const struct gs_read_key *key = &read->request.read.keys[i];
         const struct gs_view *view = read->result.read.views[i];
         uint64_t hash = gs_recent_hash(&hub->recent, key->aggregate_type, key->aggregate_id);
-        if (view == NULL || gs_shown_find(&subscription->shown, hash) != NULL ||
+        if (view == NULL || gs_shown_find(&query->shown, hash) != NULL ||
             !gs_principal_covers(principal, key->aggregate_type, key->aggregate_id)) {
             continue; /* two selectors may name it */
         }
-        if (view->exists && !subscription->from_now) { /* a player's versions are read even then */
-            write_item(hub->tail.gateway, subscription, key, view, out);
+        if (view->exists && !query->from_now) { /* a player's versions are read even then */
+            write_item(hub->tail.gateway, query, key, view, out);
         }
         const struct gs_shown_item shown = {.hash = hash, .version = view->is_volatile ? 0 : view->version};
-        error = gs_shown_put(&subscription->shown, &shown);
-        gs_players_note_sent(hub, subscription, key->aggregate_type, key->aggregate_id, view);
-        subscription->has_volatile = subscription->has_volatile || view->is_volatile;
+        error = gs_shown_put(&query->shown, &shown);
+        gs_players_note_sent(hub, query, key->aggregate_type, key->aggregate_id, view);
+        query->has_volatile = query->has_volatile || view->is_volatile;
     }
     return error;
 }
 
-static int write_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_command *read,
-                      struct gs_buffer *out) {
-    read->request.read.fields = shows_states(subscription) && !subscription->from_now
-                                    ? gs_subscription_view_fields(subscription)
-                                    : gs_change_no_fields;
-    int error = choose_keys(hub, subscription, read);
+static int write_page(struct gs_hub *hub, struct gs_live_query *query, struct gs_command *read, struct gs_buffer *out) {
+    read->request.read.fields =
+        shows_states(query) && !query->from_now ? gs_live_query_view_fields(query) : gs_change_no_fields;
+    int error = choose_keys(hub, query, read);
     if (error == 0 && read->request.read.count > 0) {
-        read->player = subscription->client->principal->player_sub;
+        read->player = query->client->principal->player_sub;
         gs_gateway_call(hub->tail.gateway, read);
         error = read->error;
-        subscription->is_admitted = subscription->is_admitted || (subscription->is_player && error == 0);
-        gs_subscription_note_ahead(subscription, hub->turns);
+        query->is_admitted = query->is_admitted || (query->is_player && error == 0);
+        gs_live_query_note_ahead(query, hub->iterations);
     }
     gs_json_object(out, NULL);
     gs_json_object(out, "snapshot");
-    gs_json_text(out, "id", subscription->id);
+    gs_json_text(out, "id", query->id);
     gs_json_array(out, "items");
-    error = error == 0 ? write_items(hub, subscription, read, out) : error;
+    error = error == 0 ? write_items(hub, query, read, out) : error;
     gs_json_end_array(out);
-    bool more = error != 0 || subscription->page_selector < subscription->selector_count;
-    subscription->step = more ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
+    bool more = error != 0 || query->page_selector < query->selector_count;
+    query->step = more ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
     gs_json_bool(out, "more", more);
     if (more) {
         gs_json_bool(out, "resumable", true);
     }
     gs_json_open_text(out, "cursor");
-    gs_resume_write_cursor(hub, subscription, out);
+    gs_resume_write_cursor(hub, query, out);
     gs_json_close_text(out);
     gs_json_end_object(out);
     gs_json_end_object(out);
     return error != 0 ? error : out->failed;
 }
 
-int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscription) {
-    static const char any_id[] = "gs.nothing"; /* a view says how its type is stored, also if it shows nothing */
+int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_live_query *query) {
+    static const char any_id[] = "gs.nothing"; /* even the view of a missing aggregate shows its type's storage */
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    struct gs_read_key *keys =
-        read != NULL ? gs_arena_alloc(&read->arena, subscription->selector_count * sizeof *keys) : NULL;
+    struct gs_read_key *keys = read != NULL ? gs_arena_alloc(&read->arena, query->selector_count * sizeof *keys) : NULL;
     if (keys == NULL) {
         gs_command_free(read);
         return GS_ENOMEM;
     }
-    for (uint32_t i = 0; i < subscription->selector_count; i++) {
-        struct gs_slice type = subscription->selectors[i].type;
-        if (i == 0 || gs_slice_compare(type, subscription->selectors[i - 1].type) != 0) {
+    for (uint32_t i = 0; i < query->selector_count; i++) {
+        struct gs_slice type = query->selectors[i].type;
+        if (i == 0 || gs_slice_compare(type, query->selectors[i - 1].type) != 0) {
             keys[read->request.read.count++] =
                 (struct gs_read_key){.aggregate_type = type, .aggregate_id = gs_slice_make(any_id, sizeof any_id - 1)};
         }
@@ -178,59 +173,59 @@ int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_subscription *subscr
     read->request.read.keys = keys;
     gs_gateway_call(hub->tail.gateway, read);
     int error = read->error;
-    subscription->has_volatile = false;
+    query->has_volatile = false;
     for (uint32_t i = 0; error == 0 && i < read->request.read.count; i++) {
-        subscription->has_volatile = subscription->has_volatile || read->result.read.views[i]->is_volatile;
+        query->has_volatile = query->has_volatile || read->result.read.views[i]->is_volatile;
     }
     gs_command_free(read);
     return error;
 }
 
-bool gs_snapshot_has_reached_now(const struct gs_hub *hub, struct gs_subscription *subscription) {
-    if (hub->turn_news < subscription->now_news) {
+bool gs_snapshot_has_reached_now(const struct gs_hub *hub, struct gs_live_query *query) {
+    if (hub->iteration_news < query->now_news) {
         return false;
     }
-    if (subscription->now_position == 0 || subscription->now_position > hub->tail.last) { /* or the log was replaced */
-        subscription->now_position = hub->tail.last;
+    if (query->now_position == 0 || query->now_position > hub->tail.last) { /* or the log was replaced */
+        query->now_position = hub->tail.last;
     }
-    return hub->tail.position >= subscription->now_position;
+    return hub->tail.position >= query->now_position;
 }
 
-static int begin_snapshot(struct gs_hub *hub, struct gs_subscription *subscription) {
-    if (subscription->from_now && !gs_snapshot_has_reached_now(hub, subscription)) {
+static int begin_snapshot(struct gs_hub *hub, struct gs_live_query *query) {
+    if (query->from_now && !gs_snapshot_has_reached_now(hub, query)) {
         return GS_EBUSY;
     }
-    int error = gs_snapshot_find_volatile(hub, subscription);
+    int error = gs_snapshot_find_volatile(hub, query);
     if (error != 0) {
         return error;
     }
-    subscription->behind = true;
-    subscription->place = gs_place_retain(hub->head);
-    subscription->page_selector = 0;
-    subscription->page_after[0] = '\0';
-    return gs_resume_from_place(hub, subscription);
+    query->behind = true;
+    query->place = gs_live_position_retain(hub->head);
+    query->page_selector = 0;
+    query->page_after[0] = '\0';
+    return gs_resume_from_place(hub, query);
 }
 
-int gs_snapshot_page(struct gs_hub *hub, struct gs_subscription *subscription, struct gs_buffer *out) {
+int gs_snapshot_page(struct gs_hub *hub, struct gs_live_query *query, struct gs_buffer *out) {
     if (gs_gateway_catching_up_since(hub->tail.gateway) != 0) { /* the connection has outlived a recovery */
         return GS_ENOTCAUGHTUP;
     }
-    int error = subscription->behind ? 0 : begin_snapshot(hub, subscription);
+    int error = query->behind ? 0 : begin_snapshot(hub, query);
     if (error != 0) {
         return error;
     }
-    uint32_t selector = subscription->page_selector;
+    uint32_t selector = query->page_selector;
     char after[GS_ID_BYTES_MAX + 1];
-    memcpy(after, subscription->page_after, sizeof after);
+    memcpy(after, query->page_after, sizeof after);
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    error = read == NULL ? GS_ENOMEM : write_page(hub, subscription, read, out);
+    error = read == NULL ? GS_ENOMEM : write_page(hub, query, read, out);
     gs_command_free(read);
-    if (error != 0) { /* the core is busy, or away: the same page again in a moment */
-        subscription->page_selector = selector;
-        memcpy(subscription->page_after, after, sizeof after);
+    if (error != 0) { /* the core is busy or unavailable, so this page is retried shortly */
+        query->page_selector = selector;
+        memcpy(query->page_after, after, sizeof after);
         out->length = 0;
         return error == GS_ENOMEM || error == GS_EACCESS || error == GS_ETOOBIG ? error : GS_EBUSY;
     }
-    subscription->from_now = false;
+    query->from_now = false;
     return 1;
 }

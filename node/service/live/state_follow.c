@@ -35,7 +35,7 @@ struct following {
     bool has_last_event; /* the response holds that state */
 };
 
-/* The document, unless only some fields are wanted, and these are as they were. GS_ENOMEM. */
+/* Appends the document, unless the client has selected fields and they are unchanged. Returns 0 or GS_ENOMEM. */
 static int write_document(struct following *following, struct gs_slice document, struct gs_slice cursor,
                           struct gs_buffer *text) {
     struct gs_buffer cut = {0};

@@ -1,4 +1,4 @@
-/* GET /state/{type}/{id} as server-sent events: the state, then each that follows it. */
+/* Serves GET /state/{type}/{id} as server-sent events: first the current state, and then each later state. */
 #ifndef GS_NODE_SERVICE_STATE_FOLLOW_H
 #define GS_NODE_SERVICE_STATE_FOLLOW_H
 

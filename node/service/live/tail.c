@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NEWEST = 8 /* entries that are looked at before the rest is halved */ };
+enum { NEWEST = 8 /* entries that are checked before a binary search of the rest */ };
 
 int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region) {
     *tail = (struct gs_tail){.gateway = gateway, .region = region};
@@ -61,7 +61,7 @@ int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_recor
     return error;
 }
 
-/* What names a record, also of one that is not indexed yet. */
+/* Reads a record's hash, even if the record is not indexed yet. */
 static int read_hash(const struct gs_tail *tail, uint64_t position, gs_hash *ret_hash) {
     struct gs_history_reader *reader = tail->past.reader;
     struct gs_buffer bytes = {0};
@@ -77,7 +77,7 @@ static int read_hash(const struct gs_tail *tail, uint64_t position, gs_hash *ret
     return error;
 }
 
-/* At the end of the log. What the gate said before the look is in it: it may be less than all, never more. */
+/* Starts at the end of the log. `stored` was read before the transaction, so the log has at least those events. */
 static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
     int error = load_names(tail);
     tail->head_count = 0;
@@ -94,8 +94,8 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
     return error;
 }
 
-/* Can reading go on? Not if records are gone before they were read. And a store that was opened again may hold another
- * log: then the last record that was read is not there. Returns 0, GS_EWENTBACK, or the error of a failed read. */
+/* Checks that reading can continue. It cannot if unread records were removed, or if a reopened store holds another log
+ * that lacks the last record read. Returns 0, GS_EWENTBACK, or the error of a failed read. */
 static int check_log(struct gs_tail *tail, uint64_t generation) {
     gs_hash hash = {0};
     if (!tail->begun || tail->last < tail->position || tail->position < tail->base.position) {
@@ -134,23 +134,23 @@ static int look(struct gs_tail *tail, const struct gs_causal_token *stored) {
     return error;
 }
 
-int gs_tail_look(struct gs_tail *tail) {
+int gs_tail_begin_read(struct gs_tail *tail) {
     struct gs_buffer text = {0};
     struct gs_causal_token *stored = malloc(sizeof *stored);
-    gs_tail_rest(tail);
+    gs_tail_end_read(tail);
     gs_causal_gate_write_token(gs_gateway_causal_gate(tail->gateway), &text);
     int error = stored == NULL || text.failed != 0 ? GS_ENOMEM : 0;
     error = error == 0 ? gs_causal_token_parse(gs_slice_make(text.bytes, text.length), stored) : error;
     error = error == 0 ? look(tail, stored) : error;
     if (error != 0 && error != GS_EWENTBACK) {
-        gs_tail_rest(tail);
+        gs_tail_end_read(tail);
     }
     gs_buffer_close(&text);
     free(stored);
     return error;
 }
 
-void gs_tail_rest(struct gs_tail *tail) {
+void gs_tail_end_read(struct gs_tail *tail) {
     if (tail->past.reader != NULL) {
         tail->reader->methods->end(tail->reader);
         tail->past.reader = NULL;
@@ -158,7 +158,7 @@ void gs_tail_rest(struct gs_tail *tail) {
 }
 
 void gs_tail_suspend(struct gs_tail *tail) {
-    gs_tail_rest(tail);
+    gs_tail_end_read(tail);
     gs_cached_reader_suspend(tail->reader);
 }
 
@@ -183,7 +183,7 @@ int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct g
         struct gs_past_record *record = NULL;
         error = gs_tail_record(tail, tail->position + 1, &record);
         if (error == 0 && gs_past_origin(&tail->past, &record->head.origin) == NULL) {
-            error = load_names(tail); /* somebody writes for the first time */
+            error = load_names(tail); /* the record has a new origin */
         }
         error = error == 0 ? read(context, record) : error;
         error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head)) : error;
@@ -226,8 +226,8 @@ int gs_tail_version_at(struct gs_tail *tail, struct gs_slice type, struct gs_sli
             return 0;
         }
     }
-    uint64_t low = 0;                                                    /* before the position … */
-    uint64_t high = count > 0 ? newest[count - 1].version : version + 1; /* … and not */
+    uint64_t low = 0;                                                    /* a version before the position */
+    uint64_t high = count > 0 ? newest[count - 1].version : version + 1; /* a version at or after it */
     while (error == 0 && low + 1 < high) {
         struct gs_history_entry entry = {0};
         uint64_t middle = low + (high - low) / 2;

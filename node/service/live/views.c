@@ -6,9 +6,9 @@
 
 enum {
     SLOTS = 256,
-    CURRENT_BYTES_MAX = 16 * 1024 * 1024, /* of the large views in `current`, beside the newest */
-    TEXT_MAX = 65536,                     /* of a text that is cached for the next client */
-    FRESH_TURNS = 16,                     /* a view that is ahead of the index stays until that has caught up */
+    CURRENT_BYTES_MAX = 16 * 1024 * 1024, /* the total size of the large views in `current`, except the newest */
+    TEXT_MAX = 65536,                     /* the largest text that is cached for the next client */
+    FRESH_ITERATIONS = 16,                /* a view that is ahead of the index stays until that has caught up */
     /* The budget for earlier states, in replayed events: it grows with time, up to a maximum. */
     BUDGET_MAX = 16384,
     BUDGET_PER_MS = 2,
@@ -19,7 +19,7 @@ enum {
 struct view_slot {
     uint64_t key;
     struct gs_view *view;
-    uint64_t turn; /* when it was taken */
+    uint64_t iteration; /* when it was taken */
 };
 
 struct text_slot {
@@ -63,7 +63,7 @@ static void expire_erased(struct gs_hub *hub) {
 }
 
 static uint64_t key_of(const struct gs_change_ask *ask, uint64_t version) {
-    return (ask->hash ^ ask->subscription->show_hash) + version;
+    return (ask->hash ^ ask->query->show_hash) + version;
 }
 
 static struct view_slot *slot_of(struct view_slot slots[SLOTS], uint64_t key) {
@@ -76,7 +76,7 @@ static struct view_slot *slot_of(struct view_slot slots[SLOTS], uint64_t key) {
 }
 
 static struct gs_view *read_view(struct gs_hub *hub, const struct gs_change_ask *ask, int *ret_error) {
-    const struct gs_view_fields fields = gs_subscription_view_fields(ask->subscription);
+    const struct gs_view_fields fields = gs_live_query_view_fields(ask->query);
     uint8_t level = 0;
     return gs_gateway_view_from(hub->tail.gateway, ask->type, ask->id, &fields, &level, ret_error);
 }
@@ -98,10 +98,12 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
                         const struct gs_view **ret_view) {
     expire_erased(hub);
     struct view_slot *slot = slot_of(hub->views->current, key_of(ask, 0));
-    /* A view of this turn shows all that the turn has heard of. If it is too old, the log is ahead of the core. */
-    bool usable = slot->view != NULL && (slot->turn == hub->turns ||
-                                         (newest > 0 && !slot->view->is_volatile && slot->view->version > ask->from &&
-                                          (slot->view->version == newest || hub->turns - slot->turn < FRESH_TURNS)));
+    /* A view from this iteration includes all changes reported so far. If it is too old, the log is ahead of the
+     * core. */
+    bool usable = slot->view != NULL &&
+                  (slot->iteration == hub->iterations ||
+                   (newest > 0 && !slot->view->is_volatile && slot->view->version > ask->from &&
+                    (slot->view->version == newest || hub->iterations - slot->iteration < FRESH_ITERATIONS)));
     if (!usable) {
         int error = 0;
         struct gs_view *view = read_view(hub, ask, &error);
@@ -113,7 +115,7 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
         }
         gs_view_release(slot->view);
         slot->view = view;
-        slot->turn = hub->turns;
+        slot->iteration = hub->iterations;
     }
     const struct gs_view *view = slot->view;
     if (newest > 0 && !view->is_volatile && (view->version <= ask->from || view->version > newest)) {
@@ -123,7 +125,7 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
     return 0;
 }
 
-/* Lists `player` and all players who listen to the aggregate, so that one command serves all checks of a turn. */
+/* Lists `player` and all players who listen to the aggregate, so that one command serves all checks of an iteration. */
 static int list_listeners(const struct gs_hub *hub, uint64_t hash, const struct gs_player_names *player,
                           struct gs_command *read) {
     const struct gs_selector *first = hub->watchers[hash & (hub->watcher_count - 1)];
@@ -138,8 +140,8 @@ static int list_listeners(const struct gs_hub *hub, uint64_t hash, const struct 
     }
     players[count++] = *player;
     for (const struct gs_selector *it = first; it != NULL; it = it->next) {
-        if (it->hash == hash && it->subscription->is_admitted) {
-            players[count++] = it->subscription->client->principal->player_names;
+        if (it->hash == hash && it->query->is_admitted) {
+            players[count++] = it->query->client->principal->player_names;
         }
     }
     read->request.read.players = players;
@@ -166,7 +168,7 @@ static struct gs_view *read_readers(struct gs_hub *hub, uint64_t hash, const str
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
                         const struct gs_player_names *player) {
     struct view_slot *slot = slot_of(hub->views->readers, hash);
-    if (slot->view != NULL && slot->turn == hub->turns && gs_readers_include(slot->view->readers, player)) {
+    if (slot->view != NULL && slot->iteration == hub->iterations && gs_readers_include(slot->view->readers, player)) {
         return 0;
     }
     int error = 0;
@@ -177,14 +179,14 @@ int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type,
         gs_view_release(slot->view);
         slot->view = read_readers(hub, hash, &key, player, &error);
     }
-    slot->turn = hub->turns;
+    slot->iteration = hub->iterations;
     if (slot->view == NULL) {
         return error == GS_ENOMEM ? error : GS_EBUSY;
     }
     return gs_readers_include(slot->view->readers, player) ? 0 : GS_EACCESS;
 }
 
-void gs_hub_forget_readers(struct gs_hub *hub) {
+void gs_hub_invalidate_readers(struct gs_hub *hub) {
     for (int i = 0; i < SLOTS; i++) {
         gs_view_release(hub->views->readers[i].view);
         hub->views->readers[i].view = NULL;
@@ -254,7 +256,7 @@ static struct gs_view *rebuild_if_small(struct gs_hub *hub, const struct gs_chan
 int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view) {
     expire_erased(hub);
     struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
-    if (slot->view == NULL || hub->turns - slot->turn >= FRESH_TURNS) {
+    if (slot->view == NULL || hub->iterations - slot->iteration >= FRESH_ITERATIONS) {
         const uint64_t begin_ms = gs_mono_ms();
         int64_t cost = 0;
         if (begin_ms < hub->views->pause_end_ms) {
@@ -262,7 +264,7 @@ int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *as
         }
         gs_view_release(slot->view);
         slot->view = NULL;
-        slot->turn = hub->turns;
+        slot->iteration = hub->iterations;
         const int error = rebuild(hub, ask, &slot->view, &cost);
         hub->views->pause_end_ms = begin_ms + (2 * (gs_mono_ms() - begin_ms));
         if (error != 0) {
@@ -276,10 +278,10 @@ int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *as
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask) {
     expire_erased(hub);
     struct view_slot *slot = slot_of(hub->views->earlier, ask->hash + ask->to);
-    if (slot->view == NULL || slot->turn != hub->turns) { /* an erasure changes the past */
+    if (slot->view == NULL || slot->iteration != hub->iterations) { /* an erasure changes the past */
         gs_view_release(slot->view);
         slot->view = has_budget(hub->views) ? rebuild_if_small(hub, ask) : NULL;
-        slot->turn = hub->turns;
+        slot->iteration = hub->iterations;
     }
     return slot->view;
 }
@@ -290,7 +292,7 @@ int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, stru
     struct text_slot *slot = &hub->views->texts[key % SLOTS];
     int kind = ask->ops ? 1 : 2;
     kind = ask->view != NULL ? 3 : kind;
-    bool shared = ask->subscription->field_count == 0 && !ask->subscription->resumed && ask->to != ask->from;
+    bool shared = ask->query->field_count == 0 && !ask->query->resumed && ask->to != ask->from;
     if (shared && slot->key == key && slot->kind == kind && slot->from == ask->from && slot->to == ask->to) {
         gs_buffer_append(out, slot->text.bytes, slot->text.length);
         *ret_wanted = true;

@@ -7,8 +7,8 @@
 struct gs_footprint {
     struct gs_read_key *names; /* valid names, which may repeat; in the request's arena */
     uint32_t count, capacity;
-    bool is_write;    /* as in gs_lane_member */
-    bool reads_first; /* as in gs_lane_member */
+    bool is_write;    /* as in gs_ordering_member */
+    bool reads_first; /* as in gs_ordering_member */
     bool is_take;     /* it leases events to its client */
 };
 

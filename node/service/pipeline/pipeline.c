@@ -7,7 +7,7 @@
 #include "node/service/context.h"
 #include "node/service/pipeline/envelope.h"
 #include "node/service/pipeline/footprint.h"
-#include "node/service/pipeline/lanes.h"
+#include "node/service/pipeline/ordering.h"
 #include "node/service/pipeline/outbox.h"
 #include "node/service/route.h"
 
@@ -16,7 +16,7 @@
 #include <sys/queue.h>
 
 enum {
-    NAME_BYTES = 128,          /* charged for the lane of each aggregate that a request names */
+    NAME_BYTES = 128,          /* charged for the queue of each aggregate that a request names */
     LOCAL_BYTES = 2048,        /* hold the message and the arena of a typical request */
     SPARE_MAX = 512,           /* calls that are kept for reuse */
     PLAYER_OUTBOX_MAX = 65536, /* bytes at which input stops; it bounds the rejections, which no budget can */
@@ -26,7 +26,7 @@ enum {
 
 /* One request, or one deferred message. */
 struct call {
-    struct gs_lane_member member; /* first, so that on_ready can find the call */
+    struct gs_ordering_member member; /* first, so that on_ready can find the call */
     struct gs_pipeline *pipeline;
     LIST_ENTRY(call) of_pipeline;
     LIST_ENTRY(call) of_timed;
@@ -34,7 +34,7 @@ struct call {
     enum {
         CALL_NEW,       /* not submitted to the service yet */
         CALL_SUSPENDED, /* waits for its completion, or is queued after it */
-        CALL_RETURNED   /* the core has returned its write, which waits in its lane */
+        CALL_RETURNED   /* the core has returned its write, which waits in its queue */
     } state;
     struct gs_message_handler deferred; /* `handle` is NULL for a request */
     bool is_timed;
@@ -61,20 +61,20 @@ struct gs_pipeline {
     bool ends_takes, rejects;
     size_t deferred_size; /* the part of `size` that deferred messages have */
     uint32_t count;
-    size_t size;         /* of the calls */
-    uint64_t request_us; /* of the connection's gs_caller, of which each call has only a copy */
+    size_t size;         /* the total size of the calls */
+    uint64_t request_us; /* the connection's gs_caller.request_us, of which each call has only a copy */
     struct call_list calls;
     struct call_queue stalled; /* could run, but the client is not reading its responses */
     struct gs_outbox outbox;
-    struct gs_account *account; /* of a player, or NULL */
+    struct gs_account *account; /* a player's account, or NULL */
     struct gs_unsent unsent;    /* the outbox */
 };
 
 struct gs_pipelines {
     struct gs_service *service;
     struct gs_pipelines_config config;
-    struct gs_lanes lanes;
-    uint64_t count; /* of calls */
+    struct gs_ordering ordering;
+    uint64_t count; /* the number of calls */
     struct call_queue runnable;
     struct call_queue outgoing; /* have a command for the gateway */
     struct call_list timed;     /* suspended with a deadline */
@@ -89,7 +89,7 @@ struct gs_pipelines {
     struct call_queue completed; /* guarded by the lock */
 };
 
-static void on_ready(struct gs_lane_member *member) {
+static void on_ready(struct gs_ordering_member *member) {
     struct call *call = (struct call *)member;
     STAILQ_INSERT_TAIL(&call->pipeline->all->runnable, call, queued);
 }
@@ -112,7 +112,7 @@ static bool has_left(void *context) {
     return atomic_load(&call->client_left);
 }
 
-/* The command is request.steps.command. It joins the queue before gs_lanes_submit can release its successor. */
+/* The command is request.steps.command. It joins the queue before gs_ordering_submit can release its successor. */
 static void on_command(void *context) {
     struct call *call = context;
     struct gs_pipelines *all = call->pipeline->all;
@@ -120,7 +120,7 @@ static void on_command(void *context) {
     STAILQ_INSERT_TAIL(&all->outgoing, call, queued);
     if (command->kind == GS_COMMAND_WRITE) {
         call->has_written = true;
-        command->request.write.order = gs_lanes_submit(&all->lanes, &call->member);
+        command->request.write.order = gs_ordering_submit(&all->ordering, &call->member);
     }
 }
 
@@ -129,7 +129,7 @@ struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct g
     if (all != NULL) {
         all->service = service;
         all->config = *config;
-        gs_lanes_open(&all->lanes, on_ready);
+        gs_ordering_open(&all->ordering, on_ready);
         STAILQ_INIT(&all->runnable);
         STAILQ_INIT(&all->outgoing);
         STAILQ_INIT(&all->completed);
@@ -145,7 +145,7 @@ void gs_pipelines_free(struct gs_pipelines *pipelines) {
             next = LIST_NEXT(call, of_pipeline);
             free(call);
         }
-        gs_lanes_close(&pipelines->lanes);
+        gs_ordering_close(&pipelines->ordering);
         gs_buffer_close(&pipelines->scratch);
         pthread_mutex_destroy(&pipelines->lock);
         free(pipelines);
@@ -159,7 +159,7 @@ bool gs_pipelines_busy(const struct gs_pipelines *pipelines) {
 static void free_call(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
     struct gs_pipelines *all = pipeline->all;
-    gs_lanes_leave(&all->lanes, &call->member);
+    gs_ordering_leave(&all->ordering, &call->member);
     gs_memory_free(&call->local.memory, call->message, call->message_length);
     gs_caller_close(&call->caller);
     LIST_REMOVE(call, of_pipeline);
@@ -286,7 +286,7 @@ static void run(struct call *call) {
         on_command(call);
     } else {
         call->state = CALL_RETURNED;
-        gs_lanes_return(&pipeline->all->lanes, &call->member);
+        gs_ordering_return(&pipeline->all->ordering, &call->member);
     }
 }
 
@@ -403,7 +403,7 @@ void gs_pipeline_reject_waiting(struct gs_pipeline *pipeline) {
     end_waits(pipeline);
 }
 
-/* Calls that wait in a lane are discarded when their turn comes. */
+/* Queued calls are discarded when they become ready. */
 void gs_pipeline_cancel(struct gs_pipeline *pipeline) {
     pipeline->cancelled = true;
     gs_outbox_close(&pipeline->outbox);
@@ -451,7 +451,7 @@ static struct call *new_call(struct gs_pipeline *pipeline, const struct gs_calle
     return call;
 }
 
-/* A player's request is in progress while it waits in a lane. Half of the core's queue is left for HTTP. */
+/* A player's request is in progress while it waits for earlier requests. Half of the core's queue is left for HTTP. */
 static void admit_player(struct call *call) {
     const struct gs_principal *principal = gs_caller_principal(&call->caller);
     struct gs_problem *problem = &call->request.fault.problem;
@@ -476,7 +476,7 @@ static int enter_lanes(struct call *call) {
         call->size += (size_t)footprint.count * NAME_BYTES;
         pipeline->size += (size_t)footprint.count * NAME_BYTES;
     }
-    return gs_lanes_join(&pipeline->all->lanes, pipeline, &call->member, footprint.names, footprint.count);
+    return gs_ordering_join(&pipeline->all->ordering, pipeline, &call->member, footprint.names, footprint.count);
 }
 
 int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value) {
@@ -517,7 +517,7 @@ int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *call
     call->deferred = handler;
     call->size += overhead;
     pipeline->size += overhead;
-    const int error = gs_lanes_join(&pipeline->all->lanes, pipeline, &call->member, names, count);
+    const int error = gs_ordering_join(&pipeline->all->ordering, pipeline, &call->member, names, count);
     if (error != 0) {
         free_call(call);
         return error;
@@ -527,12 +527,12 @@ int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *call
     return 0;
 }
 
-void gs_pipeline_visit_lanes(const struct gs_pipeline *pipeline,
-                             void (*visit)(void *context, struct gs_slice type, struct gs_slice id), void *context) {
+void gs_pipeline_visit_queues(const struct gs_pipeline *pipeline,
+                              void (*visit)(void *context, struct gs_slice type, struct gs_slice id), void *context) {
     for (const struct call *call = LIST_FIRST(&pipeline->calls); call != NULL; call = LIST_NEXT(call, of_pipeline)) {
         for (uint32_t i = 0; i < call->member.place_count; i++) {
             if (call->member.places[i].next == NULL) {
-                const struct gs_read_key name = gs_lane_name(call->member.places[i].lane);
+                const struct gs_read_key name = gs_ordering_queue_name(call->member.places[i].queue);
                 visit(context, name.aggregate_type, name.aggregate_id);
             }
         }

@@ -1,9 +1,9 @@
 /* A pipeline runs the requests of one connection concurrently, and queues their responses.
  *
  * Every request goes through gs_service_submit, with the token that the connection had when the request arrived.
- * Requests that name the same aggregate take effect in the order of arrival (lanes.h).
+ * Requests that name the same aggregate take effect in the order of arrival (ordering.h).
  *
- * One thread, the front's, calls every function. None of them blocks. */
+ * Only the front's thread calls these functions. None of them blocks. */
 #ifndef GS_NODE_SERVICE_PIPELINE_PIPELINE_H
 #define GS_NODE_SERVICE_PIPELINE_PIPELINE_H
 
@@ -14,10 +14,10 @@ struct gs_pipeline;
 struct gs_pipelines;
 
 enum {
-    GS_PIPELINE_REQUESTS_MAX = 1024,         /* in progress */
-    GS_PIPELINE_BYTES_MAX = 8 * 1024 * 1024, /* of those requests, and of responses that have not been taken */
+    GS_PIPELINE_REQUESTS_MAX = 1024,         /* the most requests in progress */
+    GS_PIPELINE_BYTES_MAX = 8 * 1024 * 1024, /* the total size of those requests and of queued responses */
     GS_PIPELINE_DEFERRED_MAX = 512 * 1024,   /* bytes of memory for deferred messages */
-    GS_PIPELINE_OVERLOAD_MS = 5000           /* in which the core accepts no command, after which requests fail */
+    GS_PIPELINE_OVERLOAD_MS = 5000           /* requests fail after the core has accepted no command for this long */
 };
 
 struct gs_pipelines_config {
@@ -28,27 +28,27 @@ struct gs_pipelines_config {
     void (*wake)(void *owner);
 };
 
-/* The state that the pipelines of one thread share. Borrows the service. NULL when out of memory. */
+/* The state that the pipelines of one thread share. Borrows the service. Returns NULL when out of memory. */
 struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct gs_pipelines_config *config);
 /* Every pipeline must be closed, and gs_pipelines_busy false. NULL is allowed. */
 void gs_pipelines_free(struct gs_pipelines *pipelines);
-/* True while a request is in progress, even one of a closed pipeline. */
+/* Returns true while a request is in progress, even one of a closed pipeline. */
 bool gs_pipelines_busy(const struct gs_pipelines *pipelines);
 /* Resumes requests, and submits their commands to the core together. The front calls it before each wait for events.
  * Returns the milliseconds after which it is due again even without `notify`, or -1. */
 int64_t gs_pipelines_work(struct gs_pipelines *pipelines);
 
 /* `account` is a player's or NULL, and is borrowed until gs_pipeline_close. `packed`: all messages are MessagePack.
- * NULL when out of memory. */
+ * Returns NULL when out of memory. */
 struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, struct gs_account *account, bool packed,
                                      void *owner);
 /* The client may read no further response, so `take` requests end without leasing events. */
 void gs_pipeline_end_takes(struct gs_pipeline *pipeline);
-/* Answers the requests that have not started, or are in a cancellable wait, with GS_ETIMEOUT. A write that has reached
- * the core gets its own result. May be repeated. */
+/* Rejects the requests that have not started, or are in a cancellable wait, with GS_ETIMEOUT. A write that has reached
+ * the core gets its own result. The call may be repeated. */
 void gs_pipeline_reject_waiting(struct gs_pipeline *pipeline);
 /* Discards all messages. Requests that have not started never will, and the others are cancelled (gs_service_cancel).
- * May be repeated. */
+ * The call may be repeated. */
 void gs_pipeline_cancel(struct gs_pipeline *pipeline);
 /* Cancels, and frees the pipeline when its last request has ended. NULL is allowed. */
 void gs_pipeline_close(struct gs_pipeline *pipeline);
@@ -62,24 +62,24 @@ struct gs_message_handler {
     void *context;
 };
 
-/* Copies a message that is not a request, and handles it when it is first in the lanes with these names. That may
- * happen during this call, and does not happen after gs_pipeline_cancel. GS_ENOMEM: close the connection. */
+/* Copies a message that is not a request, and handles it when it is first in the request queues with these names. That
+ * may happen during this call, but not after gs_pipeline_cancel. After GS_ENOMEM, close the connection. */
 int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
                       const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler);
-/* Calls `visit` with the name of each lane that has a member. The names stay valid until the pipeline advances. */
-void gs_pipeline_visit_lanes(const struct gs_pipeline *pipeline,
-                             void (*visit)(void *context, struct gs_slice type, struct gs_slice id), void *context);
+/* Calls `visit` with the name of each nonempty request queue. The names stay valid until the pipeline advances. */
+void gs_pipeline_visit_queues(const struct gs_pipeline *pipeline,
+                              void (*visit)(void *context, struct gs_slice type, struct gs_slice id), void *context);
 
-/* True if the front must not read from the connection until a later `wake`, or until it has taken messages. */
+/* Returns true if the front must not read from the connection until a later `wake`, or until it has taken messages. */
 bool gs_pipeline_is_full(const struct gs_pipeline *pipeline);
-/* True if no request is in progress and no message is queued. */
+/* Returns true if no request is in progress and no message is queued. */
 bool gs_pipeline_is_idle(const struct gs_pipeline *pipeline);
 
 /* Queues a message that is not a response. It is given as JSON. */
 void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json);
 /* Queues {"error":…}. */
 void gs_pipeline_send_error(struct gs_pipeline *pipeline, const struct gs_problem *problem);
-/* As gs_outbox_take. */
+/* Returns the next message like gs_outbox_take. */
 int gs_pipeline_next(struct gs_pipeline *pipeline, struct gs_slice *ret_message);
 
 #endif

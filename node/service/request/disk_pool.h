@@ -14,15 +14,15 @@ enum { GS_DISK_THREADS_MAX = 32 };
 struct gs_disk_job {
     void (*run)(void *context);
     void *context;
-    struct gs_disk_job *next; /* the pool's */
+    struct gs_disk_job *next; /* private to the pool */
 };
 
-/* `priority` is borrowed, and applies to the threads. NULL when out of memory. */
+/* `priority` is borrowed, and applies to the threads. Returns NULL when out of memory. */
 struct gs_disk_pool *gs_disk_pool_new(const struct gs_priority *priority);
 /* Runs the remaining jobs and joins the threads. NULL is allowed. */
 void gs_disk_pool_free(struct gs_disk_pool *pool);
 
-/* Jobs start in the order of submission. GS_ENOMEM if the pool has no thread and cannot start one. */
+/* Jobs start in the order of submission. Returns GS_ENOMEM if the pool has no thread and cannot start one. */
 int gs_disk_pool_submit(struct gs_disk_pool *pool, struct gs_disk_job *job);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "node/service/request/request.h"
 
-/* True if Content-Type names MessagePack. */
+/* Returns true if Content-Type names MessagePack. */
 bool gs_request_sends_msgpack(const struct gs_request *request);
 
 /* Converts a JSON response or a problem document if Accept prefers MessagePack. Streams and the routes that need no

@@ -10,13 +10,13 @@
 
 enum { GS_TOKEN_CHECK_MS = 1000 /* a waiting request checks its token at least this often */ };
 
-/* Takes one of the slots of requests that wait for changes, until the request's last step has ended. GS_EOVERLOADED,
- * GS_ENOMEM. */
+/* Takes one of the slots of requests that wait for changes, until the request's last step has ended. Returns 0,
+ * GS_EOVERLOADED or GS_ENOMEM. */
 int gs_follower_enter(struct gs_request *request, struct gs_fault *fault);
-/* 0 while the request's token is accepted; otherwise GS_EBANNED or GS_ETOKEN. */
+/* Returns 0 while the request's token is accepted; otherwise GS_EBANNED or GS_ETOKEN. */
 int gs_follower_authorize(struct gs_request *request, struct gs_fault *fault);
 
-/* True for a GET that accepts server-sent events. */
+/* Returns true for a GET that accepts server-sent events. */
 bool gs_event_stream_is_wanted(const struct gs_request *request);
 /* The header Last-Event-ID, with which a client resumes; empty if there is none. */
 struct gs_slice gs_event_stream_last(const struct gs_request *request);

@@ -1,8 +1,8 @@
-/* Faults: why a request is not answered as asked.
+/* A fault describes why a request has failed.
  *
- * A fault is a gs_problem whose code is one of the libraries' (negative, error.h) or one of HTTP's own (positive,
- * below), and, where it helps, the version that the aggregate is at, or what the node has not got yet. gs_fault_info
- * says how HTTP shows a code. */
+ * It consists of a gs_problem and optional details, such as the aggregate's current version or the events that the node
+ * lacks. The code is a library error (negative, error.h) or an HTTP error (positive, below). gs_fault_info maps a code
+ * to its HTTP status, name and title. */
 #ifndef GS_NODE_SERVICE_FAULT_H
 #define GS_NODE_SERVICE_FAULT_H
 
@@ -50,13 +50,13 @@ enum gs_fault_code {
 #undef GS_FAULT_ENUM
 };
 
-enum { GS_RETRY_AFTER_S = 1 }; /* of every 503 */
+enum { GS_RETRY_AFTER_S = 1 }; /* the Retry-After header of a 503 response */
 
-/* GS_EGONE: from where on the past is kept. */
+/* The start of the retained history, which is reported with GS_EGONE. */
 struct gs_oldest {
     bool present;
-    uint64_t version;  /* of the aggregate; 0: it is a feed that was asked for, … */
-    uint64_t position; /* … which begins at this record */
+    uint64_t version;  /* the aggregate's oldest retained version, or 0 if the request was for a feed */
+    uint64_t position; /* the record at which the feed begins */
     uint64_t ms;
 };
 
@@ -64,16 +64,16 @@ struct gs_fault {
     struct gs_problem problem;
     bool has_current_version;
     uint64_t current_version;
-    const char *current_tag; /* the ETag of that, in the request's arena; or NULL */
+    const char *current_tag; /* the ETag of the current version, in the request's arena; or NULL */
     struct gs_slice reason;  /* GS_EGUARD: the `reason` of the `require`, in the request's arena; or empty */
     bool is_unreachable;     /* GS_EBOUND: the rights exist, but did not reach this region */
     uint32_t retry_s;        /* Retry-After, if it is not GS_RETRY_AFTER_S */
     struct gs_oldest oldest;
-    struct gs_rights_shown others;   /* GS_EBOUND: who holds how many */
-    struct gs_violations violations; /* GS_ERULE: in the request's arena */
-    struct gs_home_shown home;       /* GS_EHOME; the region empty: it is not known */
+    struct gs_rights_shown others;   /* GS_EBOUND: the rights that each region holds */
+    struct gs_violations violations; /* GS_ERULE: the broken rules, in the request's arena */
+    struct gs_home_shown home;       /* GS_EHOME: the home, whose region is empty if it is unknown */
     bool has_stored;
-    uint32_t stored_count;   /* GS_ENOTSTORED: regions */
+    uint32_t stored_count;   /* GS_ENOTSTORED: the number of regions that have stored the write */
     struct gs_slice created; /* GS_ENOTSTORED: a JSON array of the chosen IDs, in the request's arena; or empty */
     const char *location;    /* GS_ENOTSTORED: for the header Location, in the request's arena; or NULL */
     struct gs_shard shard;   /* `count` is shown unless it is 0; `index` is the owner, with GS_EWRONGSHARD */

@@ -87,8 +87,7 @@ static void write_name(const struct gs_json_walk *member, struct gs_buffer *out)
     gs_buffer_byte(out, ':');
 }
 
-/* What of an object at `depth` was asked for, by the fields whose names down to there are those in `at`. True if there
- * was anything. */
+/* Writes the selected members of an object at `depth`, whose path is `at`. Returns true if it wrote any. */
 static bool write_object(const struct gs_fields *fields, struct gs_json_walk *inside, struct gs_slice *at,
                          uint32_t depth, struct gs_buffer *out);
 
@@ -247,7 +246,7 @@ int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, st
         return 0;
     }
     struct gs_json_walk walk = gs_json_walk_into(whole);
-    if (gs_json_walk_next(&walk) && gs_slice_is(walk.name, "\"items\"")) { /* which lists begin with */
+    if (gs_json_walk_next(&walk) && gs_slice_is(walk.name, "\"items\"")) { /* a list begins with "items" */
         write_list(fields, gateway, whole, &cut);
     } else {
         gs_fields_write_document(fields, gateway, whole, &cut);

@@ -1,9 +1,9 @@
-/* `?fields=/name,/bag/iron`: of the states in an answer, these fields only.
+/* `?fields=/name,/bag/iron` limits the states in a response to the listed fields.
  *
- * The router reads the parameter before a handler runs, so that a bad one refuses a write before it is carried out, and
- * cuts the answer afterwards: a route takes part by naming the parameter in its document. Whatever else a `state`
- * document has stays, but for conflicts and rights of other fields. Its ETag is that of the whole aggregate. Handlers
- * hand `request->fields` on to the core, which then writes no more than that of a large aggregate. */
+ * For each route that declares the parameter, the router parses it before the handler runs, so that an invalid value
+ * rejects a write before it is applied. The router filters the response afterward. A state document retains its other
+ * members, except the conflicts and rights of unlisted fields. Its ETag is that of the whole aggregate. Handlers pass
+ * `request->fields` to the core, which then renders only those fields of a large aggregate. */
 #ifndef GS_NODE_SERVICE_FIELDS_H
 #define GS_NODE_SERVICE_FIELDS_H
 
@@ -13,35 +13,35 @@
 
 enum { GS_FIELDS_MAX = 100 };
 
-/* A field as documents have it: its names, and the pointer to it, as JSON strings. */
+/* A field's pointer and path segments, encoded as the JSON strings that appear in documents. */
 struct gs_shown_field {
     struct gs_slice pointer;
     uint32_t depth;
     struct gs_slice names[GS_PATH_DEPTH_MAX];
 };
 
-/* From a JSON Pointer; in the arena. "" is the state itself. What gs_path_parse says. */
+/* Parses a JSON Pointer into the arena. "" means the whole state. Returns the errors of gs_path_parse. */
 int gs_field_parse(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field);
 
-/* Zero-initialise; everything is in the request's arena. */
+/* Zero-initialize this struct. All of its data is in the request's arena. */
 struct gs_fields {
-    uint32_t count; /* 0: all */
+    uint32_t count; /* 0 selects all fields */
     struct gs_shown_field *items;
-    struct gs_path *paths; /* the same */
+    struct gs_path *paths; /* the same fields as parsed paths */
 };
 
-/* GS_EINVAL or GS_ETOOBIG, and the parameter's name in the fault; GS_ENOMEM. */
+/* Parses the parameter. Returns 0, GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG with the parameter's name in `fault`. */
 int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, struct gs_fault *fault);
 
-/* Appends the object `state`, which may be open, with what was asked for. */
+/* Appends the selected fields of the object that begins `state`. The slice may extend past the object. */
 void gs_fields_write_state(const struct gs_fields *fields, struct gs_slice state, struct gs_buffer *out);
 
-/* Appends a state document, or null, with what was asked for. */
+/* Appends a state document with only the selected fields. The document may be null. */
 void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_slice document,
                               struct gs_buffer *out);
 
-/* Cuts a successful answer: a state document, or a list whose `items` are some. Answers for caches are their handler's
- * to cut, as their ETag names the bytes. GS_ENOMEM. */
+/* Filters a successful response, which is a state document or has such documents as its `items`. The handler of a
+ * cacheable response must filter it itself, because its ETag depends on the bytes. Returns 0 or GS_ENOMEM. */
 int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response);
 
 #endif

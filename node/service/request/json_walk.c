@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Behind the string that begins at `at`. */
+/* Returns the position after the string that begins at `at`. */
 static const uint8_t *skip_text(const uint8_t *at, const uint8_t *end) {
     for (at++; at < end && *at != '"'; at++) {
         at += *at == '\\' ? 1 : 0;
@@ -10,7 +10,7 @@ static const uint8_t *skip_text(const uint8_t *at, const uint8_t *end) {
     return at < end ? at + 1 : end;
 }
 
-/* Behind the value that begins at `at`. */
+/* Returns the position after the value that begins at `at`. */
 static const uint8_t *skip_value(const uint8_t *at, const uint8_t *end) {
     uint32_t depth = 0;
     if (at < end && *at != '"' && *at != '{' && *at != '[') {

@@ -1,13 +1,13 @@
-/* Walks through JSON that this program has written itself: a view's document, of which an answer shows a part. Nothing
- * is copied or decoded, so a part has the very bytes of the whole, and a walk takes as long as what it passes is long.
+/* Iterates over JSON that this program has written, so that a response can contain a part of a view's document. Nothing
+ * is copied or decoded, and the time is proportional to the bytes passed.
  *
  *     struct gs_json_walk walk = gs_json_walk_into(json);
  *     while (gs_json_walk_next(&walk)) … walk.name, gs_json_walk_value(&walk) …
  *
- * An *open* value is one whose end nobody has looked for: the slice goes on behind it. A walk into it ends where the
- * value does.
+ * An *open* value is a slice that begins with a value and may extend past its end. Iteration stops at the end of the
+ * value.
  *
- * Never for text that a client sent: it is not checked. */
+ * The text is not validated, so never use this module for a client's input. */
 #ifndef GS_NODE_SERVICE_JSON_WALK_H
 #define GS_NODE_SERVICE_JSON_WALK_H
 
@@ -16,27 +16,29 @@
 #include <stdbool.h>
 
 struct gs_json_walk {
-    struct gs_slice name; /* of a member, quotes and escapes included; empty in an array */
-    struct gs_slice open; /* its value, open */
-    struct gs_slice next; /* what comes behind it; {NULL, 0}: nobody has looked for the value's end */
+    struct gs_slice name; /* the member's name with its quotes and escapes; empty in an array */
+    struct gs_slice open; /* the current value, in a slice that may extend past its end */
+    struct gs_slice next; /* the text after the current value, or {NULL, 0} until its end has been found */
     bool is_map;
 };
 
-/* Before the first member or element; of a scalar, and of nothing, there is none. `json` may be open. */
+/* Returns an iterator before the first member or element. A scalar or an empty slice has none. `json` may extend past
+ * the value. */
 struct gs_json_walk gs_json_walk_into(struct gs_slice json);
 bool gs_json_walk_next(struct gs_json_walk *walk);
-/* The whole value, and no more. */
+/* Returns exactly the bytes of the current value. */
 struct gs_slice gs_json_walk_value(struct gs_json_walk *walk);
 
-/* A walk inside the present value has come to its end: that is not looked for again. */
+/* Takes the end of the current value from `inside`, a finished iterator over it, to avoid a second scan. */
 void gs_json_walk_leave(struct gs_json_walk *walk, const struct gs_json_walk *inside);
 
-/* The text of a string, which may be open, between its quotes and with its escapes; else {NULL, 0}. */
+/* Returns the text between the quotes of the string that begins `json`, with its escapes. Returns {NULL, 0} for other
+ * values. */
 struct gs_slice gs_json_string(struct gs_slice json);
 
 /* The member's value, or {NULL, 0}. `name` needs no escapes. */
 struct gs_slice gs_json_member(struct gs_slice json, const char *name);
-/* The same, open; `name` has its quotes. */
+/* Works like gs_json_member, but the result may extend past the value, and `name` includes its quotes. */
 struct gs_slice gs_json_open_member(struct gs_slice json, struct gs_slice name);
 
 #endif

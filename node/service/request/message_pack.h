@@ -26,11 +26,11 @@ void gs_msgpack_write_uint(struct gs_buffer *out, uint64_t number);
 struct gs_msgpack_item {
     enum gs_kind kind;       /* GS_KIND_BIN also stands for ext */
     uint64_t children;       /* values that follow; a map has two for each member */
-    struct gs_slice payload; /* of text; borrowed, and not checked to be UTF-8 */
+    struct gs_slice payload; /* the bytes of a text; borrowed, and not validated as UTF-8 */
 };
 
-/* Each removes one item, or one whole value, from the front of untrusted input, and allocates nothing. False if the
- * input is malformed, or is too short for a length or count that it claims. */
+/* Each removes one item, or one whole value, from the front of untrusted input, and allocates nothing. Returns false if
+ * the input is malformed, or is too short for a length or count that it claims. */
 bool gs_msgpack_take_item(struct gs_slice *rest, struct gs_msgpack_item *ret_item);
 bool gs_msgpack_take_value(struct gs_slice *rest, struct gs_slice *ret_value);
 

@@ -12,8 +12,8 @@
 struct outline {
     uint64_t most;
     struct gs_buffer out;
-    struct gs_buffer pointer; /* to the value that is written, as the inside of a JSON string */
-    struct gs_buffer sizes;   /* the object, of the document that is written */
+    struct gs_buffer pointer; /* the current value's JSON Pointer, escaped but without quotes */
+    struct gs_buffer sizes;   /* the "sizes" object of the current document */
 };
 
 bool gs_outline_is_wanted(const struct gs_request *request) {
@@ -51,7 +51,7 @@ static void step_down(const struct gs_json_walk *walk, uint64_t index, struct gs
     }
 }
 
-/* The value that the walk stands at. As deep as paths and values may be, together. */
+/* Writes the current value. The depth limits of paths and values together bound the recursion. */
 static void write_value(struct outline *outline, struct gs_json_walk *at) {
     uint8_t bracket = at->open.bytes[0];
     if (bracket != '{' && bracket != '[') {
@@ -136,7 +136,7 @@ struct typing {
 static int write_type(void *context, const struct gs_path *path, int type) {
     struct typing *typing = context;
     bool shown = ++typing->counts[path->depth - 1] <= typing->most;
-    typing->counts[path->depth] = shown ? 0 : typing->most; /* nothing is shown below what is not */
+    typing->counts[path->depth] = shown ? 0 : typing->most; /* the children of an omitted field are omitted too */
     struct gs_spellings spellings = {.schema = typing->renames, .of = path};
     while (shown && gs_spellings_next(&spellings)) {
         struct gs_slice name = spellings.path.names[0];

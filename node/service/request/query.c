@@ -65,7 +65,7 @@ static bool is_word(struct gs_slice value, const char *words) {
     return false;
 }
 
-/* A time's "+02:00" may have come as it is, and its plus sign stands for a blank in a query: it is put back. */
+/* Restores the plus sign of an unencoded offset such as "+02:00", which query decoding has turned into a space. */
 static bool read_time(struct gs_slice text, uint64_t *ret_ms) {
     uint8_t copy[TIME_MAX];
     if (text.length > sizeof copy) {

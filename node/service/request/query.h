@@ -1,7 +1,7 @@
-/* Query parameters: checked against the API's document before a handler runs, so that reading one cannot fail.
+/* Reads query parameters. They are validated against the OpenAPI document before a handler runs, so reading cannot
+ * fail.
  *
- * Names are literals that the route's part of the document has; the value of an unknown one is that of an absent one.
- */
+ * Each `name` is a literal that the route declares in that document. An undeclared parameter is treated as absent. */
 #ifndef GS_NODE_SERVICE_QUERY_H
 #define GS_NODE_SERVICE_QUERY_H
 
@@ -13,16 +13,16 @@ int gs_query_check(const struct gs_request *request, struct gs_fault *fault);
 /* The value of the first parameter of this name; {NULL, 0} where there is none. */
 struct gs_slice gs_query_text(const struct gs_request *request, const char *name);
 bool gs_query_is(const struct gs_request *request, const char *name, const char *word);
-/* Where there is none: the document's default, or 0. */
+/* Returns an integer parameter. If it is absent, returns its default in the OpenAPI document, or 0. */
 uint64_t gs_query_uint(const struct gs_request *request, const char *name);
-/* Of a score; `absent` where there is none. */
+/* Returns a score parameter, or `absent` if the request has none. */
 int64_t gs_query_score(const struct gs_request *request, const char *name, int64_t absent);
-/* Milliseconds since 1970; `absent` where there is none. */
+/* Returns a time parameter in Unix milliseconds, or `absent` if the request has none. */
 uint64_t gs_query_time(const struct gs_request *request, const char *name, uint64_t absent);
 
 /* Removes a fraction of zeros, so that "10.0" reads as "10". Any other text is returned unchanged. */
 struct gs_slice gs_digits_trim_fraction(struct gs_slice text);
-/* A number of 1 to 18 digits. */
+/* Parses a number of 1 to 18 digits. */
 bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number);
 
 #endif

@@ -1,4 +1,4 @@
-/* The regular expressions that the API's document has for query parameters, compiled once a server. */
+/* The OpenAPI document's regular expressions for query parameters, compiled once for each server. */
 #ifndef GS_NODE_SERVICE_QUERY_PATTERNS_H
 #define GS_NODE_SERVICE_QUERY_PATTERNS_H
 
@@ -13,11 +13,11 @@ struct gs_query_patterns {
     size_t count;
 };
 
-/* GS_ENOMEM; GS_EINVAL: the document has a pattern that POSIX does not know. Close it in any case. */
+/* Returns 0, GS_ENOMEM, or GS_EINVAL if a pattern is not valid in POSIX. Close `patterns` even after an error. */
 int gs_query_patterns_open(struct gs_query_patterns *patterns, struct gs_problem *problem);
 void gs_query_patterns_close(struct gs_query_patterns *patterns);
 
-/* `text` must not be {NULL, 0}. Any thread. */
+/* `text` must not be {NULL, 0}. Any thread may call this function. */
 bool gs_query_pattern_fits(const struct gs_query_patterns *patterns, size_t pattern, struct gs_slice text);
 
 #endif

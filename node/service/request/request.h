@@ -47,11 +47,11 @@ struct gs_request_head {
 struct gs_request {
     /* Set by the front. */
     struct gs_request_head head;
-    struct gs_slice body;     /* at GS_REQUEST_NEEDS_BODY; it may be allocated in `arena` */
+    struct gs_slice body;     /* set after GS_REQUEST_NEEDS_BODY; it may be allocated in `arena` */
     struct gs_memory *memory; /* for the arena and the response; NULL: libc's allocator */
     struct {
         struct gs_slice value; /* optional: the canonical form of `body`, in `arena` */
-        int depth_max;         /* with which it was parsed */
+        int depth_max;         /* the depth limit with which `value` was parsed */
     } parsed;
 
     /* Results. */
@@ -66,14 +66,14 @@ struct gs_request {
     uint64_t begun_us; /* monotonic */
     struct gs_target target;
     const struct gs_route *route;         /* NULL: none matches */
-    struct in6_addr client;               /* access/client.h */
+    struct in6_addr client;               /* the client's address (access/client.h) */
     struct gs_rate_answer rate;           /* the remainder of the tighter rate limit; limit 0: there is none */
     struct gs_credentials *credentials;   /* a reference, or NULL */
     const struct gs_principal *principal; /* NULL on routes that need no token */
-    struct gs_player_claim *claim;        /* of a player, until the response is complete: access/player_quota.h */
-    struct gs_slice reason;               /* the decoded Audit-Reason header, or empty; in the arena */
-    struct gs_view_fields fields;         /* that states in the response are to have */
-    bool only_replays;                    /* the request may return an earlier result, but not write: access/retry.h */
+    struct gs_player_claim *claim; /* a player's quota unit, until the response is complete (access/player_quota.h) */
+    struct gs_slice reason;        /* the decoded Audit-Reason header, or empty; in the arena */
+    struct gs_view_fields fields;  /* the fields to include in the response's states */
+    bool only_replays;             /* the request may return an earlier result, but not write: access/retry.h */
 
     /* For access/budget.h. */
     struct {
@@ -84,16 +84,16 @@ struct gs_request {
 
     /* Set by handlers. */
     struct gs_slice homes;          /* for the header Home: the regions that decided about the writes; in the arena */
-    struct gs_slice remark;         /* gs_request_audit_remark; in the arena */
-    struct gs_audit_paths *written; /* gs_request_audit_write; in the arena, or NULL */
+    struct gs_slice remark;         /* the text of gs_request_audit_remark, in the arena */
+    struct gs_audit_paths *written; /* the paths that gs_request_audit_write has recorded, in the arena; or NULL */
     bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
     bool is_applied;                /* this attempt or an earlier one has written an event */
     struct gs_arena arena;          /* lives until the release */
 
     /* For steps (steps.h). */
-    void *state;          /* as it was when the running step was scheduled */
+    void *state;          /* the state that was current when the running step was scheduled */
     struct gs_view *view; /* the result of the last wait for a view; a reference that the request owns, or NULL */
-    uint8_t view_level;   /* the cache level that had it */
+    uint8_t view_level;   /* the cache level that supplied `view` */
     struct gs_read_key view_key;
     struct gs_command *origins; /* history/look.h */
     enum gs_wake_reason woken;
@@ -105,7 +105,7 @@ struct gs_request {
  * be a thread of the pool: concurrent requests of a caller that may not block must not share it. */
 void gs_request_init(struct gs_request *request, const struct gs_request_head *head, struct gs_memory *memory);
 
-/* True for a submitted request that came through a pipeline (pipeline/pipeline.h). */
+/* Returns true for a submitted request that came through a pipeline (pipeline/pipeline.h). */
 static inline bool gs_request_is_pipelined(const struct gs_request *request) {
     return request->steps.completion.submit != NULL;
 }
@@ -115,10 +115,10 @@ void gs_request_set_id(struct gs_request *request);
 
 /* The first header of this name, or NULL. */
 const char *gs_request_find_header(const struct gs_request *request, const char *name);
-/* The only value of a header, trimmed; its bytes are NULL if it is absent. GS_EREQUEST if it is repeated. */
+/* The only value of a header, trimmed; its bytes are NULL if it is absent. Returns GS_EREQUEST if it is repeated. */
 int gs_request_header(const struct gs_request *request, const char *name, struct gs_slice *ret_value,
                       struct gs_fault *fault);
-/* True if a Prefer header (RFC 7240) lists this preference. */
+/* Returns true if a Prefer header (RFC 7240) lists this preference. */
 bool gs_request_prefers(const struct gs_request *request, const char *preference);
 
 /* Parses the body as one JSON or MessagePack value, at most `depth_max` deep. Its canonical form lives in `arena`,

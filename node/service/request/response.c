@@ -38,7 +38,7 @@ static void write_rate(const struct gs_rate_answer *rate, struct gs_buffer *out)
     gs_text_append(out, "\r\n");
 }
 
-/* RFC 9211. What has gone out of memory comes from Redis or the store. */
+/* Writes Cache-Status (RFC 9211). An evicted state comes from Redis or the store. */
 static void write_cache_status(uint8_t level, struct gs_buffer *out) {
     static const char *const lines[] = {"", "Cache-Status: globalstate; hit; detail=l1\r\n",
                                         "Cache-Status: globalstate; hit; detail=l2\r\n",
@@ -54,7 +54,7 @@ static void write_result_headers(const struct gs_request *request, struct gs_buf
         gs_buffer_append(out, response->view->tag.bytes, response->view->tag.length);
         gs_text_append(out, "\r\n");
     }
-    if (request->principal != NULL) { /* now, after all that the answer speaks of */
+    if (request->principal != NULL) { /* a token taken now covers everything in the response */
         gs_text_append(out, "Causal-Token: ");
         gs_causal_gate_write_token(gs_gateway_causal_gate(request->service->gateway), out);
         gs_text_append(out, "\r\n");

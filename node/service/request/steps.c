@@ -155,13 +155,13 @@ int gs_await_body(struct gs_request *request, gs_step_fn next) {
     return await(request, GS_AWAIT_BODY, next);
 }
 
-void gs_waits_init(struct gs_waits *waits) {
-    *waits = (struct gs_waits){0};
+void gs_request_waits_init(struct gs_request_waits *waits) {
+    *waits = (struct gs_request_waits){0};
     pthread_mutex_init(&waits->lock, NULL);
     gs_signal_init(&waits->never);
 }
 
-void gs_waits_destroy(struct gs_waits *waits) {
+void gs_request_waits_destroy(struct gs_request_waits *waits) {
     GS_ASSERT(waits->first == NULL);
     gs_signal_destroy(&waits->never);
     pthread_mutex_destroy(&waits->lock);
@@ -175,7 +175,7 @@ void gs_steps_interrupt(struct gs_request *request) {
 }
 
 /* A woken request cannot leave the list, and so cannot change or be freed, until the lock is released. */
-void gs_waits_stop(struct gs_waits *waits) {
+void gs_request_waits_stop(struct gs_request_waits *waits) {
     pthread_mutex_lock(&waits->lock);
     waits->stopping = true;
     for (struct gs_request *request = waits->first; request != NULL; request = request->steps.next) {
@@ -206,7 +206,7 @@ static int end_signal_wait(struct gs_request *request, bool stopping) {
 
 static int begin_signal_wait(struct gs_request *request) {
     struct gs_steps *steps = &request->steps;
-    struct gs_waits *waits = &request->service->waits;
+    struct gs_request_waits *waits = &request->service->waits;
     steps->watcher = (struct gs_watcher){.wake = steps->completion.wake, .context = steps->completion.context};
     pthread_mutex_lock(&waits->lock);
     bool stopping = waits->stopping;
@@ -226,7 +226,7 @@ static int begin_signal_wait(struct gs_request *request) {
 /* Returns whether the service is stopping. */
 static bool leave_waits(struct gs_request *request) {
     struct gs_steps *steps = &request->steps;
-    struct gs_waits *waits = &request->service->waits;
+    struct gs_request_waits *waits = &request->service->waits;
     pthread_mutex_lock(&waits->lock);
     *steps->link = steps->next;
     if (steps->next != NULL) {

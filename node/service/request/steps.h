@@ -21,19 +21,19 @@ struct gs_response;
 
 typedef int (*gs_step_fn)(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-enum { GS_PENDING = 1000, GS_STEPS_MAX = 12 /* scheduled at once */ };
+enum { GS_PENDING = 1000, GS_STEPS_MAX = 12 /* the most steps that can be scheduled at once */ };
 
 /* Allocates a zeroed state in the arena and makes it request->state. Unless NULL, `close` is called with it when the
- * last step has ended, whatever the outcome, newest state first. NULL when out of memory. */
+ * last step has ended, whatever the outcome, newest state first. Returns NULL when out of memory. */
 void *gs_step_state(struct gs_request *request, size_t size, void (*close)(void *state));
-/* A new command that the request frees when its last step has ended. NULL when out of memory. */
+/* A new command that the request frees when its last step has ended. Returns NULL when out of memory. */
 struct gs_command *gs_step_command(struct gs_request *request, enum gs_command_kind kind);
 
 /* Schedules a step to run after the running step, and all that it schedules later, have succeeded. NULL is allowed,
  * here and as every `next` below, and schedules nothing. */
 void gs_step_push(struct gs_request *request, gs_step_fn step);
-/* The same, but the step also runs after a failure. It finds the error, or 0, in fault->problem.code. The fault is
- * cleared if the step does not return an error. */
+/* Works like gs_step_push, but the step also runs after a failure. It finds the error, or 0, in fault->problem.code.
+ * The fault is cleared if the step does not return an error. */
 void gs_step_catch(struct gs_request *request, gs_step_fn step);
 /* Continues with `next` without waiting. */
 int gs_step_then(struct gs_request *request, gs_step_fn next);
@@ -41,11 +41,12 @@ int gs_step_then(struct gs_request *request, gs_step_fn next);
 /* Hands a command to the core. `next` runs when the core has returned it, even if command->error is set. The command
  * becomes gs_step_result. This wait cannot be cancelled. */
 int gs_await_command(struct gs_request *request, struct gs_command *command, gs_step_fn next);
-/* The same, but an error of the command fails the request, and NULL as `command` fails it with GS_ENOMEM. */
+/* Works like gs_await_command, but an error of the command fails the request. A NULL `command` fails it with
+ * GS_ENOMEM. */
 int gs_await_success(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 /* The command that the request has waited for last. */
 struct gs_command *gs_step_result(const struct gs_request *request);
-/* 0 if the command was carried out as a whole; otherwise its error, as a fault. */
+/* Returns 0 if the command was carried out as a whole; otherwise its error, as a fault. */
 int gs_command_fault(const struct gs_command *command, struct gs_fault *fault);
 
 /* Runs `step` as a disk step: on the front's thread if the caller may block, otherwise on the service's pool. A disk
@@ -66,7 +67,7 @@ int gs_await_timer(struct gs_request *request, uint32_t ms, gs_step_fn next);
 /* Makes the response a stream: the front sends the head, if it has not yet, and response->body, which is empty again
  * when `next` runs. Fails with GS_ETIMEOUT if the client has left. An error after this only ends the stream. */
 int gs_await_output(struct gs_request *request, gs_step_fn next);
-/* Asks the front for the body; only the router does. */
+/* Requests the body from the front. Only the router calls this function. */
 int gs_await_body(struct gs_request *request, gs_step_fn next);
 
 /* How the service tells a front that a suspended request can continue. */
@@ -96,8 +97,8 @@ struct gs_steps {
     uint32_t count;
     struct gs_cleanup *cleanups;
     struct gs_completion completion;
-    enum gs_await_kind requested; /* by the step that has just returned */
-    enum gs_await_kind waiting;   /* in progress; only the front's thread uses it */
+    enum gs_await_kind requested; /* the wait that the last step has requested */
+    enum gs_await_kind waiting;   /* the wait in progress; only the front's thread uses it */
     int disk_result;
     bool told_of_stop;
     struct gs_command *command;
@@ -106,20 +107,20 @@ struct gs_steps {
     uint64_t seen, deadline_ms;
     struct gs_watcher watcher;
     struct gs_disk_job job;
-    struct gs_request *next, **link; /* in gs_waits */
+    struct gs_request *next, **link; /* the links in the list of gs_request_waits */
 };
 
 /* The cancellable waits of a service, so that stopping it can end them. */
-struct gs_waits {
+struct gs_request_waits {
     pthread_mutex_t lock; /* taken before the lock of any signal */
     struct gs_request *first;
     bool stopping;
-    struct gs_signal never; /* what timers watch */
+    struct gs_signal never; /* a signal that is never raised, which timers watch */
 };
 
-void gs_waits_init(struct gs_waits *waits);
-void gs_waits_stop(struct gs_waits *waits);
-void gs_waits_destroy(struct gs_waits *waits);
+void gs_request_waits_init(struct gs_request_waits *waits);
+void gs_request_waits_stop(struct gs_request_waits *waits);
+void gs_request_waits_destroy(struct gs_request_waits *waits);
 
 /* Runs steps, given the result of the previous one. Returns GS_PENDING if the request now waits for steps.waiting.
  * Otherwise the last step has ended, states and commands are closed, and the result is 0 or the code of the fault. */

@@ -1,8 +1,8 @@
-/* The request target: path segments and query parameters, percent-decoded strictly (RFC 3986); in the query a "+" is a
- * blank, as forms and most clients' libraries write one.
+/* Parses the request target into path segments and query parameters, with strict percent-decoding (RFC 3986). In the
+ * query, "+" is a space, as in HTML forms and most client libraries.
  *
- * "%" without two hex digits, "%00", bytes outside of ASCII, and the segments "." and ".." are refused rather than
- * repaired: what a proxy in front saw and what is acted upon must be the same. */
+ * The parser rejects "%" without two hex digits, "%00", non-ASCII bytes, and the segments "." and "..". It does not
+ * normalize them, because the node must act on the same target that a proxy has seen. */
 #ifndef GS_NODE_SERVICE_TARGET_H
 #define GS_NODE_SERVICE_TARGET_H
 

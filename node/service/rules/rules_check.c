@@ -1,6 +1,6 @@
-/* POST /rules/check: what rules would have refused of the past. A short check is answered at once, a long one goes on
- * as a job: GET and DELETE /rules/checks/{id}. What is found names places in the log; the events are shown to each
- * reader as the feed shows them to him. */
+/* POST /rules/check runs a backtest, which finds the past events that a schema would have rejected. A short backtest
+ * responds at once. A long one continues as a job, for GET and DELETE /rules/checks/{id}. Results refer to positions in
+ * the log, and their events are filtered for each client as in the feed. */
 #include "node/base/clock.h"
 #include "node/service/access/patterns.h"
 #include "node/service/context.h"
@@ -9,8 +9,8 @@
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
 #include "node/service/request/view.h"
+#include "node/service/rules/backtest_jobs.h"
 #include "node/service/rules/schema_names.h"
-#include "node/service/rules/trial_jobs.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -20,7 +20,7 @@
 
 enum {
     BODY_DEPTH_MAX = 9,
-    ANSWER_MS = 3000, /* what takes longer is a job */
+    RESPONSE_MS = 3000, /* a longer backtest continues as a job */
     CANCEL_MS = 1000,
     LIMIT = 100, /* events that are shown, unless the request says how many */
     LIMIT_MAX = 1000,
@@ -52,8 +52,8 @@ static int read_type(const struct gs_request *request, struct gs_slice value, st
     return error != 0 ? error : gs_patterns_require_type(request->principal, *ret_type, &fault->problem);
 }
 
-/* Its errors name members of the schema, which is one of the body. */
-static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct gs_fault *fault) {
+/* Errors name members of the schema, which is itself a member of the body. */
+static int read_schema(struct gs_slice value, struct gs_backtest_job *job, struct gs_fault *fault) {
     struct gs_problem problem = {0};
     if (value.length == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/schema",
@@ -69,10 +69,10 @@ static int read_schema(struct gs_slice value, struct gs_trial_job *job, struct g
     return gs_problem_set(&fault->problem, error, field, "%s", problem.detail);
 }
 
-static int read_body(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
+static int read_body(struct gs_request *request, struct gs_backtest_job *job, struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
-    struct gs_trial *trial = &job->trial;
+    struct gs_backtest *trial = &job->trial;
     uint64_t limit = LIMIT;
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &job->arena, &body, fault);
     error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
@@ -96,9 +96,9 @@ static int read_body(struct gs_request *request, struct gs_trial_job *job, struc
     return error;
 }
 
-/* Finds out, too, whether there is a past to look at. */
-static int read_origins(struct gs_request *request, struct gs_trial_job *job, struct gs_fault *fault) {
-    struct gs_trial *trial = &job->trial;
+/* Also determines whether any history is available. */
+static int read_origins(struct gs_request *request, struct gs_backtest_job *job, struct gs_fault *fault) {
+    struct gs_backtest *trial = &job->trial;
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
     for (uint32_t i = 0; error == 0 && i < look.past.origin_count; i++) {
@@ -118,7 +118,7 @@ static int read_origins(struct gs_request *request, struct gs_trial_job *job, st
     return error;
 }
 
-static int write_found(const struct gs_past *past, struct gs_past_record *record, const struct gs_trial_found *found,
+static int write_found(const struct gs_past *past, struct gs_past_record *record, const struct gs_backtest_found *found,
                        const struct gs_past_filter *filter, struct gs_buffer *out, struct gs_problem *problem) {
     struct gs_buffer event = {0};
     bool shown = false;
@@ -139,10 +139,10 @@ static int write_found(const struct gs_past *past, struct gs_past_record *record
         gs_json_end_object(out);
     }
     gs_buffer_close(&event);
-    return error == GS_ENOTFOUND ? 0 : error; /* forgotten since then (GS_RETENTION) */
+    return error == GS_ENOTFOUND ? 0 : error; /* retention has removed the event since the backtest */
 }
 
-static int write_first(struct gs_request *request, const struct gs_trial *trial, struct gs_buffer *out,
+static int write_first(struct gs_request *request, const struct gs_backtest *trial, struct gs_buffer *out,
                        struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_past_record record = {0};
@@ -158,7 +158,7 @@ static int write_first(struct gs_request *request, const struct gs_trial *trial,
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-static void write_actors(const struct gs_trial *trial, struct gs_erased *erased, struct gs_buffer *out) {
+static void write_actors(const struct gs_backtest *trial, struct gs_erased *erased, struct gs_buffer *out) {
     gs_json_array(out, "actors");
     for (uint32_t i = 0; i < trial->actor_count && i < ACTORS_MAX; i++) {
         gs_json_object(out, NULL);
@@ -169,18 +169,18 @@ static void write_actors(const struct gs_trial *trial, struct gs_erased *erased,
     gs_json_end_array(out);
 }
 
-static const char *status_of(const struct gs_trial_job *job, bool over) {
+static const char *status_of(const struct gs_backtest_job *job, bool over) {
     return !over                               ? "running"
            : job->problem.code == 0            ? "completed"
            : job->problem.code == GS_ESHUTDOWN ? "cancelled"
                                                : "failed";
 }
 
-/* The check as it is now. */
-static int write_job(struct gs_request *request, struct gs_trial_job *job, bool over, struct gs_buffer *out,
+/* Writes the backtest's current status. */
+static int write_job(struct gs_request *request, struct gs_backtest_job *job, bool over, struct gs_buffer *out,
                      struct gs_fault *fault) {
-    static const struct gs_trial nothing;
-    struct gs_trial *trial = &job->trial;
+    static const struct gs_backtest nothing;
+    struct gs_backtest *trial = &job->trial;
     gs_json_object(out, NULL);
     gs_json_text(out, "checkId", job->id);
     gs_json_slice(out, "aggregateType", trial->type);
@@ -204,18 +204,18 @@ static int write_job(struct gs_request *request, struct gs_trial_job *job, bool 
 
 /* A request's use of a job. */
 struct watch {
-    struct gs_trial_job *job;
-    bool started;    /* the job is in gs_trial_jobs; until then the request owns it */
-    bool over;       /* when it was last checked */
-    uint64_t end_ms; /* of the wait for the job, monotonic */
+    struct gs_backtest_job *job;
+    bool started;    /* the job is in gs_backtest_jobs; until then the request owns it */
+    bool over;       /* the job had ended at the last check */
+    uint64_t end_ms; /* the monotonic deadline of the wait for the job */
 };
 
 static void close_watch(void *state) {
     struct watch *watch = state;
     if (watch->started) {
-        gs_trial_jobs_release(watch->job);
+        gs_backtest_jobs_release(watch->job);
     } else {
-        gs_trial_job_free(watch->job);
+        gs_backtest_job_free(watch->job);
     }
 }
 
@@ -233,18 +233,18 @@ static int show_job(struct gs_request *request, struct gs_response *response, st
 
 static int wait_for_job(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct watch *watch = request->state;
-    struct gs_signal *ended = gs_trial_jobs_signal(request->service->trials);
+    struct gs_signal *ended = gs_backtest_jobs_signal(request->service->backtests);
     uint64_t seen = gs_signal_count(ended);
     (void)response, (void)fault;
-    watch->over = gs_trial_job_is_over(watch->job);
+    watch->over = gs_backtest_job_is_over(watch->job);
     return watch->over || gs_mono_ms() >= watch->end_ms
                ? 0
                : gs_await_signal(request, ended, seen, watch->end_ms, wait_for_job);
 }
 
-static int answer_start(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int respond_to_start(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct watch *watch = request->state;
-    const struct gs_trial_job *job = watch->job;
+    const struct gs_backtest_job *job = watch->job;
     if (watch->over && job->problem.code != 0) {
         fault->problem = job->problem;
         fault->oldest = (struct gs_oldest){
@@ -252,7 +252,7 @@ static int answer_start(struct gs_request *request, struct gs_response *response
         return job->problem.code;
     }
     if (!watch->over) {
-        char location[16 + GS_TRIAL_JOB_ID_SIZE];
+        char location[16 + GS_BACKTEST_JOB_ID_SIZE];
         snprintf(location, sizeof location, "/rules/checks/%s", job->id);
         gs_response_header(response, "Location", location);
     }
@@ -267,24 +267,24 @@ static int start_job(struct gs_request *request, struct gs_response *response, s
     if (error != 0) {
         return error;
     }
-    error = gs_trial_jobs_start(request->service->trials, watch->job);
+    error = gs_backtest_jobs_start(request->service->backtests, watch->job);
     if (error == GS_EOVERLOADED) {
         return gs_problem_set(&fault->problem, error, NULL,
                               "%d backtests are already running: wait for one to finish, or cancel one",
-                              GS_TRIAL_JOBS_RUNNING);
+                              GS_BACKTEST_JOBS_RUNNING);
     }
     if (error != 0) {
         return gs_fault_set(fault, error);
     }
     watch->started = true;
-    watch->end_ms = gs_mono_ms() + ANSWER_MS;
-    gs_step_push(request, answer_start);
+    watch->end_ms = gs_mono_ms() + RESPONSE_MS;
+    gs_step_push(request, respond_to_start);
     return gs_step_then(request, wait_for_job);
 }
 
 /* Events have the stored names of fields, so the schema inherits them from request->view as it would by PUT. */
 static int inherit_names(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_trial_job *job = ((const struct watch *)request->state)->job;
+    struct gs_backtest_job *job = ((const struct watch *)request->state)->job;
     struct gs_schema_names names;
     int error = gs_schema_names_read(request->view, &job->arena, &names);
     (void)response;
@@ -298,7 +298,7 @@ int gs_handle_check_rules(struct gs_request *request, struct gs_response *respon
     if (watch == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    watch->job = gs_trial_job_new();
+    watch->job = gs_backtest_job_new();
     if (watch->job == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
@@ -309,12 +309,12 @@ int gs_handle_check_rules(struct gs_request *request, struct gs_response *respon
 }
 
 /* `cancels`: the job is cancelled first. */
-static int answer(struct gs_request *request, bool cancels, struct gs_response *response, struct gs_fault *fault) {
+static int respond(struct gs_request *request, bool cancels, struct gs_response *response, struct gs_fault *fault) {
     struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
     if (watch == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    struct gs_trial_job *job = gs_trial_jobs_find(request->service->trials, request->target.segments[2]);
+    struct gs_backtest_job *job = gs_backtest_jobs_find(request->service->backtests, request->target.segments[2]);
     *watch = (struct watch){.job = job, .started = true};
     if (job == NULL) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
@@ -334,9 +334,9 @@ static int answer(struct gs_request *request, bool cancels, struct gs_response *
 }
 
 int gs_handle_get_check(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, false, response, fault);
+    return respond(request, false, response, fault);
 }
 
 int gs_handle_delete_check(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return answer(request, true, response, fault);
+    return respond(request, true, response, fault);
 }

@@ -1,5 +1,5 @@
-/* Schemas of types: replicated state, one register a type in the node's own aggregates. What a schema would refuse of
- * the state that is there is listed before it takes effect. */
+/* The routes for schemas. Each type's schema is replicated as one register in a system aggregate. Existing states that
+ * violate a new schema are listed before it takes effect. */
 #include "node/service/admin/decision.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
@@ -24,14 +24,14 @@
 
 enum {
     BODY_DEPTH_MAX = 8,
-    LOOKED_AT_ONCE = 256, /* aggregates, between which the core does other things */
+    SCANNED_AT_ONCE = 256, /* the most aggregates in one step of the core */
     SHOWN_MAX = 100,
-    LOOK_MS = 10000,
+    SCAN_MS = 10000,
     ATTEMPTS_MAX = 64, /* while other requests change the same schema */
     PAGE = 3           /* schemas; each may have as many values as it has bytes, and a document has a cap of both */
 };
 
-/* The type in the address, which may be any but the node's own. */
+/* Reads the type in the path, which must not be a system type. */
 static int read_type(struct gs_request *request, struct gs_slice *ret_type, struct gs_fault *fault) {
     int error = gs_request_aggregate(request, ret_type, NULL, fault);
     bool own = error == 0 && ret_type->length > 3 && memcmp(ret_type->bytes, "gs.", 3) == 0;
@@ -64,7 +64,7 @@ static int add_progress(struct gs_request *request, struct gs_response *response
     bool replaced = command->error == GS_ENOTFOUND; /* the schema has changed in the meantime */
     int error = replaced ? 0 : gs_command_fault(command, fault);
     if (error == 0 && !replaced && out->length > 0) {
-        out->length--; /* the object goes on */
+        out->length--; /* reopens the object */
         gs_json_name(out, command->kind == GS_COMMAND_INDEXES ? "indexes" : "homes");
         gs_render_result(command, out);
         gs_json_end_object(out);
@@ -98,7 +98,7 @@ static int add_names(struct gs_request *request, const struct gs_view *view, str
         return gs_fault_set(fault, GS_ENOMEM);
     }
     if (names.inherits && out->length > 0) {
-        out->length--; /* the object goes on */
+        out->length--; /* reopens the object */
         gs_json_value(out, "storedAs", names.links);
         gs_json_end_object(out);
     }
@@ -199,19 +199,19 @@ struct against {
     uint32_t page; /* the core loads so many aggregates for its next step, and checks as many as it has time for */
     struct gs_slice type;
     struct gs_slice document;
-    uint32_t feature_level; /* that the document needs */
+    uint32_t feature_level; /* the feature level that the document needs */
     bool force;
     bool deletes;         /* the schema is removed, and `document` is {} */
-    uint64_t end_mono_ms; /* of the scan */
+    uint64_t end_mono_ms; /* the deadline of the scan */
     uint32_t attempts;
     struct gs_buffer warnings;
     struct gs_precondition precondition;
     struct gs_slice after; /* the last id that the scan has reached; in the request's arena */
     bool is_last;          /* the scan ends with the current page */
     /* The result of the scan. */
-    uint32_t looked, found;
+    uint32_t examined, found;
     bool complete;
-    uint64_t version;       /* of the schema that is replaced */
+    uint64_t version;       /* the version of the schema that is replaced */
     struct gs_slice links;  /* in the request's arena */
     struct gs_buffer shown; /* JSON objects, one after the other */
 };
@@ -232,11 +232,11 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
     }
     if (error == 0) {
         struct gs_slice last = command->result.contradictions.last;
-        against->looked += command->result.contradictions.scanned;
+        against->examined += command->result.contradictions.scanned;
         against->found += command->result.contradictions.found;
         against->complete = last.length == 0;
         against->page = 2 * command->result.contradictions.scanned + 1;
-        against->page = against->page < LOOKED_AT_ONCE ? against->page : LOOKED_AT_ONCE;
+        against->page = against->page < SCANNED_AT_ONCE ? against->page : SCANNED_AT_ONCE;
         gs_render_contradictions(&command->result.contradictions, &against->shown);
         against->after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
         error = against->after.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
@@ -245,7 +245,7 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
     return error != 0 || against->complete || against->is_last ? error : gs_step_then(request, scan_page);
 }
 
-/* Has the core check up to LOOKED_AT_ONCE aggregates. */
+/* Has the core check up to SCANNED_AT_ONCE aggregates. */
 static int scan_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = request->state;
     struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
@@ -267,14 +267,14 @@ static int scan_page(struct gs_request *request, struct gs_response *response, s
 static int scan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = request->state;
     against->after = (struct gs_slice){0};
-    against->looked = against->found = 0;
+    against->examined = against->found = 0;
     against->complete = false;
-    against->page = LOOKED_AT_ONCE;
+    against->page = SCANNED_AT_ONCE;
     against->shown.length = 0;
     return scan_page(request, response, fault);
 }
 
-static int write_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int write_response(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct against *against = request->state;
     const struct gs_buffer *warnings = &against->warnings;
     struct gs_buffer *out = &response->body;
@@ -284,7 +284,7 @@ static int write_answer(struct gs_request *request, struct gs_response *response
     gs_json_slice(out, "aggregateType", against->type);
     gs_json_value(out, "schema", against->document);
     gs_json_bool(out, "dryRun", gs_query_is(request, "dryRun", "true"));
-    gs_json_uint(out, "checked", against->looked);
+    gs_json_uint(out, "checked", against->examined);
     gs_json_bool(out, "complete", against->complete);
     gs_json_uint(out, "contradicting", against->found);
     gs_json_array(out, "contradictions");
@@ -368,7 +368,7 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
         return gs_fault_set(fault, GS_ENOMEM);
     }
     against->force = gs_query_is(request, "force", "true");
-    against->end_mono_ms = gs_mono_ms() + LOOK_MS;
+    against->end_mono_ms = gs_mono_ms() + SCAN_MS;
     int error = read_type(request, &against->type, fault);
     if (error == 0) {
         error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against->document, fault);
@@ -385,7 +385,7 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
     }
     against->feature_level = rules.feature_level;
     gs_access_warnings_write(&rules, request->service->region, &against->warnings);
-    gs_step_push(request, write_answer);
+    gs_step_push(request, write_response);
     return gs_await_schema_warnings(request, &against->warnings,
                                     gs_query_is(request, "dryRun", "true") ? scan : replace);
 }

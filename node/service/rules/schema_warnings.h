@@ -1,4 +1,4 @@
-/* The warnings in the answer to PUT /schema/{type}: regions that will not enforce the schema. */
+/* Adds warnings to the response of PUT /schema/{type} about regions that will not enforce the schema. */
 #ifndef GS_NODE_SERVICE_ROUTES_SCHEMA_WARNINGS_H
 #define GS_NODE_SERVICE_ROUTES_SCHEMA_WARNINGS_H
 

@@ -1,5 +1,5 @@
-/* Verdicts on events that broke rules once regions had merged (node/verdicts): aggregates whose names are in
- * the order of time. */
+/* Lists the violations that were found after regions merged their events (node/verdicts). Each is an aggregate whose id
+ * sorts by time. */
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
@@ -15,35 +15,35 @@
 
 #include <stdio.h>
 
-enum { LOOKED_AT_ONCE = 1000, LOOKED_AT_MAX = 100000 };
+enum { SCANNED_AT_ONCE = 1000, SCANNED_MAX = 100000 };
 
 struct page {
     struct gs_request *request;
     struct gs_buffer *out;
     uint64_t shown, limit;
-    uint32_t looked;
+    uint32_t examined;
     struct gs_slice last; /* the name of the last aggregate that was looked at, in the request's arena */
     bool more;
 };
 
 /* A violation names only the region, whereas the event may name an earlier incarnation, as in "eu-west~1a2b". */
-static bool fits_region(const struct gs_request *request, struct gs_slice verdict) {
+static bool fits_region(const struct gs_request *request, struct gs_slice violation) {
     struct gs_slice rest = gs_query_text(request, "region");
     struct gs_slice region = {0};
     return rest.length == 0 ||
-           (gs_slice_next(&rest, '~', &region) && gs_slice_compare(region, gs_map_text(verdict, "region")) == 0);
+           (gs_slice_next(&rest, '~', &region) && gs_slice_compare(region, gs_map_text(violation, "region")) == 0);
 }
 
-static bool fits(const struct gs_request *request, struct gs_slice verdict) {
+static bool fits(const struct gs_request *request, struct gs_slice violation) {
     static const char *const members[][2] = {{"type", "aggregateType"}, {"id", "aggregateId"}};
     const struct gs_slice actor = gs_query_text(request, "actor");
-    struct gs_slice type = gs_map_text(verdict, "aggregateType");
-    bool shown = gs_principal_covers(request->principal, type, gs_map_text(verdict, "aggregateId")) &&
-                 fits_region(request, verdict) &&
-                 (actor.length == 0 || gs_actor_has_name(gs_map_text(verdict, "actor"), actor));
+    struct gs_slice type = gs_map_text(violation, "aggregateType");
+    bool shown = gs_principal_covers(request->principal, type, gs_map_text(violation, "aggregateId")) &&
+                 fits_region(request, violation) &&
+                 (actor.length == 0 || gs_actor_has_name(gs_map_text(violation, "actor"), actor));
     for (size_t i = 0; i < sizeof members / sizeof members[0] && shown; i++) {
         struct gs_slice wanted = gs_query_text(request, members[i][0]);
-        shown = wanted.length == 0 || gs_slice_compare(wanted, gs_map_text(verdict, members[i][1])) == 0;
+        shown = wanted.length == 0 || gs_slice_compare(wanted, gs_map_text(violation, members[i][1])) == 0;
     }
     return shown;
 }
@@ -56,19 +56,19 @@ static int show_items(struct page *page, const struct gs_list_result *list, stru
             return GS_ENOMEM;
         }
         struct gs_slice item = gs_slice_make(value->bytes, value->length);
-        struct gs_slice verdict = gs_rules_entry(item, "violation");
-        bool wanted = verdict.length > 0 && fits(page->request, verdict);
+        struct gs_slice violation = gs_rules_entry(item, "violation");
+        bool wanted = violation.length > 0 && fits(page->request, violation);
         if (wanted && page->shown == page->limit) {
             page->more = true;
             return 0;
         }
         if (wanted) {
-            gs_json_value(page->out, NULL, verdict);
+            gs_json_value(page->out, NULL, violation);
             page->shown++;
         }
         struct gs_slice id = gs_view_id(list->views[i]);
         page->last = gs_slice_make(gs_arena_copy(&page->request->arena, id.bytes, id.length), id.length);
-        page->looked++;
+        page->examined++;
     }
     return 0;
 }
@@ -86,7 +86,7 @@ static int take_items(struct gs_request *request, struct gs_response *response, 
     bool end = command->result.list.next.length == 0;
     gs_buffer_close(&value);
     gs_command_free(command);
-    if (error == 0 && !end && !page->more && page->looked < LOOKED_AT_MAX) {
+    if (error == 0 && !end && !page->more && page->examined < SCANNED_MAX) {
         return gs_step_then(request, ask);
     }
     gs_json_end_array(page->out);
@@ -109,11 +109,11 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
     }
     command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
     command->request.list.after = page->last;
-    command->request.list.limit = LOOKED_AT_ONCE;
+    command->request.list.limit = SCANNED_AT_ONCE;
     return gs_await_command(request, command, take_items);
 }
 
-/* Where a page begins: behind its cursor, or before the first verdict of a time. */
+/* Returns where a page begins: after its cursor, or before the first violation at a given time. */
 static struct gs_slice begin_after(struct gs_request *request) {
     struct gs_slice cursor = gs_query_text(request, "cursor");
     struct gs_slice since = gs_query_text(request, "since");

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* One way to say which entries. With a cursor, `top` is the size of the page. */
+/* A request may select entries in only one way. With a cursor, `top` is the page size. */
 static int check_choice(const struct gs_request *request, struct gs_fault *fault) {
     static const char *const ways[] = {"top", "around", "members", "from", "last", "cursor", "since"};
     const char *chosen = NULL;
@@ -26,7 +26,7 @@ static int check_choice(const struct gs_request *request, struct gs_fault *fault
     return 0;
 }
 
-/* Names are as they come, blanks included. */
+/* Names are used verbatim, including spaces. */
 static int read_members(struct gs_request *request, struct gs_entries_wanted *wanted, struct gs_fault *fault) {
     struct gs_slice rest = gs_query_text(request, "members");
     struct gs_slice *members = NULL;

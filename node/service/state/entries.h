@@ -1,5 +1,5 @@
-/* `…/entries?path=/board&top=10`: entries of a leaderboard, set, map, list or log (globalstate/entries.h), read by the
- * core without its making a view of the whole aggregate. */
+/* Serves `…/entries?path=/board&top=10`: the entries of a leaderboard, set, map, list or log (globalstate/entries.h).
+ * The core reads them without rendering the whole aggregate. */
 #ifndef GS_NODE_SERVICE_ENTRIES_H
 #define GS_NODE_SERVICE_ENTRIES_H
 
@@ -14,7 +14,7 @@ struct gs_entries_query {
     struct gs_slice around;
 };
 
-/* 0, or GS_EINVAL or GS_ENOMEM with `fault` filled in. */
+/* On failure, returns GS_EINVAL or GS_ENOMEM with `fault` filled in. */
 int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *query, struct gs_fault *fault);
 
 /* Appends {"total":50000,"entries":[…],"next":11} to the response's body, and continues with `next`. request->view is

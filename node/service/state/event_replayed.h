@@ -1,5 +1,5 @@
-/* What counted in the events of a replayed request. The core remembers only which event a key became, so the event is
- * read from the log. */
+/* Determines which `once` increments of a replayed request were skipped. The core stores only the event that belongs to
+ * an idempotency key, so this module reads that event from the log. */
 #ifndef GS_NODE_SERVICE_EVENT_REPLAYED_H
 #define GS_NODE_SERVICE_EVENT_REPLAYED_H
 

@@ -1,5 +1,5 @@
-/* GET and POST /state/{type}/{id}/home: which region decides about an aggregate, and that another one is to. The move
- * is an event of the region that is asked, which takes the home over first. */
+/* GET /state/{type}/{id}/home returns an aggregate's home, and POST transfers it. The region that receives the request
+ * first takes ownership, and then writes the transfer as an event. */
 #include "node/service/state/home.h"
 
 #include "node/core/home/home.h"
@@ -53,7 +53,7 @@ int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struc
     return gs_await_command(request, command, take_newest_view);
 }
 
-/* The command that says who decides about it. */
+/* Returns a command that looks up the aggregate's home. */
 static struct gs_command *ask_home(struct gs_request *request, struct gs_slice type, struct gs_slice id) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_HOME);
     if (command != NULL) {
@@ -122,7 +122,7 @@ struct move {
     struct gs_write write;
 };
 
-/* The one right that there is goes to the region; to ours it has come by then. */
+/* Transfers the single right that represents ownership to `region`. This region has acquired it by then. */
 static void fill_move(struct gs_request *request, struct gs_slice region, struct gs_op *op,
                       struct gs_write_change *change) {
     static const uint8_t one = 1;
@@ -130,7 +130,7 @@ static void fill_move(struct gs_request *request, struct gs_slice region, struct
     bool stays = gs_slice_is(region, request->service->region);
     *op = (struct gs_op){
         .kind = GS_OP_TRANSFER, .path = {.depth = 1, .names = &field}, .value = {&one, 1}, .target_name = region};
-    change->kind = stays ? GS_WRITE_BACK : GS_WRITE_OPS; /* where there is nothing to do there is no event */
+    change->kind = stays ? GS_WRITE_BACK : GS_WRITE_OPS; /* an unchanged home needs no event */
     change->ops = op;
     change->op_count = stays ? 0 : 1;
     change->prefix = "";

@@ -6,7 +6,8 @@
 
 enum { GS_NEW_ID_PREFIX_MAX = GS_ID_BYTES_MAX - GS_NEW_ID_DIGITS };
 
-/* Gives a change of the command the ID `prefix` (copied), followed by digits that the core replaces. 0 or GS_ENOMEM. */
+/* Gives a change of the command the ID `prefix` (copied), followed by digits that the core replaces. Returns 0 or
+ * GS_ENOMEM. */
 int gs_new_ids_add(const struct gs_request *request, struct gs_command *command, struct gs_slice prefix,
                    struct gs_write_change *change);
 

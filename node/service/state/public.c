@@ -1,7 +1,7 @@
-/* What anybody may read: state of types whose schema says `public`, for caches in front.
+/* Serves the states of `public` types without a token, for HTTP caches.
  *
- * An answer has nothing that differs between readers or regions, so that a cache may give it to everybody, and equal
- * states have equal bytes. What is not public is answered like what is not there. */
+ * A response has nothing that differs between clients or regions, so a cache may share it, and equal states have equal
+ * bytes. An aggregate that is not public gets the same response as a missing one. */
 #include "node/base/clock.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/service/handlers.h"
@@ -20,7 +20,7 @@
 
 enum { CACHE_CONTROL_SIZE = 112 };
 
-/* Names the body itself: a schema that shows fields under other names changes no clock. */
+/* The ETag is derived from the body, because renaming a field changes the body but not the vector clock. */
 static void write_etag(const struct gs_buffer *body, char ret_etag[GS_ETAG_SIZE]) {
     uint8_t hash[(GS_ETAG_SIZE - 3) / 2];
     crypto_generichash(hash, sizeof hash, body->bytes, body->length, NULL, 0);
@@ -36,8 +36,8 @@ static void write_keys(const char *header, const char *separator, struct gs_slic
                      (int)key.length, (const char *)key.bytes);
 }
 
-/* A fifth of the time that an answer may be old, caches give it out while they fetch a new one, so that nobody waits.
- * must-revalidate forbids that to browsers; CDNs that obey it have CDN-Cache-Control instead. */
+/* For a fifth of a response's maximum age, caches serve it while they fetch a new one, so that no client waits.
+ * must-revalidate forbids this in browsers. CDNs that obey that directive use CDN-Cache-Control instead. */
 static int write_headers(struct gs_request *request, struct gs_slice key, uint32_t seconds, const char *etag,
                          struct gs_response *response) {
     uint32_t stale = seconds > 1 ? (seconds + 4) / 5 : 0;
@@ -95,7 +95,7 @@ static int not_found(struct gs_fault *fault) {
 }
 
 /* The body is complete. */
-static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int respond(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct public_read *read = request->state;
     const struct gs_view *view = request->view;
     char etag[GS_ETAG_SIZE];
@@ -108,12 +108,12 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
 
-static int answer_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int respond_with_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct public_read *read = request->state;
     if (request->view->exists) {
         write_state(request, &read->fields, &response->body);
     }
-    return answer(request, response, fault);
+    return respond(request, response, fault);
 }
 
 static int begin(struct gs_request *request, struct gs_fault *fault) {
@@ -131,12 +131,12 @@ int gs_handle_get_public(struct gs_request *request, struct gs_response *respons
     const struct gs_slice *segments = request->target.segments;
     int error = begin(request, fault);
     (void)response;
-    return error != 0 ? error : gs_await_view(request, segments[1], segments[2], &request->fields, answer_state);
+    return error != 0 ? error : gs_await_view(request, segments[1], segments[2], &request->fields, respond_with_state);
 }
 
 int gs_handle_get_public_entries(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_slice *segments = request->target.segments;
     int error = begin(request, fault);
     (void)response;
-    return error != 0 ? error : gs_await_entries(request, segments[1], segments[2], answer);
+    return error != 0 ? error : gs_await_entries(request, segments[1], segments[2], respond);
 }

@@ -10,8 +10,8 @@
 #include <globalstate/json_document.h>
 
 enum {
-    INDEX_WAIT_MS = 1000, /* for an index that is being built: of few aggregates, it is ready by then */
-    INDEX_LOOK_MS = 20
+    INDEX_WAIT_MS = 1000, /* the wait for an index that is being built, which suffices for a small type */
+    INDEX_POLL_MS = 20
 };
 
 static bool copy(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
@@ -31,7 +31,7 @@ static bool copy_where(const struct gs_target *target, struct gs_command *comman
     return complete;
 }
 
-/* The question of the request; NULL: no memory. */
+/* Builds the request's command. Returns NULL when out of memory. */
 static struct gs_command *make_command(const struct gs_request *request, struct gs_slice type) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     if (command == NULL) {
@@ -54,7 +54,7 @@ static struct gs_command *make_command(const struct gs_request *request, struct 
 
 struct listing {
     struct gs_slice type;
-    uint64_t end_ms;      /* of the wait for an index */
+    uint64_t end_ms;      /* the deadline of the wait for an index */
     atomic_uint *waiters; /* not NULL while the request is counted in it */
     struct gs_command *command;
 };
@@ -80,11 +80,11 @@ static bool may_wait_for_index(struct gs_long_waits *waits, struct listing *list
 static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 /* While the index is being built, the core is asked again, for a limited time. */
-static int answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int respond(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = request->state;
     const struct gs_command *command = listing->command;
     if (command->error == GS_EINDEXING && may_wait_for_index(gs_request_long_waits(request), listing)) {
-        return gs_await_timer(request, INDEX_LOOK_MS, ask);
+        return gs_await_timer(request, INDEX_POLL_MS, ask);
     }
     int error = gs_command_fault(command, fault);
     response->status = 200;
@@ -104,7 +104,7 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
     gs_command_free(listing->command);
     listing->command = make_command(request, listing->type);
     return listing->command == NULL ? gs_fault_set(fault, GS_ENOMEM)
-                                    : gs_await_command(request, listing->command, answer);
+                                    : gs_await_command(request, listing->command, respond);
 }
 
 int gs_handle_list_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -137,7 +137,7 @@ static void write_types(const struct gs_principal *principal, const struct gs_co
     gs_json_end_object(out);
 }
 
-static int answer_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int respond_with_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)fault;
     response->status = 200;
     write_types(request->principal, gs_step_result(request), &response->body);
@@ -151,5 +151,5 @@ int gs_handle_list_types(struct gs_request *request, struct gs_response *respons
         return gs_fault_set(fault, GS_ENOMEM);
     }
     command->request.list.types_only = true;
-    return gs_await_success(request, command, answer_types);
+    return gs_await_success(request, command, respond_with_types);
 }

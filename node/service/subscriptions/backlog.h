@@ -1,8 +1,9 @@
-/* The events that wait for a subscription, counted by position in the log.
+/* Counts a subscription's unread events by their position in the log.
  *
- * A removed record no longer says whom it concerned. The count does: events that were counted, and not met by the time
- * the subscription has read past them, are gone. Memory is constant: a long backlog is counted in coarser buckets,
- * which delays the report of a loss until its bucket is passed, and does not change its size. Pure. */
+ * After retention has removed a record, only this count shows whether the record matched the subscription. An event is
+ * lost if it was counted but the subscription passed its position without reading it. Memory is constant, because a
+ * long backlog uses coarser buckets. That delays the report of a loss until its bucket is passed, but does not change
+ * the reported number. This module does no I/O. */
 #ifndef GS_NODE_SUBSCRIPTIONS_BACKLOG_H
 #define GS_NODE_SUBSCRIPTIONS_BACKLOG_H
 
@@ -10,24 +11,24 @@
 
 enum { GS_BACKLOG_BUCKETS = 256 };
 
-/* Zero-initialise. */
+/* Zero-initialize this struct. */
 struct gs_backlog_count {
-    uint64_t position, event; /* where counting goes on */
-    uint64_t events;          /* counted and not met */
+    uint64_t position, event; /* where counting continues */
+    uint64_t events;          /* the number of events that were counted but not yet read */
     uint64_t missed_position; /* the last record that was removed before it was counted */
-    uint64_t bucket_events;   /* a bucket with this many takes no more */
+    uint64_t bucket_events;   /* the number of events at which a bucket is full */
     uint32_t bucket_count;
     struct {
-        uint64_t position; /* of its last record */
+        uint64_t position; /* the position of the bucket's last record */
         uint64_t events;
     } buckets[GS_BACKLOG_BUCKETS];
 };
 
-/* The record at `position` has this many events for the subscription; counting goes on behind it. */
+/* Adds the number of matching events in the record at count->position, and advances to the next record. */
 void gs_backlog_count_add(struct gs_backlog_count *count, uint64_t events);
-/* The subscription has met its next event, at this place. */
+/* Records that the subscription has read its next event, which is at `position`. */
 void gs_backlog_count_meet(struct gs_backlog_count *count, uint64_t position);
-/* The subscription has read everything before `position`. Returns how many counted events it did not meet. */
+/* Records that the subscription has read everything before `position`. Returns how many counted events were missing. */
 uint64_t gs_backlog_count_pass(struct gs_backlog_count *count, uint64_t position);
 
 #endif

@@ -1,6 +1,6 @@
 #include "node/service/subscriptions/losses.h"
 
-/* Nothing of the subscription is removed behind this position. */
+/* Retention has removed none of the subscription's events after this position. */
 static int find_floor(struct gs_queue *queue) {
     struct gs_base base = {0};
     int error = queue->past.reader->methods->base(queue->past.reader, &base);
@@ -13,8 +13,8 @@ static int find_floor(struct gs_queue *queue) {
     return error;
 }
 
-/* Fills in the position and the time of an event that has its name. GS_ENOTFOUND: it is gone. */
-static int locate(struct gs_queue *queue, struct gs_under_way *item) {
+/* Looks up an event's position and time by its id. Returns GS_ENOTFOUND if it was removed. */
+static int locate(struct gs_queue *queue, struct gs_work_item *item) {
     int error = gs_queue_describe(queue, item);
     gs_work_item_close(item);
     return error;
@@ -25,8 +25,8 @@ static int collect_waiting(struct gs_queue *queue) {
     uint32_t kept = 0;
     int error = 0;
     for (uint32_t i = 0; i < work->count; i++) {
-        struct gs_under_way *item = &work->items[i];
-        struct gs_under_way named = {.origin = item->origin, .seq = item->seq};
+        struct gs_work_item *item = &work->items[i];
+        struct gs_work_item named = {.origin = item->origin, .seq = item->seq};
         int found = error == 0 && item->lease == 0 && item->position <= queue->floor ? locate(queue, &named) : 0;
         if (found == GS_ENOTFOUND) {
             gs_work_item_close(item);
@@ -45,7 +45,7 @@ static int collect_parked(struct gs_queue *queue) {
     queue->parked_since_ms = 0;
     for (uint32_t i = work->parked_count; i-- > 0;) {
         struct gs_parked *parked = &work->parked[i];
-        struct gs_under_way item = {.origin = parked->origin,
+        struct gs_work_item item = {.origin = parked->origin,
                                     .seq = parked->seq,
                                     .position = parked->position,
                                     .written_ms = parked->written_ms};

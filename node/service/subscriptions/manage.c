@@ -1,4 +1,4 @@
-/* Making subscriptions, looking at them, and trying again what was parked. */
+/* Creates and shows subscriptions, and retries parked events. */
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
@@ -10,7 +10,7 @@
 #include <string.h>
 
 static int look(struct gs_queue *queue) {
-    return queue->past.reader == NULL ? gs_queue_look(queue) : 0;
+    return queue->past.reader == NULL ? gs_queue_begin_read(queue) : 0;
 }
 
 static void write_lag(const struct gs_queue_lag *lag, uint64_t now_ms, struct gs_buffer *out) {
@@ -40,7 +40,7 @@ static int show(struct gs_queue *queue, struct gs_buffer *out) {
     return 0;
 }
 
-static int check_room(struct gs_queue_call *call) {
+static int check_capacity(struct gs_queue_call *call) {
     struct gs_buffer names = {0};
     struct gs_queue_counts count = {0};
     int error = gs_queues_names(call->queues, &names, &count);
@@ -50,7 +50,8 @@ static int check_room(struct gs_queue_call *call) {
                               "tokens with aggregate patterns have %d subscriptions in this region: delete one first",
                               GS_QUEUES_LIMITED_MAX);
     }
-    /* Concurrent requests, failovers and earlier versions can exceed that share. The excess takes no other's room. */
+    /* Concurrent requests, failovers and earlier versions can exceed that share. The excess does not reduce the
+     * capacity for other subscriptions. */
     uint32_t excess = count.limited > GS_QUEUES_LIMITED_MAX ? count.limited - GS_QUEUES_LIMITED_MAX : 0;
     return error == 0 && count.all - excess >= GS_QUEUES_MAX
                ? gs_problem_set(call->problem, GS_ETOOBIG, NULL,
@@ -58,8 +59,8 @@ static int check_room(struct gs_queue_call *call) {
                : error;
 }
 
-/* `from` counts when a subscription is made, and when it has changed since: whoever makes sure at each start that there
- * is one loses nothing. */
+/* `from` applies only when the subscription is created or the setting changes. A worker can therefore repeat its PUT at
+ * each start without losing events. */
 static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice from) {
     int error = look(queue);
     error = error == 0 ? gs_reach_move(&queue->reach, from, &queue->log, queue->past.reader) : error;
@@ -75,7 +76,7 @@ static int change_regions(struct gs_queue *queue, const struct gs_queue_settings
     struct gs_buffer document = {0};
     struct gs_slice state;
     int error = gs_queue_read_state(queue, &document, &state);
-    error = error != 0 ? error : gs_queue_look(queue); /* the log then has all events that the state refers to */
+    error = error != 0 ? error : gs_queue_begin_read(queue); /* the log then has all events that the state refers to */
     error = error != 0 ? error : gs_queue_regions_change(queue, before, state, from);
     gs_buffer_close(&document);
     return error;
@@ -119,7 +120,7 @@ static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_
     gs_queue_settings_limit(&settings, call->who);
     error = replace_settings(call, queue, settings, is_new);
     error = error == 0 ? gs_queue_store(queue, GS_QUEUE_ALL, call->who->subject, call->problem) : error;
-    gs_queue_forget(queue); /* what it was, too */
+    gs_queue_unload(queue); /* also discards the previous state */
     return error == 0 ? gs_queue_load(queue) : error;
 }
 
@@ -133,7 +134,7 @@ int gs_queues_put(struct gs_queue_call *call, struct gs_slice document, bool *re
     }
     if (error == 0) {
         *ret_created = !queue->ours;
-        error = queue->ours ? 0 : check_room(call);
+        error = queue->ours ? 0 : check_capacity(call);
         error = error == 0 ? change(call, queue, document, is_new) : error;
         error = error == 0 ? show(queue, call->out) : error;
     }
@@ -197,7 +198,7 @@ static bool covers(const void *context, struct gs_slice type, struct gs_slice id
 /* The event, if the log still has it. */
 static int write_parked_event(struct gs_queue_call *call, struct gs_queue *queue, const struct gs_parked *parked) {
     const struct gs_past_filter filter = {.covers = covers, .context = call->who};
-    struct gs_under_way item = {.origin = parked->origin, .seq = parked->seq};
+    struct gs_work_item item = {.origin = parked->origin, .seq = parked->seq};
     struct gs_past_record *record = NULL;
     bool shown = false;
     int error = gs_queue_describe(queue, &item);
@@ -241,9 +242,9 @@ int gs_queues_show_parked(struct gs_queue_call *call) {
     return error;
 }
 
-/* One event is under way again, as if it had never been tried; or it counts in `*gone`. */
+/* Returns a parked event to delivery with its attempts reset, or counts it in `*gone` if it was removed. */
 static int retry(struct gs_queue *queue, const struct gs_event_name *name, uint32_t *gone) {
-    struct gs_under_way item = {.origin = name->origin, .seq = name->seq};
+    struct gs_work_item item = {.origin = name->origin, .seq = name->seq};
     int error = gs_queue_describe(queue, &item);
     if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
         gs_work_item_close(&item);
@@ -252,14 +253,14 @@ static int retry(struct gs_queue *queue, const struct gs_event_name *name, uint3
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* Those that are named, or all, as far as there is room. */
+/* Retries the named events, or all of them, as far as the capacity allows. */
 static int retry_all(struct gs_queue_call *call, struct gs_queue *queue, const struct gs_event_name *names,
                      uint32_t count, bool all) {
     struct gs_work *work = &queue->work;
     uint32_t tried = 0;
     uint32_t gone = 0;
     int error = look(queue);
-    while (error == 0 && (all ? work->parked_count > 0 : tried < count) && work->count < GS_UNDER_WAY_MAX) {
+    while (error == 0 && (all ? work->parked_count > 0 : tried < count) && work->count < GS_WORK_ITEMS_MAX) {
         const struct gs_event_name name =
             all ? (struct gs_event_name){.origin = work->parked[0].origin, .seq = work->parked[0].seq} : names[tried];
         if (!gs_work_unpark(work, &name.origin, name.seq)) {
@@ -292,7 +293,7 @@ int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events) {
     int error = gs_event_names_read(events, "/events", &arena, &names, &count, call->problem);
     error = error == 0 ? gs_queue_call_enter(call, &queue) : error;
     if (error == 0 && (error = retry_all(call, queue, names, count, events.length == 0)) != 0) {
-        gs_queue_forget(queue); /* some may have moved */
+        gs_queue_unload(queue); /* some may have moved */
     }
     if (queue != NULL) {
         gs_queues_leave(call->queues, queue);

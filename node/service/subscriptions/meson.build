@@ -2,7 +2,7 @@
 subscriptions_lib = static_library(
   'gs_subscriptions',
   files(
-    'kept.c',
+    'persistence.c',
     'manage.c',
     'member.c',
     'metrics.c',

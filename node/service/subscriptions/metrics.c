@@ -1,4 +1,4 @@
-/* What /metrics says of subscriptions: as each was when somebody last used it, or the keeper looked. */
+/* The metrics of subscriptions. They show each one's state at its last use or background count. */
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"

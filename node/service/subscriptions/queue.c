@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LOOK_MS = 50 /* for a look through records of which no event may be wanted; others wait meanwhile */ };
+enum { SCAN_MS = 50 /* the time limit of a scan without matches, because other calls wait meanwhile */ };
 
 _Static_assert((int)GS_QUEUE_SECRET_SIZE == crypto_shorthash_KEYBYTES, "a secret is a key for hashes");
 
@@ -27,8 +27,8 @@ struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, st
 }
 
 void gs_queue_free(struct gs_queue *queue) {
-    gs_queue_rest(queue);
-    gs_queue_forget(queue);
+    gs_queue_end_read(queue);
+    gs_queue_unload(queue);
     pthread_mutex_destroy(&queue->lock);
     free(queue);
 }
@@ -53,10 +53,10 @@ static int copy_names(struct gs_queue *queue) {
     return 0;
 }
 
-static int look(struct gs_queue *queue,
-                int (*borrow)(struct gs_history_pool *pool, struct gs_history_reader **reader)) {
+static int begin_read(struct gs_queue *queue,
+                      int (*borrow)(struct gs_history_pool *pool, struct gs_history_reader **reader)) {
     struct gs_history_pool *pool = gs_gateway_history(queue->gateway);
-    gs_queue_rest(queue);
+    gs_queue_end_read(queue);
     int error = copy_names(queue);
     if (error != 0 || pool == NULL) {
         return error != 0 ? error : GS_EUNSUPPORTED;
@@ -70,15 +70,15 @@ static int look(struct gs_queue *queue,
     return queue->past.reader->methods->extent(queue->past.reader, &queue->last, &queue->indexed);
 }
 
-int gs_queue_look(struct gs_queue *queue) {
-    return look(queue, gs_history_borrow);
+int gs_queue_begin_read(struct gs_queue *queue) {
+    return begin_read(queue, gs_history_borrow);
 }
 
-int gs_queue_glance(struct gs_queue *queue) {
-    return look(queue, gs_history_borrow_early);
+int gs_queue_begin_read_now(struct gs_queue *queue) {
+    return begin_read(queue, gs_history_borrow_early);
 }
 
-void gs_queue_rest(struct gs_queue *queue) {
+void gs_queue_end_read(struct gs_queue *queue) {
     if (queue->past.reader != NULL) {
         gs_history_return(gs_gateway_history(queue->gateway), queue->past.reader);
     }
@@ -121,18 +121,18 @@ static int read_named(struct gs_queue *queue, uint64_t position, struct gs_past_
     return is_unnamed ? copy_names(queue) : error;
 }
 
-/* The event that is read next concerns the subscription. */
+/* Returns true if the next event matches the subscription. */
 static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach, const struct gs_past_record *record,
                       uint64_t event) {
     return !gs_reach_has(reach, &record->head.origin, record->events[event].seq) &&
            gs_queue_settings_want(&queue->settings, &record->events[event]) && is_of_selected_region(queue, record);
 }
 
-static int skip_gone(struct gs_queue *queue) {
+static int skip_removed(struct gs_queue *queue) {
     uint64_t gone = queue->reach.gone;
     uint64_t from = queue->reach.position;
     int error =
-        gs_reach_skip_gone(&queue->reach, queue->settings.types, queue->settings.type_count, queue->past.reader);
+        gs_reach_skip_removed(&queue->reach, queue->settings.types, queue->settings.type_count, queue->past.reader);
     if (from > queue->ahead.missed_position && queue->reach.position <= queue->ahead.position) {
         queue->reach.gone = gone; /* all were counted, which says exactly how many were for this subscription */
     } else if (queue->reach.gone != gone) { /* the estimate includes those that were counted */
@@ -143,12 +143,12 @@ static int skip_gone(struct gs_queue *queue) {
 
 static int read_on(struct gs_queue *queue, struct gs_past_record **ret_record) {
     struct gs_reach *reach = &queue->reach;
-    const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
+    const uint64_t end_ms = gs_mono_ms() + SCAN_MS;
     while (reach->position <= queue->indexed && gs_mono_ms() <= end_ms) {
         struct gs_past_record *record = NULL;
         int error = read_named(queue, reach->position, &record);
         if (error == GS_ENOTFOUND) {
-            error = skip_gone(queue);
+            error = skip_removed(queue);
             if (error != 0) {
                 return error;
             }
@@ -189,7 +189,7 @@ static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_eve
 
 /* Fills in what the record says of its event. */
 static int describe(const struct gs_queue *queue, const struct gs_past_record *record, uint32_t number,
-                    struct gs_under_way *item) {
+                    struct gs_work_item *item) {
     const struct gs_event *event = &record->events[number];
     item->keys = malloc(event->change_count * sizeof *item->keys + 1);
     if (item->keys == NULL) {
@@ -209,7 +209,7 @@ static int describe(const struct gs_queue *queue, const struct gs_past_record *r
 
 int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record) {
     struct gs_reach *reach = &queue->reach;
-    struct gs_under_way item = {0};
+    struct gs_work_item item = {0};
     int error = describe(queue, record, (uint32_t)reach->event, &item);
     error = error == 0 ? gs_reach_pass(reach, &item.origin, item.seq) : error;
     error = error == 0 ? gs_work_add(&queue->work, &item) : error;
@@ -222,7 +222,7 @@ int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record) {
     return 0;
 }
 
-int gs_queue_describe(struct gs_queue *queue, struct gs_under_way *item) {
+int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item) {
     struct gs_history_reader *reader = queue->past.reader;
     struct gs_buffer bytes = {0};
     struct gs_past_record *record = NULL;
@@ -232,7 +232,7 @@ int gs_queue_describe(struct gs_queue *queue, struct gs_under_way *item) {
     error = error == 0 ? gs_queue_record(queue, position, &record) : error;
     if (error == 0 && (!gs_origin_equal(&record->head.origin, &item->origin) || item->seq < record->head.first_seq ||
                        item->seq > gs_batch_last_seq(&record->head))) {
-        error = GS_ENOTFOUND; /* the next one that is left */
+        error = GS_ENOTFOUND; /* the lookup found a later record */
     }
     return error != 0 ? error : describe(queue, record, (uint32_t)(item->seq - record->head.first_seq), item);
 }
@@ -263,12 +263,12 @@ int gs_queue_count(struct gs_queue *queue) {
         queue->ahead.position = reach->position;
         queue->ahead.event = reach->event;
     }
-    const uint64_t end_ms = gs_mono_ms() + LOOK_MS;
+    const uint64_t end_ms = gs_mono_ms() + SCAN_MS;
     while (error == 0 && queue->ahead.position <= queue->indexed && gs_mono_ms() <= end_ms) {
         error = read_named(queue, queue->ahead.position, &record);
         if (error == 0) {
             count_record(queue, record);
-        } else if (error == GS_ENOTFOUND) { /* forgotten */
+        } else if (error == GS_ENOTFOUND) { /* retention has removed the record */
             queue->ahead.missed_position = queue->ahead.position;
             gs_backlog_count_add(&queue->ahead, 0);
             error = 0;

@@ -11,7 +11,7 @@ void gs_reach_close(struct gs_reach *reach) {
     *reach = (struct gs_reach){0};
 }
 
-/* Where the origin is, or belongs. */
+/* Returns the origin's index, or its insertion point. */
 static uint32_t find(const struct gs_reach *reach, const gs_origin *origin) {
     uint32_t at = 0;
     while (at < reach->count && gs_origin_compare(&reach->heads[at].origin, origin) < 0) {
@@ -57,7 +57,8 @@ void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *lo
     gs_cursor_write(reach->position, reach->event, log, gs_slice_make(token, strlen(token)), out);
 }
 
-/* Where the record with event `seq` of the origin is, or else its next one, and the first number in it. */
+/* Finds the position and first sequence number of the record with the origin's event `seq`, or else of its next
+ * record. */
 static int find_record(struct gs_history_reader *reader, const gs_origin *origin, uint64_t seq, uint64_t *ret_position,
                        uint64_t *ret_first, uint64_t *ret_last) {
     struct gs_buffer bytes = {0};
@@ -74,7 +75,7 @@ static int find_record(struct gs_history_reader *reader, const gs_origin *origin
     return error;
 }
 
-/* Passes what is missing of an origin of the base, up to its next record that is left; `*next` is at most there. */
+/* Skips an origin's removed events up to its next retained record, and lowers `*next` to that record if necessary. */
 static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struct gs_history_reader *reader,
                        uint64_t *next, uint64_t *missing) {
     int error = 0;
@@ -133,8 +134,8 @@ int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t se
     return error;
 }
 
-int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
-                       struct gs_history_reader *reader) {
+int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
+                          struct gs_history_reader *reader) {
     struct gs_base base = {0};
     int error = reader->methods->base(reader, &base);
     error = error == 0 && reach->position > base.position ? GS_ECORRUPT : error;
@@ -153,7 +154,7 @@ int gs_reach_skip_gone(struct gs_reach *reach, const struct gs_slice *types, uin
     return error;
 }
 
-/* Does event `seq` of the origin lie before the place? */
+/* Determines whether the origin's event `seq` precedes the read position. */
 static int lies_before(const struct gs_reach *reach, struct gs_history_reader *reader, const gs_origin *origin,
                        uint64_t seq, bool *ret_before) {
     uint64_t position = 0;
@@ -165,7 +166,7 @@ static int lies_before(const struct gs_reach *reach, struct gs_history_reader *r
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* A cursor that says no more than a place: what the log holds up to there is looked up, origin by origin. */
+/* Looks up each origin's last event before the position, for a cursor without a token. */
 static int find_heads(struct gs_reach *reach, const struct gs_cursor_log *log, struct gs_history_reader *reader) {
     int error = 0;
     for (uint32_t i = 0; i < log->origin_count && error == 0; i++) {
@@ -194,7 +195,8 @@ static int move_to_cursor(struct gs_reach *reach, const struct gs_cursor *cursor
     if (error != 0 && error != GS_EGONE) {
         return error;
     }
-    if (error == GS_EGONE && gs_cursor_is_of(cursor, log)) { /* what is left after it is still to come */
+    /* the retained events after the cursor are still delivered */
+    if (error == GS_EGONE && gs_cursor_is_of(cursor, log)) {
         reach->position = cursor->position;
         reach->event = cursor->event;
     }

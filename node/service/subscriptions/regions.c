@@ -70,7 +70,7 @@ static bool is_listed(const struct gs_work *work, const gs_origin *origin, uint6
 }
 
 /* The other region's worker keeps the event until its lease expires. */
-static int adopt_item(struct gs_queue *queue, const struct gs_work *theirs, struct gs_under_way item) {
+static int adopt_item(struct gs_queue *queue, const struct gs_work *theirs, struct gs_work_item item) {
     for (uint32_t i = 0; i < theirs->lease_count; i++) {
         item.due_ms = theirs->leases[i].number == item.lease ? theirs->leases[i].until_ms : item.due_ms;
     }
@@ -92,11 +92,11 @@ static int adopt_events(struct gs_queue *queue, const gs_origin *origin, const s
     int error = gs_statement_read_place(member->place, &statement, &theirs);
     error = error != 0 ? error : gs_statement_read_parked(member->parked, &theirs);
     for (uint32_t i = 0; i < theirs.count && error == 0; i++) {
-        const struct gs_under_way *item = &theirs.items[i];
+        const struct gs_work_item *item = &theirs.items[i];
         if (!gs_origin_equal(&item->origin, origin) || item->seq > *seq || is_listed(ours, origin, item->seq)) {
             continue;
         }
-        if (ours->count < GS_UNDER_WAY_MAX) {
+        if (ours->count < GS_WORK_ITEMS_MAX) {
             error = adopt_item(queue, &theirs, *item);
         } else {
             *seq = item->seq - 1;

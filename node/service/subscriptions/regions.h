@@ -1,22 +1,23 @@
-/* Moves the delivery of a writing region's events into or out of this region's subscription. For this folder.
+/* Moves the delivery of a writing region's events into or out of this region's subscription. This header is private to
+ * its folder.
  *
  * A position is kept for each origin. An origin that a subscription begins to deliver resumes at the position of the
  * region that delivered it most recently, together with the events that were in progress or parked there. Every region
  * has delivered or listed all events before its stored position, so no choice of region skips an event. If no region
  * has delivered the origin, it resumes at its paused position (paused.h).
  *
- * The queue must be reading the log (gs_queue_look). After an error, the caller discards the queue's memory. */
+ * The queue must be reading the log (gs_queue_begin_read). After an error, the caller discards the queue's memory. */
 #ifndef GS_NODE_SUBSCRIPTIONS_REGIONS_H
 #define GS_NODE_SUBSCRIPTIONS_REGIONS_H
 
 #include "node/service/subscriptions/queue.h"
 
-/* Pauses every origin at the read position, which has just been set from `from`. GS_ENOMEM. */
+/* Pauses every origin at the read position, which has just been set from `from`. Returns 0 or GS_ENOMEM. */
 int gs_queue_regions_restart(struct gs_queue *queue);
 
 /* Changes the delivered regions from those of `before` (NULL: none) to those of the queue's settings. `state` is the
  * subscription's aggregate. If `from` is not empty, regions whose subscription has another `from` setting are ignored.
- * GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
+ * Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
 int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice state,
                             struct gs_slice from);
 

@@ -12,8 +12,8 @@
 #include <string.h>
 
 enum {
-    KEEP_EVERY_MS = 5000,
-    COUNTS_MAX = 20, /* at a time, of one subscription; workers come between */
+    MONITOR_EVERY_MS = 5000,
+    COUNTS_MAX = 20, /* consecutive counting steps for one subscription; workers can run between them */
     PAGE = 100,
     DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8
 };
@@ -44,7 +44,7 @@ int gs_queues_enter(struct gs_queues *queues, struct gs_slice name, struct gs_qu
     return gs_queue_load(*ret_queue);
 }
 
-/* What is not this region's is forgotten with who asked for it. */
+/* A subscription that this region does not have is freed when its last user leaves. */
 void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue) {
     const struct gs_queue_shown shown = {.ours = queue->loaded && queue->ours,
                                          .lag = queue->lag,
@@ -54,7 +54,7 @@ void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue) {
                                          .parked_since_ms = queue->work.parked_count > 0 ? queue->parked_since_ms : 0,
                                          .retention_ms =
                                              gs_losses_retention_ms(&queue->settings, atomic_load(&queues->retention))};
-    gs_queue_rest(queue);
+    gs_queue_end_read(queue);
     pthread_mutex_unlock(&queue->lock);
     pthread_mutex_lock(&queues->lock);
     queue->shown = shown;
@@ -81,9 +81,9 @@ int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue)
     return error;
 }
 
-/* `kept` is what a region has stored of a subscription (kept.c). */
-static bool has_patterns(struct gs_slice kept) {
-    struct gs_slice list = gs_map_get(kept, "settings");
+/* `stored` is one region's member of the subscription's aggregate (member.h). */
+static bool has_patterns(struct gs_slice stored) {
+    struct gs_slice list = gs_map_get(stored, "settings");
     struct gs_reader reader;
     gs_reader_init(&reader, list.bytes, list.length);
     return list.length > 0 && gs_read_array(&reader, 1) == 1 &&
@@ -112,7 +112,8 @@ static int read_page(struct gs_queues *queues, const struct gs_list_result *page
     return error;
 }
 
-/* `after` is the last name of the page before, and gets that of this one; empty: there are no more. */
+/* `after` holds the last name of the previous page, and receives that of this page. It becomes empty after the last
+ * page. */
 static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], struct gs_buffer *ret_names,
                      struct gs_queue_counts *ret_count) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
@@ -187,7 +188,7 @@ int gs_event_names_read(struct gs_slice value, const char *field, struct gs_aren
 static bool count_on(struct gs_queues *queues, struct gs_slice name) {
     struct gs_queue *queue = NULL;
     bool more = gs_queues_enter(queues, name, &queue) == 0 &&
-                (queue->past.reader != NULL || gs_queue_look(queue) == 0) && gs_queue_count(queue) == 0 &&
+                (queue->past.reader != NULL || gs_queue_begin_read(queue) == 0) && gs_queue_count(queue) == 0 &&
                 gs_losses_store(queue) == 0 && queue->lag.more && !atomic_load(&queues->ended);
     if (queue != NULL) {
         gs_queues_leave(queues, queue);
@@ -195,8 +196,8 @@ static bool count_on(struct gs_queues *queues, struct gs_slice name) {
     return more;
 }
 
-/* The lags that /metrics shows, of what is this region's. */
-static void keep(struct gs_queues *queues) {
+/* Updates the lags of this region's subscriptions for /metrics. */
+static void update_lags(struct gs_queues *queues) {
     struct gs_buffer names = {0};
     struct gs_queue_counts count = {0};
     int error = gs_queues_names(queues, &names, &count);
@@ -214,10 +215,10 @@ static void keep(struct gs_queues *queues) {
 static uint64_t pause_ms(struct gs_queues *queues) {
     static const struct gs_queue_settings all_types;
     uint64_t ms = gs_losses_retention_ms(&all_types, atomic_load(&queues->retention)) / 4;
-    return ms < KEEP_EVERY_MS ? ms : KEEP_EVERY_MS;
+    return ms < MONITOR_EVERY_MS ? ms : MONITOR_EVERY_MS;
 }
 
-static void *run_keeper(void *context) {
+static void *run_monitor(void *context) {
     struct gs_queues *queues = context;
     gs_priority_background();
     pthread_mutex_lock(&queues->lock);
@@ -229,7 +230,7 @@ static void *run_keeper(void *context) {
         queues->is_due = false;
         pthread_mutex_unlock(&queues->lock);
         if (!atomic_load(&queues->ended) && gs_gateway_catching_up_since(queues->gateway) == 0) {
-            keep(queues);
+            update_lags(queues);
         }
         pthread_mutex_lock(&queues->lock);
     }
@@ -246,7 +247,7 @@ struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) 
     queues->region = region;
     pthread_mutex_init(&queues->lock, NULL);
     gs_mono_cond_init(&queues->ending);
-    queues->has_keeper = pthread_create(&queues->keeper, NULL, run_keeper, queues) == 0;
+    queues->has_monitor = pthread_create(&queues->monitor, NULL, run_monitor, queues) == 0;
     return queues;
 }
 
@@ -274,8 +275,8 @@ void gs_queues_free(struct gs_queues *queues) {
         return;
     }
     gs_queues_end(queues);
-    if (queues->has_keeper) {
-        pthread_join(queues->keeper, NULL);
+    if (queues->has_monitor) {
+        pthread_join(queues->monitor, NULL);
     }
     while (queues->list != NULL) {
         struct gs_queue *queue = queues->list;

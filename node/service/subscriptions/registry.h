@@ -1,4 +1,4 @@
-/* Who uses which subscription. For this folder. */
+/* The list of loaded subscriptions, with their locks and reference counts. This header is private to its folder. */
 #ifndef GS_NODE_SUBSCRIPTIONS_REGISTRY_H
 #define GS_NODE_SUBSCRIPTIONS_REGISTRY_H
 
@@ -10,34 +10,35 @@
 struct gs_queues {
     struct gs_gateway *gateway;
     const char *region;
-    pthread_mutex_t lock; /* for the list, and who uses what; taken inside of no queue's lock */
+    pthread_mutex_t lock; /* guards the list and the reference counts; never taken while a queue's lock is held */
     pthread_cond_t ending;
     struct gs_queue *list;
     struct gs_shelf shelf;
     atomic_bool ended;
-    pthread_t keeper; /* keeps lags up to date for /metrics */
-    bool has_keeper;
-    bool is_due;                                  /* the keeper is not to pause */
-    const struct gs_retention *_Atomic retention; /* borrowed; NULL: all events stay */
+    pthread_t monitor; /* the background thread that updates the lags for /metrics */
+    bool has_monitor;
+    bool is_due;                                  /* the background thread must skip its next pause */
+    const struct gs_retention *_Atomic retention; /* borrowed; NULL if events are retained indefinitely */
 };
 
-/* The subscription of this name, locked and loaded, whether there is one or not: then GS_ENOTFOUND. To be left in any
- * case where `*ret_queue` is not NULL. */
+/* Locks and loads the named subscription. Returns GS_ENOTFOUND if it does not exist. Even after an error, the caller
+ * must call gs_queues_leave unless `*ret_queue` is NULL. */
 int gs_queues_enter(struct gs_queues *queues, struct gs_slice name, struct gs_queue **ret_queue);
 void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue);
 
-/* The same for a call, whose token must be let in. */
+/* Works like gs_queues_enter, and also checks that the call's token may use the subscription. */
 int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue);
 
 struct gs_queue_counts {
     uint32_t all;
-    uint32_t limited; /* with aggregate patterns */
+    uint32_t limited; /* the number of subscriptions with aggregate patterns */
 };
 
 /* Each name of this region's subscriptions, with a NUL after it. */
 int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, struct gs_queue_counts *ret_count);
 
-/* Reads "ORIGIN-SEQ" items of a canonical array into the arena; `field` is the array's. GS_EINVAL, GS_ENOMEM. */
+/* Parses a canonical array of "ORIGIN-SEQ" ids into the arena. `field` names the array in `problem`. Returns 0,
+ * GS_EINVAL or GS_ENOMEM. */
 int gs_event_names_read(struct gs_slice value, const char *field, struct gs_arena *arena,
                         struct gs_event_name **ret_names, uint32_t *ret_count, struct gs_problem *problem);
 

@@ -220,8 +220,8 @@ void gs_queue_settings_limit(struct gs_queue_settings *settings, const struct gs
     settings->pattern_count = principal->limited ? principal->pattern_count : 0;
 }
 
-/* Does one of the principal's patterns match whatever this one does? A "*" stands in no name, so that only another "*"
- * matches it. */
+/* Returns true if one of the principal's patterns matches everything that `pattern` does. No name contains "*", so only
+ * another "*" matches it. */
 static bool includes(const struct gs_principal *principal, struct gs_slice pattern) {
     const uint8_t *slash = memchr(pattern.bytes, '/', pattern.length);
     size_t length = slash == NULL ? pattern.length : (size_t)(slash - pattern.bytes);
@@ -268,7 +268,7 @@ static bool wants_change(const struct gs_queue_settings *settings, const struct 
     for (uint32_t i = 0; i < settings->pattern_count && !covered; i++) {
         covered = gs_pattern_matches(settings->patterns[i], type, change->aggregate_id);
     }
-    return covered && !gs_slice_is(type, GS_SUBSCRIPTION_TYPE); /* or each answer of a worker would be more work */
+    return covered && !gs_slice_is(type, GS_SUBSCRIPTION_TYPE); /* or each acknowledgment would create more work */
 }
 
 bool gs_queue_settings_want(const struct gs_queue_settings *settings, const struct gs_event *event) {

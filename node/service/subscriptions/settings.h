@@ -1,4 +1,4 @@
-/* What a subscription is for, as its PUT says and as it is stored. */
+/* The settings of a subscription, as a PUT supplies them and as they are stored. */
 #ifndef GS_NODE_SUBSCRIPTIONS_SETTINGS_H
 #define GS_NODE_SUBSCRIPTIONS_SETTINGS_H
 
@@ -6,7 +6,7 @@
 #include "node/auth/auth.h"
 
 enum {
-    GS_QUEUE_NAMES_MAX = 64, /* of types, and of event types */
+    GS_QUEUE_NAMES_MAX = 64, /* the limit for `types`, and for `event_types` */
     GS_QUEUE_RETRIES_DEFAULT = 5,
     GS_QUEUE_RETRIES_MAX = 100,
     GS_QUEUE_ACK_S_DEFAULT = 30,
@@ -15,40 +15,40 @@ enum {
 
 /* Slices borrow from the value that was read; arrays are the arena's. */
 struct gs_queue_settings {
-    struct gs_slice *types; /* none: all but the nodes' own, which begin with "gs." */
+    struct gs_slice *types; /* an empty list selects all types except the system types ("gs.") */
     uint32_t type_count;
-    struct gs_slice *event_types; /* none: all */
+    struct gs_slice *event_types; /* an empty list selects all event types */
     uint32_t event_type_count;
     struct gs_slice *regions; /* the writing regions; if there are none and `own_region` is false, all */
     uint32_t region_count;
     bool own_region;
-    struct gs_slice from; /* "now", "start" or a cursor; empty: nothing was said */
+    struct gs_slice from; /* "now", "start" or a cursor; empty if the setting was omitted */
     uint32_t retries;
     uint32_t ack_s;
-    bool limited; /* to what whoever made it may read */
+    bool limited; /* the subscription is limited to the `patterns` of the token that created it */
     struct gs_slice *patterns;
     uint32_t pattern_count;
 };
 
-/* Reads a canonical map. `stored`: with the patterns, which no client may set. GS_EINVAL and GS_ETOOBIG, with the
- * field; GS_ENOMEM. */
+/* Parses a canonical map. If `stored` is true, the map may have patterns, which clients cannot set. Returns 0,
+ * GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG with the field in `problem`. */
 int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *arena,
                            struct gs_queue_settings *ret_settings, struct gs_problem *problem);
-/* Appends what gs_queue_settings_read reads as stored. */
+/* Appends the settings in their stored format. */
 void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs_buffer *out);
-/* The same as JSON members, without the patterns. */
+/* Appends the settings as JSON members, without the patterns. */
 void gs_queue_settings_show(const struct gs_queue_settings *settings, struct gs_buffer *out);
 
-/* Takes over the patterns of who makes it. */
+/* Limits the subscription to the aggregate patterns of the principal that creates it. */
 void gs_queue_settings_limit(struct gs_queue_settings *settings, const struct gs_principal *principal);
-/* May this one read everything that the subscription is about? */
+/* Returns true if the principal may read every aggregate that the subscription covers. */
 bool gs_queue_settings_open_to(const struct gs_queue_settings *settings, const struct gs_principal *principal);
 
 bool gs_queue_settings_has_regions(const struct gs_queue_settings *settings);
-/* True if a subscription with these settings in the region `here` delivers the events that `writer` wrote. */
+/* Returns true if a subscription with these settings in the region `here` delivers the events that `writer` wrote. */
 bool gs_queue_settings_deliver(const struct gs_queue_settings *settings, struct gs_slice here, const char *writer);
 
-/* Does the event concern the subscription? */
+/* Returns true if the event matches the subscription's filters. */
 bool gs_queue_settings_want(const struct gs_queue_settings *settings, const struct gs_event *event);
 
 #endif

@@ -12,16 +12,16 @@
 
 struct gs_shelved {
     struct gs_past_records records;
-    uint64_t generation; /* of the store whose positions these are */
+    uint64_t generation; /* the generation of the store from which the records were read */
     uint64_t made_ms;    /* monotonic */
 };
 
-/* Zero is an empty one. */
+/* Holds the record cache while no subscription uses it. A zeroed struct is empty. */
 struct gs_shelf {
     _Atomic(struct gs_shelved *) cache;
 };
 
-/* The caller owns the result until it calls gs_shelf_return. NULL when out of memory. */
+/* The caller owns the result until it calls gs_shelf_return. Returns NULL when out of memory. */
 struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf, uint64_t generation);
 /* Takes `cache`, and frees the one that was there. NULL empties the shelf. */
 void gs_shelf_return(struct gs_shelf *shelf, struct gs_shelved *cache);

@@ -30,8 +30,8 @@ static int compare_numbers(uint64_t a, uint64_t b) {
     return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/* 0: they have the same fate. */
-static int compare_fates(const struct gs_under_way *a, const struct gs_under_way *b) {
+/* Returns 0 if the events have the same delivery state. */
+static int compare_delivery_states(const struct gs_work_item *a, const struct gs_work_item *b) {
     int order = gs_origin_compare(&a->origin, &b->origin);
     order = order != 0 ? order : compare_numbers(a->lease, b->lease);
     order = order != 0 ? order : compare_numbers(a->attempts, b->attempts);
@@ -40,9 +40,9 @@ static int compare_fates(const struct gs_under_way *a, const struct gs_under_way
 }
 
 static int compare_items(const void *a, const void *b) {
-    const struct gs_under_way *one = *(const struct gs_under_way *const *)a;
-    const struct gs_under_way *other = *(const struct gs_under_way *const *)b;
-    int order = compare_fates(one, other);
+    const struct gs_work_item *one = *(const struct gs_work_item *const *)a;
+    const struct gs_work_item *other = *(const struct gs_work_item *const *)b;
+    int order = compare_delivery_states(one, other);
     return order != 0 ? order : compare_numbers(one->seq, other->seq);
 }
 
@@ -54,17 +54,17 @@ static uint32_t lease_index(const struct gs_work *work, uint32_t number) {
     return number == 0 || at == work->lease_count ? 0 : at + 1;
 }
 
-static uint32_t group_end(struct gs_under_way *const *sorted, uint32_t count, uint32_t first) {
+static uint32_t group_end(struct gs_work_item *const *sorted, uint32_t count, uint32_t first) {
     uint32_t end = first + 1;
-    while (end < count && compare_fates(sorted[first], sorted[end]) == 0) {
+    while (end < count && compare_delivery_states(sorted[first], sorted[end]) == 0) {
         end++;
     }
     return end;
 }
 
-static void write_group(const struct gs_work *work, struct gs_under_way *const *sorted, uint32_t first, uint32_t end,
+static void write_group(const struct gs_work *work, struct gs_work_item *const *sorted, uint32_t first, uint32_t end,
                         struct gs_buffer *out) {
-    const struct gs_under_way *item = sorted[first];
+    const struct gs_work_item *item = sorted[first];
     uint64_t before = 0;
     gs_write_array(out, GROUP_HEAD + end - first);
     gs_statement_write_origin(&item->origin, out);
@@ -79,7 +79,7 @@ static void write_group(const struct gs_work *work, struct gs_under_way *const *
 }
 
 static void write_items(const struct gs_work *work, struct gs_buffer *out) {
-    struct gs_under_way **sorted = malloc((work->count + 1) * sizeof *sorted);
+    struct gs_work_item **sorted = malloc((work->count + 1) * sizeof *sorted);
     uint32_t groups = 0;
     if (sorted == NULL) {
         out->failed = GS_ENOMEM;
@@ -129,8 +129,8 @@ void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out
 }
 
 static int read_leases(struct gs_reader *reader, struct gs_work *work) {
-    for (uint32_t left = gs_read_array(reader, GS_UNDER_WAY_MAX); left > 0 && reader->error == 0; left--) {
-        struct gs_lease lease = {.number = work->lease_count + 1};
+    for (uint32_t left = gs_read_array(reader, GS_WORK_ITEMS_MAX); left > 0 && reader->error == 0; left--) {
+        struct gs_worker_lease lease = {.number = work->lease_count + 1};
         gs_read_array_exact(reader, LEASE_MEMBERS);
         struct gs_slice id = gs_read_str(reader, GS_LEASE_ID_SIZE - 1);
         lease.until_ms = gs_read_uint(reader);
@@ -147,8 +147,8 @@ static int read_leases(struct gs_reader *reader, struct gs_work *work) {
 }
 
 static int read_group(struct gs_reader *reader, struct gs_work *work) {
-    struct gs_under_way item = {0};
-    uint32_t count = gs_read_array(reader, GROUP_HEAD + GS_UNDER_WAY_MAX);
+    struct gs_work_item item = {0};
+    uint32_t count = gs_read_array(reader, GROUP_HEAD + GS_WORK_ITEMS_MAX);
     item.origin = gs_statement_read_origin(reader);
     item.lease = gs_read_u32(reader, work->lease_count);
     item.attempts = gs_read_u32(reader, UINT32_MAX);
@@ -176,7 +176,7 @@ int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *re
     statement.gone = gs_read_uint(&reader);
     statement.written_ms = gs_read_uint(&reader);
     int error = read_leases(&reader, work);
-    for (uint32_t left = gs_read_array(&reader, GS_UNDER_WAY_MAX); left > 0 && error == 0 && reader.error == 0;
+    for (uint32_t left = gs_read_array(&reader, GS_WORK_ITEMS_MAX); left > 0 && error == 0 && reader.error == 0;
          left--) {
         error = read_group(&reader, work);
     }

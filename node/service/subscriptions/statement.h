@@ -1,11 +1,12 @@
-/* What is stored of a subscription's work: all before its place is done, but for the events that are named here.
+/* The stored format of a subscription's progress. All events before the cursor are acknowledged, except those listed.
  *
- *     place   [cursor, gone, written ms, [[lease, until ms], …], [[origin, lease, attempts, unanswered, due ms, seq,
- * …], …]] parked  [[origin, seq, attempts, parked ms], …]
+ *   place   [cursor, gone, written ms, [[lease, until ms], …],
+ *            [[origin, lease, attempts, unanswered, due ms, seq, …], …]]
+ *   parked  [[origin, seq, attempts, parked ms], …]
  *
- * Each is one value that replaces the one before. It is true by itself, so whichever of several is read, nothing is
- * missed. Events of one origin that have the same fate stand together, each `seq` as the distance to the one before:
- * what three workers hold takes a few hundred bytes. */
+ * Each value replaces the previous one and is self-contained, so no event is missed whichever version is read. Events
+ * of one origin with the same delivery state are grouped, and each `seq` is delta-encoded. The leases of three workers
+ * therefore take a few hundred bytes. */
 #ifndef GS_NODE_SUBSCRIPTIONS_STATEMENT_H
 #define GS_NODE_SUBSCRIPTIONS_STATEMENT_H
 
@@ -19,13 +20,13 @@ struct gs_place_statement {
     uint64_t written_ms;
 };
 
-/* Append canonical values. */
+/* These two functions append canonical values. */
 void gs_statement_write_place(const struct gs_place_statement *statement, const struct gs_work *work,
                               struct gs_buffer *out);
 void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out);
 
-/* Read them into an empty `work`. Where the events are in this region's log is not known yet, nor what they changed:
- * `position` is 0, and there are no keys. The cursor borrows. GS_ECORRUPT, GS_ENOMEM. */
+/* These two functions parse the stored values into an empty `work`. They do not look up the events in the log, so each
+ * `position` is 0 and there are no keys. The cursor borrows from `value`. They return 0, GS_ECORRUPT or GS_ENOMEM. */
 int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *ret_statement, struct gs_work *work);
 int gs_statement_read_parked(struct gs_slice value, struct gs_work *work);
 

@@ -18,7 +18,7 @@
 
 enum { BODY_DEPTH_MAX = 4 };
 
-/* What is common to all; the name in the address is checked. */
+/* Prepares a call, and validates the name in the path. */
 static int begin(struct gs_request *request, struct gs_response *response, struct gs_fault *fault,
                  struct gs_queue_call *ret_call) {
     struct gs_slice name = request->target.segments[1];
@@ -89,15 +89,15 @@ static int list_subscriptions(struct gs_request *request, struct gs_response *re
     return end(&call, gs_queues_list(&call), response, fault);
 }
 
-/* An optional number; more than `max` is an error where `cuts` is false, and `max` else. */
-static int read_number(struct gs_slice value, const char *name, uint64_t min, uint64_t max, bool cuts,
+/* Reads an optional number. A value above `max` is clamped if `clamps` is true, and is otherwise an error. */
+static int read_number(struct gs_slice value, const char *name, uint64_t min, uint64_t max, bool clamps,
                        uint32_t *ret_number, struct gs_fault *fault) {
     uint64_t number = 0;
     if (value.bytes == NULL) {
         return 0;
     }
     int error = gs_member_uint(value, "", name, &number, &fault->problem);
-    if (error == 0 && (number < min || (number > max && !cuts))) {
+    if (error == 0 && (number < min || (number > max && !clamps))) {
         char field[GS_FIELD_SIZE];
         gs_field_join(field, "", gs_slice_make(name, strlen(name)));
         return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be an integer from %llu to %llu",

@@ -1,4 +1,4 @@
-/* Giving events out, and hearing how it went. */
+/* Leases events to workers, and processes their acknowledgments. */
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/assertion.h"
@@ -13,8 +13,8 @@
 #include <string.h>
 
 enum {
-    CHOOSE_MS = 100,      /* then what was found is given out, where events are few and far between */
-    UNSTORED_MAX = 100000 /* records of others' events, which a start would look through again */
+    CHOOSE_MS = 100,      /* after this time, a scan for rare events delivers what it has found */
+    UNSTORED_MAX = 100000 /* the most nonmatching records that a restart would have to scan again */
 };
 
 static int choose_under_way(const struct gs_queue *queue, struct gs_choice *choice) {
@@ -25,11 +25,11 @@ static int choose_under_way(const struct gs_queue *queue, struct gs_choice *choi
     return error;
 }
 
-/* What comes next in the log. GS_EBUSY: nothing so far, ask again. */
+/* Selects new events from the log. After GS_EBUSY, call it again to continue the search. */
 static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
     const uint64_t end_ms = gs_mono_ms() + CHOOSE_MS;
     int error = 0;
-    while (error == 0 && !choice->full && queue->work.count < GS_UNDER_WAY_MAX &&
+    while (error == 0 && !choice->full && queue->work.count < GS_WORK_ITEMS_MAX &&
            (choice->count == 0 || gs_mono_ms() <= end_ms)) {
         struct gs_past_record *record = NULL;
         error = gs_queue_next(queue, &record);
@@ -40,13 +40,13 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
-/* Mostly there is enough that was indexed long ago: only who could take more waits for the newest events. */
+/* Indexed events usually fill the response. The call waits for the newest events only if it could take more. */
 static int choose(struct gs_queue *queue, struct gs_choice *choice) {
-    int error = queue->past.reader == NULL ? gs_queue_glance(queue) : 0;
+    int error = queue->past.reader == NULL ? gs_queue_begin_read_now(queue) : 0;
     error = error == 0 ? choose_under_way(queue, choice) : error;
     error = error == 0 ? choose_new(queue, choice) : error;
     if (error == 0 && !choice->full && queue->indexed < queue->last) {
-        error = gs_queue_look(queue);
+        error = gs_queue_begin_read(queue);
         error = error == 0 ? choose_new(queue, choice) : error;
     }
     return error;
@@ -57,7 +57,7 @@ static bool covers(const void *context, struct gs_slice type, struct gs_slice id
 }
 
 /* Appends the event as the feed shows it. */
-static int write_event(struct gs_queue *queue, const struct gs_under_way *item, const struct gs_principal *who,
+static int write_event(struct gs_queue *queue, const struct gs_work_item *item, const struct gs_principal *who,
                        struct gs_buffer *out) {
     const struct gs_past_filter filter = {.covers = covers, .context = who};
     struct gs_past_record *record = NULL;
@@ -66,7 +66,7 @@ static int write_event(struct gs_queue *queue, const struct gs_under_way *item, 
     return error != 0 ? error : gs_past_event_write(&queue->past, record, item->event, NULL, &filter, out, &shown);
 }
 
-/* What has no room in the answer stays where it is. */
+/* Events that do not fit in the response remain waiting. */
 static int write_events(struct gs_queue_call *call, struct gs_queue *queue, struct gs_choice *choice) {
     int error = 0;
     uint32_t written = 0;
@@ -91,7 +91,8 @@ struct taken {
     uint64_t until_ms;
 };
 
-/* Nothing can have come since a worker last found nothing; or too little time has passed for who waits. */
+/* Returns true if no event can have arrived since the last empty result, or if it is too early for a waiting worker to
+ * scan again. */
 static bool is_quiet(const struct gs_queue *queue, struct gs_queue_take *take, uint64_t now_ms) {
     uint64_t next_ms = queue->quiet.due_ms;
     if (queue->quiet.news != take->news) {
@@ -109,7 +110,7 @@ static void note_quiet(struct gs_queue *queue, const struct gs_queue_take *take,
     queue->quiet.until_ms = now_ms + GS_QUEUE_GATHER_MS;
 }
 
-/* Is there anything to be stored although nobody gets anything? */
+/* Returns true if the state must be stored although no event is delivered. */
 static bool has_moved(const struct gs_queue *queue, bool expired) {
     return expired || queue->reach.position > queue->stored_position + UNSTORED_MAX;
 }
@@ -148,8 +149,8 @@ static int take_now(struct gs_queue_call *call, struct gs_queue_take *take, stru
     int error = choice.chosen == NULL ? GS_ENOMEM : gs_queue_call_enter(call, &queue);
     size_t length = call->out->length;
     if (error == 0 && (error = take_from(call, queue, &choice, take, taken)) != 0) {
-        gs_queue_forget(queue);      /* what nobody was given is still to come */
-        if (error == GS_ENOTFOUND) { /* the log has forgotten an event under way: memory is made anew without it */
+        gs_queue_unload(queue);      /* undelivered events will be read again */
+        if (error == GS_ENOTFOUND) { /* retention has removed an event in progress, so the state is reloaded */
             call->out->length = length;
             take->count = 0;
             take->next_ms = 0;

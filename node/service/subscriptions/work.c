@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void gs_work_item_close(struct gs_under_way *item) {
+void gs_work_item_close(struct gs_work_item *item) {
     free(item->keys);
     item->keys = NULL;
 }
@@ -23,11 +23,11 @@ void gs_work_close(struct gs_work *work) {
     *work = (struct gs_work){0};
 }
 
-static bool is_after(const struct gs_under_way *a, const struct gs_under_way *b) {
+static bool is_after(const struct gs_work_item *a, const struct gs_work_item *b) {
     return a->position > b->position || (a->position == b->position && a->event > b->event);
 }
 
-int gs_work_add(struct gs_work *work, const struct gs_under_way *item) {
+int gs_work_add(struct gs_work *work, const struct gs_work_item *item) {
     if (gs_array_grow(NULL, &work->items, work->count, &work->capacity, 16, sizeof *work->items) != 0) {
         return GS_ENOMEM;
     }
@@ -45,7 +45,7 @@ static bool is_event(const gs_origin *a, uint64_t a_seq, const gs_origin *b, uin
     return a_seq == b_seq && gs_origin_equal(a, b);
 }
 
-struct gs_under_way *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq) {
+struct gs_work_item *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq) {
     for (uint32_t i = 0; i < work->count; i++) {
         if (is_event(&work->items[i].origin, work->items[i].seq, origin, seq)) {
             return &work->items[i];
@@ -54,7 +54,7 @@ struct gs_under_way *gs_work_find(const struct gs_work *work, const gs_origin *o
     return NULL;
 }
 
-static struct gs_lease *find_lease(const struct gs_work *work, const char *id) {
+static struct gs_worker_lease *find_lease(const struct gs_work *work, const char *id) {
     for (uint32_t i = 0; i < work->lease_count; i++) {
         if (strcmp(work->leases[i].id, id) == 0) {
             return &work->leases[i];
@@ -63,7 +63,7 @@ static struct gs_lease *find_lease(const struct gs_work *work, const char *id) {
     return NULL;
 }
 
-static void drop_lease(struct gs_work *work, struct gs_lease *lease) {
+static void drop_lease(struct gs_work *work, struct gs_worker_lease *lease) {
     uint32_t at = (uint32_t)(lease - work->leases);
     work->lease_count--;
     memmove(lease, lease + 1, (work->lease_count - at) * sizeof *lease);
@@ -78,7 +78,7 @@ int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked) {
     return 0;
 }
 
-static bool park(struct gs_work *work, const struct gs_under_way *item, uint64_t now_ms) {
+static bool park(struct gs_work *work, const struct gs_work_item *item, uint64_t now_ms) {
     const struct gs_parked parked = {
         .origin = item->origin, .seq = item->seq, .attempts = item->attempts, .parked_ms = now_ms};
     return work->parked_count < GS_PARKED_MAX && gs_work_add_parked(work, &parked) == 0;
@@ -106,9 +106,9 @@ static uint64_t pause_of(uint32_t attempts) {
     return pause < GS_RETRY_PAUSE_MS_MAX ? pause : GS_RETRY_PAUSE_MS_MAX;
 }
 
-/* An attempt has failed. False: the event is parked, and no longer under way. */
-static bool keep_failed(struct gs_work *work, const struct gs_work_rules *rules, struct gs_under_way *item,
-                        bool answered, uint64_t now_ms) {
+/* Records a failed attempt. Returns false if the event is now parked. */
+static bool record_failure(struct gs_work *work, const struct gs_work_rules *rules, struct gs_work_item *item,
+                           bool answered, uint64_t now_ms) {
     item->lease = 0;
     item->attempts++;
     item->unanswered = item->unanswered || !answered;
@@ -126,14 +126,14 @@ static bool keep_failed(struct gs_work *work, const struct gs_work_rules *rules,
 bool gs_work_expire(struct gs_work *work, const struct gs_work_rules *rules, uint64_t now_ms) {
     bool changed = false;
     for (uint32_t i = work->lease_count; i > 0; i--) {
-        struct gs_lease *lease = &work->leases[i - 1];
+        struct gs_worker_lease *lease = &work->leases[i - 1];
         uint32_t kept = 0;
         if (lease->until_ms > now_ms) {
             continue;
         }
         for (uint32_t k = 0; k < work->count; k++) {
-            struct gs_under_way *item = &work->items[k];
-            if (item->lease != lease->number || keep_failed(work, rules, item, false, now_ms)) {
+            struct gs_work_item *item = &work->items[k];
+            if (item->lease != lease->number || record_failure(work, rules, item, false, now_ms)) {
                 work->items[kept++] = *item;
             } else {
                 gs_work_item_close(item);
@@ -146,41 +146,41 @@ bool gs_work_expire(struct gs_work *work, const struct gs_work_rules *rules, uin
     return changed;
 }
 
-/* Where the key is, or belongs. */
-static uint32_t held_slot(const struct gs_choice *choice, uint64_t key) {
-    uint32_t at = (uint32_t)(key ^ key >> 32) & (choice->held_capacity - 1);
-    while (choice->held[at] != 0 && choice->held[at] != key) {
-        at = (at + 1) & (choice->held_capacity - 1);
+/* Returns the key's slot, or the free slot for it. */
+static uint32_t blocked_slot(const struct gs_choice *choice, uint64_t key) {
+    uint32_t at = (uint32_t)(key ^ key >> 32) & (choice->blocked_capacity - 1);
+    while (choice->blocked[at] != 0 && choice->blocked[at] != key) {
+        at = (at + 1) & (choice->blocked_capacity - 1);
     }
     return at;
 }
 
 static int hold(struct gs_choice *choice, uint64_t key) {
-    if (choice->held_count * 2 >= choice->held_capacity) {
+    if (choice->blocked_count * 2 >= choice->blocked_capacity) {
         struct gs_choice wider = *choice;
-        wider.held_capacity = choice->held_capacity == 0 ? 64 : choice->held_capacity * 2;
-        wider.held = calloc(wider.held_capacity, sizeof *wider.held);
-        if (wider.held == NULL) {
+        wider.blocked_capacity = choice->blocked_capacity == 0 ? 64 : choice->blocked_capacity * 2;
+        wider.blocked = calloc(wider.blocked_capacity, sizeof *wider.blocked);
+        if (wider.blocked == NULL) {
             return GS_ENOMEM;
         }
-        for (uint32_t i = 0; i < choice->held_capacity; i++) {
-            if (choice->held[i] != 0) {
-                wider.held[held_slot(&wider, choice->held[i])] = choice->held[i];
+        for (uint32_t i = 0; i < choice->blocked_capacity; i++) {
+            if (choice->blocked[i] != 0) {
+                wider.blocked[blocked_slot(&wider, choice->blocked[i])] = choice->blocked[i];
             }
         }
-        free(choice->held);
-        choice->held = wider.held;
-        choice->held_capacity = wider.held_capacity;
+        free(choice->blocked);
+        choice->blocked = wider.blocked;
+        choice->blocked_capacity = wider.blocked_capacity;
     }
-    uint32_t at = held_slot(choice, key);
-    choice->held_count += choice->held[at] == 0 ? 1 : 0;
-    choice->held[at] = key;
+    uint32_t at = blocked_slot(choice, key);
+    choice->blocked_count += choice->blocked[at] == 0 ? 1 : 0;
+    choice->blocked[at] = key;
     return 0;
 }
 
-static bool is_held(const struct gs_choice *choice, const struct gs_under_way *item) {
-    for (uint32_t i = 0; i < item->key_count && choice->held_capacity > 0; i++) {
-        if (choice->held[held_slot(choice, item->keys[i])] != 0) {
+static bool is_blocked(const struct gs_choice *choice, const struct gs_work_item *item) {
+    for (uint32_t i = 0; i < item->key_count && choice->blocked_capacity > 0; i++) {
+        if (choice->blocked[blocked_slot(choice, item->keys[i])] != 0) {
             return true;
         }
     }
@@ -188,9 +188,9 @@ static bool is_held(const struct gs_choice *choice, const struct gs_under_way *i
 }
 
 int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index) {
-    const struct gs_under_way *item = &work->items[index];
+    const struct gs_work_item *item = &work->items[index];
     bool alone = item->unanswered && item->attempts >= choice->retries;
-    bool takes = !choice->full && item->lease == 0 && item->due_ms <= choice->now_ms && !is_held(choice, item) &&
+    bool takes = !choice->full && item->lease == 0 && item->due_ms <= choice->now_ms && !is_blocked(choice, item) &&
                  (!alone || choice->count == 0);
     if (takes) {
         choice->chosen[choice->count++] = index;
@@ -204,7 +204,7 @@ int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32
 }
 
 int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event) {
-    const struct gs_under_way added = {.position = position, .event = event};
+    const struct gs_work_item added = {.position = position, .event = event};
     uint32_t index = work->count - 1;
     while (index > 0 && is_after(&work->items[index], &added)) {
         index--;
@@ -216,9 +216,9 @@ int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, 
 }
 
 void gs_choice_close(struct gs_choice *choice) {
-    free(choice->held);
-    choice->held = NULL;
-    choice->held_count = choice->held_capacity = 0;
+    free(choice->blocked);
+    choice->blocked = NULL;
+    choice->blocked_count = choice->blocked_capacity = 0;
 }
 
 int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
@@ -226,8 +226,8 @@ int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const ch
     if (gs_array_grow(NULL, &work->leases, work->lease_count, &work->lease_capacity, 8, sizeof *work->leases) != 0) {
         return GS_ENOMEM;
     }
-    struct gs_lease *lease = &work->leases[work->lease_count++];
-    *lease = (struct gs_lease){.number = ++work->lease_last, .until_ms = until_ms};
+    struct gs_worker_lease *lease = &work->leases[work->lease_count++];
+    *lease = (struct gs_worker_lease){.number = ++work->lease_last, .until_ms = until_ms};
     memcpy(lease->id, id, GS_LEASE_ID_SIZE);
     for (uint32_t i = 0; i < choice->count; i++) {
         work->items[choice->chosen[i]].lease = lease->number;
@@ -244,7 +244,7 @@ static bool is_ended(const struct gs_work *work, const char *id) {
     return false;
 }
 
-static bool is_named(const struct gs_under_way *item, const struct gs_event_name *names, uint32_t count) {
+static bool is_named(const struct gs_work_item *item, const struct gs_event_name *names, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         if (is_event(&item->origin, item->seq, &names[i].origin, names[i].seq)) {
             return true;
@@ -256,13 +256,13 @@ static bool is_named(const struct gs_under_way *item, const struct gs_event_name
 int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const char *id,
                  const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again) {
-    struct gs_lease *lease = find_lease(work, id);
+    struct gs_worker_lease *lease = find_lease(work, id);
     *ret_again = lease == NULL && is_ended(work, id);
     if (lease == NULL) {
         return *ret_again ? 0 : GS_EGONE;
     }
     for (uint32_t i = 0; i < failed_count; i++) {
-        const struct gs_under_way *item = gs_work_find(work, &failed[i].origin, failed[i].seq);
+        const struct gs_work_item *item = gs_work_find(work, &failed[i].origin, failed[i].seq);
         if (item == NULL || item->lease != lease->number) {
             *ret_wrong = i;
             return GS_EINVAL;
@@ -270,9 +270,9 @@ int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const 
     }
     uint32_t kept = 0;
     for (uint32_t i = 0; i < work->count; i++) {
-        struct gs_under_way *item = &work->items[i];
+        struct gs_work_item *item = &work->items[i];
         if (item->lease != lease->number ||
-            (is_named(item, failed, failed_count) && keep_failed(work, rules, item, true, now_ms))) {
+            (is_named(item, failed, failed_count) && record_failure(work, rules, item, true, now_ms))) {
             work->items[kept++] = *item;
         } else {
             gs_work_item_close(item);
@@ -302,7 +302,7 @@ uint64_t gs_work_next_ms(const struct gs_work *work, uint64_t now_ms) {
         next = work->leases[i].until_ms < next ? work->leases[i].until_ms : next;
     }
     for (uint32_t i = 0; i < work->count; i++) {
-        const struct gs_under_way *item = &work->items[i];
+        const struct gs_work_item *item = &work->items[i];
         next = item->lease == 0 && item->due_ms > now_ms && item->due_ms < next ? item->due_ms : next;
     }
     return next;

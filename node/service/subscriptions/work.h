@@ -1,20 +1,20 @@
-/* The events of a subscription that are under way: met in the log, and not done yet.
+/* A subscription's events in progress, which were read from the log but are not yet acknowledged.
  *
- *              ┌───── failed, or no answer in time: again after a pause ─────┐
+ *              ┌──────── failed or timed out: retried after a delay ─────────┐
  *              ▼                                                             │
- *     add ─▶ waiting ── choose, lease ─▶ leased by one worker ───────────────┼─▶ done: forgotten
+ *     add ─▶ waiting ── choose, lease ─▶ leased by one worker ───────────────┼─▶ done: removed
  *              ▲                                                             │
  *              └───────────────── retry ───── parked ◀── too often ──────────┘
  *
- * What always holds
- * 1. An event is in one lease at most.
- * 2. Events that changed the same aggregate are given out in their order: one waits until those before it are done,
- *    parked, or in the same lease. Whatever has failed before goes without its successors.
- * 3. Who names an event as failed speaks of that one. A lease that ends without a word may have many innocent events in
- *    it, so each of these has its last attempt alone.
+ * Invariants:
+ * 1. An event is in at most one lease.
+ * 2. Events that changed the same aggregate are delivered in order: each waits until the earlier ones are done, parked,
+ *    or in the same lease. An event that has failed before is delivered without its successors.
+ * 3. A reported failure applies only to the named event. An expired lease does not identify the failing event, so each
+ *    of its events is delivered alone on its last attempt.
  *
- * Pure: time is an argument, in milliseconds since 1970, because it is stored and read by another process. One thread
- * at a time. */
+ * This module does no I/O. Times are arguments, in Unix milliseconds, because they are stored and another process may
+ * read them. Only one thread at a time may use a gs_work. */
 #ifndef GS_NODE_SUBSCRIPTIONS_WORK_H
 #define GS_NODE_SUBSCRIPTIONS_WORK_H
 
@@ -23,29 +23,29 @@
 #include <globalstate/memory.h>
 
 enum {
-    GS_UNDER_WAY_MAX = 10000,      /* events of one subscription, leased or waiting */
-    GS_PARKED_MAX = 1000,          /* beyond, what fails stays under way */
+    GS_WORK_ITEMS_MAX = 10000,     /* events of one subscription, leased or waiting */
+    GS_PARKED_MAX = 1000,          /* above this limit, failed events stay in progress */
     GS_LEASE_ID_SIZE = 25,         /* 24 hex digits and a NUL */
-    GS_LEASES_ENDED_KNOWN = 64,    /* whose workers may ask again whether they were heard */
-    GS_RETRY_PAUSE_MS = 1000,      /* after the first failure; doubles with each … */
-    GS_RETRY_PAUSE_MS_MAX = 300000 /* … up to this */
+    GS_LEASES_ENDED_KNOWN = 64,    /* the number of ended leases for which a repeated "done" succeeds */
+    GS_RETRY_PAUSE_MS = 1000,      /* the delay after the first failure, which doubles with each further one */
+    GS_RETRY_PAUSE_MS_MAX = 300000 /* the longest delay */
 };
 
-struct gs_under_way {
+struct gs_work_item {
     gs_origin origin;
     uint64_t seq;
-    uint64_t position; /* of its record in this region's log */
-    uint32_t event;    /* its number there */
+    uint64_t position; /* the position of the event's record in this region's log */
+    uint32_t event;    /* the event's index in that record */
     uint64_t written_ms;
-    uint32_t attempts; /* that have failed */
-    bool unanswered;   /* one of them ended without a word */
-    uint64_t due_ms;   /* not before */
-    uint32_t lease;    /* its number; 0: nobody has it */
+    uint32_t attempts; /* the number of failed attempts */
+    bool unanswered;   /* a lease of this event expired without a response from the worker */
+    uint64_t due_ms;   /* the earliest time of the next attempt */
+    uint32_t lease;    /* the number of the event's lease, or 0 if it is not leased */
     uint64_t *keys;    /* hashes of the aggregates that it changed; owned */
     uint32_t key_count;
 };
 
-struct gs_lease {
+struct gs_worker_lease {
     uint32_t number;
     char id[GS_LEASE_ID_SIZE];
     uint64_t until_ms;
@@ -56,86 +56,87 @@ struct gs_parked {
     uint64_t seq;
     uint32_t attempts;
     uint64_t parked_ms;
-    uint64_t position, written_ms; /* as of an event under way; 0 until they are looked up, and not stored */
+    uint64_t position, written_ms; /* as in gs_work_item; they are not stored, and are 0 until looked up */
 };
 
-/* Zero-initialise; gs_work_close frees. */
+/* Zero-initialize this struct, and free it with gs_work_close. */
 struct gs_work {
-    struct gs_under_way *items; /* as the log has them */
+    struct gs_work_item *items; /* the events in progress, in log order */
     uint32_t count, capacity;
-    struct gs_lease *leases;
+    struct gs_worker_lease *leases;
     uint32_t lease_count, lease_capacity;
-    uint32_t lease_last; /* number */
+    uint32_t lease_last; /* the number of the newest lease */
     struct gs_parked *parked;
     uint32_t parked_count, parked_capacity;
-    bool parked_changed;                                 /* for who stores it */
-    char ended[GS_LEASES_ENDED_KNOWN][GS_LEASE_ID_SIZE]; /* by a worker; a ring */
+    bool parked_changed;                                 /* `parked` must be stored again */
+    char ended[GS_LEASES_ENDED_KNOWN][GS_LEASE_ID_SIZE]; /* a ring of the leases that workers have ended */
     uint32_t ended_next;
 };
 
 void gs_work_close(struct gs_work *work);
-/* Forgets what is under way, and nothing else. */
+/* Discards the events in progress. Parked events stay. */
 void gs_work_clear(struct gs_work *work);
-void gs_work_item_close(struct gs_under_way *item);
+void gs_work_item_close(struct gs_work_item *item);
 
-/* Puts an event in its place; takes `keys`. GS_ENOMEM: nothing has changed, `keys` is the caller's. */
-int gs_work_add(struct gs_work *work, const struct gs_under_way *item);
-/* NULL: it is not under way. */
-struct gs_under_way *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq);
+/* Inserts an event in log order, and takes ownership of its `keys`. After GS_ENOMEM, nothing has changed and the caller
+ * still owns `keys`. */
+int gs_work_add(struct gs_work *work, const struct gs_work_item *item);
+/* Returns NULL if the event is not in progress. */
+struct gs_work_item *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq);
 
-/* How often a subscription tries. */
+/* The retry policy of a subscription. */
 struct gs_work_rules {
-    uint32_t retries; /* after the first attempt */
+    uint32_t retries; /* the number of attempts after the first */
 };
 
-/* Ends the leases that have run out. True: something has changed. */
+/* Ends the leases that have expired. Returns true if anything has changed. */
 bool gs_work_expire(struct gs_work *work, const struct gs_work_rules *rules, uint64_t now_ms);
 
-/* Chooses events for one worker. Events are offered in their order, all of them, from the first one under way on. */
+/* Selects events for one worker. The caller must offer all events in progress, in order. */
 struct gs_choice {
     uint64_t now_ms;
     uint32_t limit;
     uint32_t retries;
-    uint32_t *chosen; /* indexes of items; room for `limit` */
+    uint32_t *chosen; /* indexes into gs_work.items; the array has `limit` elements */
     uint32_t count;
-    bool full; /* no more are wanted */
-    /* Its own: a set of the aggregates whose later events have to wait. gs_choice_close frees. */
-    uint64_t *held;
-    uint32_t held_count, held_capacity;
+    bool full; /* the selection accepts no more events */
+    /* The internal set of aggregates whose later events must wait. gs_choice_close frees it. */
+    uint64_t *blocked;
+    uint32_t blocked_count, blocked_capacity;
 };
-/* GS_ENOMEM. */
+/* Selects the event at `index` if it can be delivered now. Returns 0 or GS_ENOMEM. */
 int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index);
-/* The same for the event that gs_work_add has just inserted. It need not be the last one: events that were under way in
- * another region can come later in this region's log. */
+/* Offers the event that gs_work_add has just inserted. It need not be the last one, because events that were in
+ * progress in another region can come later in this region's log. */
 int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event);
 void gs_choice_close(struct gs_choice *choice);
 
-/* Gives what was chosen to one worker. `id` becomes the lease's. GS_ENOMEM: nothing has changed. */
+/* Creates a lease with this `id` for the selected events. After GS_ENOMEM, nothing has changed. */
 int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
                   uint64_t until_ms);
 
-/* An event, as workers name it. */
+/* The id by which workers refer to an event. */
 struct gs_event_name {
     gs_origin origin;
     uint64_t seq;
 };
 
-/* The worker is done with its lease, but for `failed`. GS_EGONE: there is no such lease: it has run out, and others
- * have its events. GS_EINVAL: `*ret_wrong` of the failed ones is not in it. In both cases nothing has changed. A lease
- * that was ended before: 0, and `ret_again` is true. GS_ENOMEM. */
+/* Acknowledges the events of a lease, except those in `failed`. If a worker has already ended the lease, returns 0 and
+ * sets `ret_again`. Returns GS_EGONE if the lease has expired, or GS_EINVAL if failed[*ret_wrong] is not in the lease;
+ * neither error changes anything. It can also return GS_ENOMEM. */
 int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const char *id,
                  const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again);
 
-/* Appends a parked event; the caller observes GS_PARKED_MAX. GS_ENOMEM. */
+/* Appends a parked event; the caller observes GS_PARKED_MAX. Returns 0 or GS_ENOMEM. */
 int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked);
 /* Removes the origin's events after `seq`, whether they are in progress or parked. */
 void gs_work_drop_after(struct gs_work *work, const gs_origin *origin, uint64_t seq);
 
-/* Takes a parked event out. False: it is not parked. */
+/* Removes an event from the parked list. Returns false if it is not parked. */
 bool gs_work_unpark(struct gs_work *work, const gs_origin *origin, uint64_t seq);
 
-/* When something may be due that is not now, or UINT64_MAX. */
+/* Returns the next time after `now_ms` at which an event may become due, or UINT64_MAX. */
 uint64_t gs_work_next_ms(const struct gs_work *work, uint64_t now_ms);
 uint32_t gs_work_leased(const struct gs_work *work);
 

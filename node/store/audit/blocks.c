@@ -5,7 +5,7 @@
 #include <string.h>
 
 enum {
-    GO_ON_BLOCKS = 8, /* noted at a time */
+    GO_ON_BLOCKS = 8, /* The number of old blocks indexed in one step. */
     PROBES = 4,       /* bits of the filter for each name */
     TEXT = 'x',       /* what a name in the filter is */
     PATH = 'p'
@@ -64,8 +64,8 @@ static bool probe(uint8_t names[GS_AUDIT_NAMES], uint8_t kind, struct gs_slice n
     return there;
 }
 
-/* Of a path, its folders are noted, and how the last name begins. The longest of them that `length` bytes have: 0 if
- * they have none. */
+/* The filter holds a path's directories and the start of its last segment. Returns the length of the longest such
+ * prefix within `length` bytes, or 0. */
 static size_t stem_of(struct gs_slice path, size_t length) {
     static const size_t stems[] = {1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48};
     size_t folder = length;
@@ -103,7 +103,7 @@ static void add_names(struct gs_audit_blocks *blocks, struct gs_slice subject, s
     }
 }
 
-/* --- noting --- */
+/* --- Indexing --- */
 
 void gs_audit_blocks_forget(struct gs_audit_blocks *blocks) {
     blocks->block.number = -1;
@@ -211,11 +211,11 @@ bool gs_audit_blocks_go_on(struct gs_audit_blocks *blocks) {
 void gs_audit_blocks_trim(struct gs_audit_blocks *blocks) {
     const int64_t size = GS_AUDIT_BLOCK;
     if (bind(blocks, DROP, &size, 1) == SQLITE_OK) {
-        (void)run(blocks, DROP); /* the next turn tries again */
+        (void)run(blocks, DROP); /* The next call retries. */
     }
 }
 
-/* --- finding --- */
+/* --- Searching --- */
 
 static int64_t clamp(uint64_t number) {
     return number > INT64_MAX ? INT64_MAX : (int64_t)number;
@@ -242,7 +242,7 @@ int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_q
     return result == SQLITE_DONE ? SQLITE_OK : result;
 }
 
-/* --- its life --- */
+/* --- Opening and closing --- */
 
 static int read_number(sqlite3 *db, const char *sql, int64_t *ret_number) {
     sqlite3_stmt *statement = NULL;
@@ -267,7 +267,7 @@ int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db) {
     result = result == SQLITE_OK ? read_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", &newest) : result;
     result = result == SQLITE_OK ? read_number(db, "SELECT covered FROM audit_covered", &blocks->covered) : result;
     result = result == SQLITE_OK ? read_number(db, "SELECT last FROM audit_covered", &blocks->last) : result;
-    if (newest > blocks->last) { /* a program that knows no blocks has written it */
+    if (newest > blocks->last) { /* A version without the block index wrote these entries. */
         blocks->covered = (newest / GS_AUDIT_BLOCK + 1) * GS_AUDIT_BLOCK;
     }
     return result;

@@ -1,7 +1,7 @@
-/* What blocks of the audit log in SQLite hold, in a few kilobytes each: between which times, of which kinds, and a
- * Bloom filter of subjects and of how paths begin. A question reads the blocks alone that may have what it asks for.
+/* A block index for the SQLite audit log. Each block's summary takes a few kilobytes: a time range, the entry kinds,
+ * and a Bloom filter of subjects and path prefixes. A query reads only the blocks that may match.
  *
- * Entries that were there before are noted by and by, the newest first; those of an earlier program, too. */
+ * Existing entries, including those that an older version wrote, are indexed gradually, newest first. */
 #ifndef GS_NODE_STORE_AUDIT_BLOCKS_H
 #define GS_NODE_STORE_AUDIT_BLOCKS_H
 
@@ -9,10 +9,10 @@
 
 #include <sqlite3.h>
 
-enum { GS_AUDIT_BLOCK = 1024 /* numbers of entries */, GS_AUDIT_NAMES = 4096 /* bytes of the filter */ };
+enum { GS_AUDIT_BLOCK = 1024 /* entries per block */, GS_AUDIT_NAMES = 4096 /* bytes of the filter */ };
 
 struct gs_audit_block {
-    int64_t number; /* −1: none */
+    int64_t number; /* The block's number, or −1 if there is none. */
     int64_t least, greatest, kinds;
     uint8_t names[GS_AUDIT_NAMES];
 };
@@ -22,9 +22,9 @@ enum { GS_AUDIT_BLOCK_STATEMENTS = 8 };
 struct gs_audit_blocks {
     sqlite3 *db; /* borrowed */
     sqlite3_stmt *statements[GS_AUDIT_BLOCK_STATEMENTS];
-    int64_t covered;             /* entries from this number on are noted */
-    int64_t last;                /* the last entry that is */
-    struct gs_audit_block block; /* the one that was noted last; written when another one is, or before a commit */
+    int64_t covered;             /* The entries from this number on are indexed. */
+    int64_t last;                /* The last indexed entry. */
+    struct gs_audit_block block; /* The current block, which is written before a commit or a change of block. */
     bool changed;
     /* The subject and path that were added to `block` last. Their names need not be hashed again. */
     struct gs_audit_recent {
@@ -33,22 +33,22 @@ struct gs_audit_blocks {
     } subject, path;
 };
 
-/* Results of all are SQLite's. The tables audit_log and audit_packs are there. */
+/* The tables audit_log and audit_packs must exist. All int results here are SQLite result codes. */
 int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db);
 void gs_audit_blocks_close(struct gs_audit_blocks *blocks);
 
-/* Within the transaction that has written the entry, or has added to it. */
+/* Indexes an entry. Call it in the transaction that inserted or updated the entry. */
 int gs_audit_blocks_note(struct gs_audit_blocks *blocks, int64_t number, int64_t last_ms,
                          const struct gs_audit_entry *entry);
-/* Before its commit. After a rollback, gs_audit_blocks_forget. */
+/* Call this before the commit, and gs_audit_blocks_forget after a rollback. */
 int gs_audit_blocks_write(struct gs_audit_blocks *blocks);
 void gs_audit_blocks_forget(struct gs_audit_blocks *blocks);
-/* Notes some of what was there before, in a transaction of its own; true: there is more. */
+/* Indexes some of the older entries in a separate transaction. Returns true if more remain. */
 bool gs_audit_blocks_go_on(struct gs_audit_blocks *blocks);
-/* Those without entries go. */
+/* Deletes the blocks that no longer have entries. */
 void gs_audit_blocks_trim(struct gs_audit_blocks *blocks);
 
-/* The newest block up to `number` that may have what is asked for; −1: none of those that are noted. */
+/* Finds the newest block up to `number` that may match the query, or −1 if no indexed block does. */
 int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, int64_t number,
                          int64_t *ret_number);
 

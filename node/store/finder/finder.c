@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 enum {
-    VERSION = 3,                         /* of what is noted: another one is made anew; it stands in the schema, too */
+    VERSION = 3, /* The index format, which also appears in the schema. An unsupported one is rebuilt. */
     NAME_BYTES = GS_ACTOR_BYTES_MAX + 1, /* with its kind; those of types are shorter */
-    KNOWN_MAX = 65536,                   /* numbers of names that are remembered */
-    SLICE_BYTES = 16 * 1024 * 1024,      /* … of records */
+    KNOWN_MAX = 65536,                   /* The size limit of the name cache. */
+    SLICE_BYTES = 16 * 1024 * 1024,      /* The limit on record bytes per slice. */
     CLEAN_EVERY = 256,                   /* turns without anything to note */
     CLEAN_POSITIONS = 10000,             /* … and how far such a turn looks */
     CLEAN_NAMES = 1000,
@@ -33,7 +33,7 @@ static const char *const schema =
     /* Between which times the events of a block of positions lie. */
     "CREATE TABLE IF NOT EXISTS blocks (number INTEGER PRIMARY KEY, least INTEGER NOT NULL, greatest INTEGER NOT NULL) "
     "STRICT;"
-    /* Of the last record that was noted: the hash of its batch, or an empty one where that was gone. One row. */
+    /* One row has the last indexed record and its batch's hash, which is empty if the record was already removed. */
     "CREATE TABLE IF NOT EXISTS noted (only_row INTEGER PRIMARY KEY CHECK (only_row = 1), position INTEGER NOT NULL, "
     "hash BLOB NOT NULL, gone INTEGER NOT NULL) STRICT;"
     "INSERT OR IGNORE INTO noted VALUES (1, 0, x'', 0); PRAGMA user_version = 3";
@@ -102,11 +102,11 @@ struct gs_finder {
     char *path; /* owned; NULL: in memory */
     struct gs_table known;
     struct known *unwritten; /* the names that have such a row */
-    uint64_t position;       /* of the last record that was noted */
-    gs_hash hash;            /* of its batch; zeros: it was gone */
-    uint64_t gone;    /* records up to there are not in the log, and forgotten here once `cleaned` is at the end */
-    uint64_t forgets; /* … up to there, at the moment; 0: nothing */
-    int64_t cleaned;  /* the last name of which they were */
+    uint64_t position;       /* The position of the last indexed record. */
+    gs_hash hash;            /* That record's batch hash, or zeros if it was already removed. */
+    uint64_t gone;           /* The log lacks the records up to this position. A cleanup removes them from the index. */
+    uint64_t forgets;        /* The position up to which the current cleanup removes records, or 0. */
+    int64_t cleaned;         /* The last name that the cleanup has processed. */
     uint32_t turns;
 };
 
@@ -134,7 +134,7 @@ static int run_name(struct gs_finder *finder, enum statement which, struct gs_sl
     return error;
 }
 
-static void forget_known(struct gs_finder *finder) {
+static void clear_name_cache(struct gs_finder *finder) {
     for (struct gs_table_entry *entry = gs_table_next(&finder->known, NULL); entry != NULL;) {
         struct gs_table_entry *next = gs_table_next(&finder->known, entry);
         free(entry);
@@ -153,7 +153,7 @@ static struct gs_slice make_key(enum kind kind, struct gs_slice name, uint8_t by
     return gs_slice_make(bytes, name.length + 1);
 }
 
-/* --- noting --- */
+/* --- Indexing --- */
 
 static int write_sighting(struct gs_finder *finder, const struct known *known) {
     const int64_t numbers[] = {known->number, (int64_t)known->position, (int64_t)known->following};
@@ -178,7 +178,7 @@ static int know(struct gs_finder *finder, struct gs_slice key, struct known **re
     }
     if (error == 0 && finder->known.count >= KNOWN_MAX) {
         error = write_sightings(finder);
-        forget_known(finder);
+        clear_name_cache(finder);
     }
     struct known *known = error == 0 ? malloc(sizeof *known + key.length) : NULL;
     if (known == NULL) {
@@ -325,7 +325,7 @@ static int read_noted(struct gs_finder *finder) {
     return result == SQLITE_ROW ? 0 : GS_EIO;
 }
 
-/* All or nothing; a name that was added in vain is not remembered. */
+/* Commits or rolls back the slice. Names that were rolled back must not stay cached. */
 static int end_slice(struct gs_finder *finder, int error) {
     error = error == 0 ? write_sightings(finder) : error;
     error = error == 0 ? write_noted(finder) : error;
@@ -334,7 +334,7 @@ static int end_slice(struct gs_finder *finder, int error) {
         if (!sqlite3_get_autocommit(finder->db)) {
             (void)run(finder, ROLLBACK, NULL, 0, NULL); /* the next BEGIN tells if it failed */
         }
-        forget_known(finder);
+        clear_name_cache(finder);
         (void)read_noted(finder); /* the next slice tells if it failed */
     }
     return error;
@@ -342,7 +342,7 @@ static int end_slice(struct gs_finder *finder, int error) {
 
 /* --- another log, and records that are gone --- */
 
-/* What was noted last is still there; else the log was cut, or is another one. */
+/* Tests whether the last indexed record is still in the log. If not, the log was truncated or replaced. */
 static int is_of_this_log(const struct gs_finder *finder, struct gs_history_reader *reader, uint64_t last,
                           bool *ret_same) {
     struct gs_buffer record = {0};
@@ -361,7 +361,7 @@ static int is_of_this_log(const struct gs_finder *finder, struct gs_history_read
 }
 
 static int start_anew(struct gs_finder *finder) {
-    forget_known(finder);
+    clear_name_cache(finder);
     finder->position = finder->gone = finder->forgets = 0;
     finder->hash = no_hash;
     return sqlite3_exec(finder->db, "DELETE FROM sightings; DELETE FROM names; DELETE FROM blocks", NULL, NULL, NULL) ==
@@ -370,8 +370,8 @@ static int start_anew(struct gs_finder *finder) {
                : GS_EIO;
 }
 
-/* Looks how far the log's beginning is gone. */
-static int look_for_gone(struct gs_finder *finder, struct gs_history_reader *reader) {
+/* Finds how much of the log's beginning has been removed. */
+static int find_removed(struct gs_finder *finder, struct gs_history_reader *reader) {
     struct gs_buffer record = {0};
     uint64_t gone = finder->gone;
     int error = 0;
@@ -388,7 +388,7 @@ static int look_for_gone(struct gs_finder *finder, struct gs_history_reader *rea
     return error;
 }
 
-static int forget_some(struct gs_finder *finder) {
+static int prune_some(struct gs_finder *finder) {
     int error = 0;
     for (int i = 0; error == 0 && i < CLEAN_NAMES; i++) {
         int64_t numbers[] = {0, (int64_t)finder->forgets};
@@ -412,11 +412,11 @@ static int follow(struct gs_finder *finder, struct gs_history_reader *reader, ui
         return error;
     }
     if (looks) {
-        return look_for_gone(finder, reader);
+        return find_removed(finder, reader);
     }
     error = run(finder, BEGIN, NULL, 0, NULL);
     error = error == 0 && !same ? start_anew(finder) : error;
-    error = error == 0 && finder->forgets > 0 ? forget_some(finder) : error;
+    error = error == 0 && finder->forgets > 0 ? prune_some(finder) : error;
     error = error == 0 ? note_records(finder, reader, last) : error;
     return end_slice(finder, error);
 }
@@ -435,7 +435,7 @@ int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader,
     return error;
 }
 
-/* --- finding --- */
+/* --- Searching --- */
 
 struct names {
     int64_t numbers[3];
@@ -449,7 +449,7 @@ static int add_name(struct gs_finder *finder, enum kind kind, struct gs_slice na
                : run_name(finder, NAME_FIND, make_key(kind, name, bytes), &names->numbers[names->count++]);
 }
 
-/* Who names nothing wants what changed something: a quiet region's log is full of acknowledgements. */
+/* A query without names selects events with changes, because an idle region's log is full of acknowledgments. */
 static int find_names(struct gs_finder *finder, const struct gs_finder_question *question, struct names *ret_names) {
     /* The index has actors only under their `sub`, so a player id does not narrow the candidates. */
     int error = question->actor.length > 0 && !gs_actor_names_player_id(question->actor)
@@ -501,7 +501,7 @@ static int find_name(struct gs_finder *finder, int64_t name, int64_t at, bool ba
     return back ? GS_ENOTFOUND : run(finder, UP, (const int64_t[]){name, at}, 2, ret_position);
 }
 
-/* Each name in turn moves on to where it is next, until all are in one place. */
+/* Intersects the names' positions by advancing each one until all agree. */
 static int find(struct gs_finder *finder, const struct gs_finder_question *question, const struct names *names,
                 bool back, int64_t *at) {
     int agree = 0;
@@ -538,7 +538,7 @@ int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *qu
     return error;
 }
 
-/* --- its life --- */
+/* --- Opening and closing --- */
 
 /* −1: it cannot be read. */
 static int read_pragma(sqlite3 *db, const char *sql) {
@@ -592,7 +592,7 @@ void gs_finder_close(struct gs_finder *finder) {
         return;
     }
     close_database(finder);
-    forget_known(finder);
+    clear_name_cache(finder);
     pthread_mutex_destroy(&finder->lock);
     free(finder->path);
     free(finder);

@@ -42,7 +42,7 @@ struct gs_pending_row {
 int gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
                      struct gs_pending_row *ret_row);
 void gs_pending_set_number(struct gs_pending *pending, uint64_t handle, uint64_t number);
-/* GS_ENOMEM. */
+/* Adds an entry to the aggregate that `handle` identifies. Returns 0 or GS_ENOMEM. */
 int gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_history_entry *entry);
 /* Sets the aggregate's vector clock after its last entry of the slice. GS_ENOMEM. */
 int gs_pending_set_vector(struct gs_pending *pending, uint64_t handle, const struct gs_version_vector *vector);
@@ -63,8 +63,8 @@ int gs_pending_seal(struct gs_pending *pending, uint64_t indexed);
 /* Consecutive entries of one aggregate. The slices are borrowed until the merge ends. */
 struct gs_pending_part {
     struct gs_slice type, id;
-    struct gs_pending_row row; /* after the aggregate's last entry in the generation */
-    bool is_first;             /* of the aggregate's parts, which follow each other */
+    struct gs_pending_row row; /* The row after the aggregate's last entry in the generation. */
+    bool is_first;             /* This is the first of the aggregate's consecutive parts. */
     uint32_t count;
     struct gs_history_entry entries[GS_PENDING_PART];
 };
@@ -84,7 +84,7 @@ void gs_pending_end_merge(struct gs_pending *pending);
 /* The pending entries that belong to one read transaction. A zeroed view has none. */
 struct gs_pending_view {
     struct gs_pending *pending;
-    struct gs_generation *generations[2]; /* held; the older one first; either may be NULL */
+    struct gs_generation *generations[2]; /* The referenced generations, older first. Either may be NULL. */
     uint64_t epoch;
     uint64_t indexed; /* later entries are hidden */
 };

@@ -9,9 +9,10 @@ enum {
     LIST_MARK = 0xc1,
     LISTED_SIZE = GS_PIECE_HASH_SIZE + 4,
     PIECE_MIN = 8 * 1024,
-    PIECE_BITS = 14, /* behind that, one place in 2^14 ends a piece */
+    PIECE_BITS = 14, /* After the minimum length, one position in 2^14 ends a piece. */
     PIECE_MAX = 128 * 1024,
-    BYTES_AN_EVENT = 1024 /* that older states may take; to replay so many events takes as long as to decode one */
+    /* The storage for older states per event, which balances replay time against decoding time. */
+    BYTES_AN_EVENT = 1024
 };
 
 static uint64_t scatter(uint8_t byte) {
@@ -36,7 +37,7 @@ static void hash_piece(struct gs_slice bytes, uint8_t ret_hash[GS_PIECE_HASH_SIZ
     gs_hash16("gs-piece-v1", "", 0, bytes.bytes, bytes.length, ret_hash);
 }
 
-void gs_pieces_cut(struct gs_slice *rest, struct gs_buffer *list, struct gs_pieces *ret_pieces) {
+void gs_pieces_split(struct gs_slice *rest, struct gs_buffer *list, struct gs_pieces *ret_pieces) {
     if (list->length == 0) {
         gs_buffer_byte(list, LIST_MARK);
     }
@@ -98,7 +99,7 @@ static int write_ahead(struct gs_store *store, struct gs_keep_state *state, void
     int error = 0;
     while (error == 0 && rest.length > 0) {
         struct gs_pieces pieces;
-        gs_pieces_cut(&rest, &list, &pieces);
+        gs_pieces_split(&rest, &list, &pieces);
         error = store->methods->add_pieces(store, state, &pieces);
         between(context);
     }
@@ -116,7 +117,7 @@ int gs_pieces_keep(struct gs_store *store, struct gs_keep *keep, void (*between)
         }
     }
     error = error != 0 ? error : store->methods->keep(store, keep);
-    /* After a failure too: the room may be what is lacking. What stays is swept behind the next keep. */
+    /* The sweep also runs after a failure, which a full disk may have caused. The next checkpoint sweeps the rest. */
     while (more && store->methods->sweep_pieces(store, &more) == 0 && more) {
         between(context);
     }

@@ -1,13 +1,13 @@
-/* Lists of records that take the places of stored ones (gs_store_methods.rewrite). */
+/* Lists of replacements for stored records (gs_store_methods.rewrite). */
 #ifndef GS_NODE_STORE_LOG_REWRITE_H
 #define GS_NODE_STORE_LOG_REWRITE_H
 
 #include "node/store/store.h"
 
-/* Appends one to a list. Errors are the buffer's. */
+/* Appends a replacement record to the list. The buffer records any failure. */
 void gs_store_rewrite_add(struct gs_buffer *rewrites, uint64_t position, struct gs_slice record);
-/* Rewrites all of a list, then scrubs if asked to. The first error ends it: GS_EFORMAT (not a list), else as the
- * methods. */
+/* Rewrites every record in the list, and then scrubs the store if `scrub` is set. Stops at the first error: GS_EFORMAT
+ * for a malformed list, or a store error. */
 int gs_store_rewrite_all(struct gs_store *store, struct gs_slice rewrites, bool scrub);
 
 #endif

@@ -11,7 +11,7 @@
 #define GS_PG_FENCE_MARK " #"
 
 struct gs_pg_fence {
-    _Atomic uint64_t id;      /* of this process; 0: the process is not fenced */
+    _Atomic uint64_t id;      /* This process's id, or 0 if the process is not fenced. */
     _Atomic bool is_open;     /* the process holds the lease and has evicted its predecessors */
     _Atomic uint32_t address; /* the index, among the addresses of the URL, at which the lease found the primary */
     /* Incremented when the lease is lost or another server has become the primary. Older connections are obsolete. */

@@ -1,9 +1,8 @@
-/* The index written anew over a log whose first records are gone: what these made of the aggregates say the states that
- * are kept.
+/* Rebuilds the index of a log whose first records were removed, using checkpointed states in their place.
  *
- * Where a type's events are gone up to its floor, the oldest kept state of an aggregate has all of them, and maybe some
- * that are still in the log. Those are taken off again: each counts one version, and names the event of its origin that
- * came before it. What is left is the aggregate at its floor, from where the log goes on. */
+ * An aggregate's oldest checkpointed state includes all removed events up to its type's floor, and possibly some that
+ * are still in the log. Those are subtracted: each counts as one version, and names its origin's preceding event. The
+ * result describes the aggregate at the floor, where the log continues. */
 #include "node/store/index/projection.h"
 #include "node/store/postgres/impl.h"
 
@@ -15,8 +14,8 @@ enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, PAST_THE_LAST = 1 };
 struct seed {
     struct gs_table_entry entry; /* key: "type/id" */
     uint64_t floor;
-    uint64_t position; /* the state has the events up to there … */
-    uint64_t version;  /* … of which so many are not taken off */
+    uint64_t position; /* The state includes the events up to this position. */
+    uint64_t version;  /* The number of those events that have not been subtracted. */
     struct gs_version_vector vector;
     size_t type_length;
     uint8_t key[];
@@ -26,7 +25,7 @@ struct seeding {
     const struct gs_base *base;
     struct gs_projection_sink sink;
     struct gs_table seeds;
-    uint64_t first, last; /* records between them may have events to take off: after the one, up to the other */
+    uint64_t first, last; /* The records in (first, last] may have events to subtract. */
 };
 
 static struct gs_slice key_of(struct gs_slice type, struct gs_slice id, uint8_t bytes[KEY_BYTES_MAX]) {

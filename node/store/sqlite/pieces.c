@@ -1,4 +1,4 @@
-/* Pieces of large kept states (node/store/index/pieces.h). */
+/* Pieces of large checkpointed states (node/store/index/pieces.h). */
 #include "node/store/sqlite/impl.h"
 
 /* Of type, id, version, hash and bytes, binds as many as the statement takes. */
@@ -49,7 +49,7 @@ int gs_sqlite_write_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state 
     int result = SQLITE_OK;
     while (result == SQLITE_OK && rest.length > 0) {
         struct gs_pieces pieces;
-        gs_pieces_cut(&rest, list, &pieces);
+        gs_pieces_split(&rest, list, &pieces);
         result = add(sqlite, &(struct adding){.state = state, .pieces = &pieces});
     }
     return list->failed != 0 ? SQLITE_NOMEM : result;

@@ -34,7 +34,7 @@ enum gs_stall_kind {
 /* Zero-initialise. */
 struct gs_stall {
     bool stalled;
-    enum gs_stall_kind kind; /* of the current operation */
+    enum gs_stall_kind kind; /* The kind of the current operation. */
     uint64_t limit_ms, blocked_ms;
     bool sampled; /* the next two are from a sample of the current operation */
     uint64_t sampled_ms, waits;

@@ -1,4 +1,4 @@
-/* Clients of node/cache/redis.h, and reads that remember what became of them. */
+/* Test clients for node/cache/redis.h, and reads that record their outcome. */
 #ifndef GS_TESTS_REDIS_FIXTURE_H
 #define GS_TESTS_REDIS_FIXTURE_H
 
@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 enum {
-    TURN_MS = 20000, /* until a condition must hold */
+    TURN_MS = 20000, /* the timeout of TURN_UNTIL */
     TIMEOUT_MS = 500,
     SLACK_MS = 100,
     THRESHOLD = 3
@@ -26,18 +26,18 @@ struct client {
 };
 
 struct asked {
-    struct gs_redis_read read; /* first, so that the one is the other */
+    struct gs_redis_read read; /* the first member, so that its pointer can be cast to this struct */
     const char *remembered;
     uint32_t answers;
     const uv_loop_t *loop;
     uint64_t asked_ms;
-    uint64_t took_ms; /* without the time for which a busy machine held the loop up */
+    uint64_t took_ms; /* excludes the time for which a busy machine stalled the loop */
     enum gs_redis_outcome outcome;
     char text[64];
     size_t length;
 };
 
-/* Turns the loop until the condition holds. */
+/* Runs the loop until the condition holds. */
 #define TURN_UNTIL(client, condition)                                    \
     do {                                                                 \
         for (uint64_t vain_ms = gs_mono_ms() + TURN_MS; !(condition);) { \
@@ -48,14 +48,14 @@ struct asked {
         }                                                                \
     } while (0)
 
-/* A loop that turns although nothing happens; at its end nothing may be left on it. */
+/* Creates a loop that iterates even without events. All other handles must be closed before loop_end. */
 uv_loop_t *loop_new(void);
 void loop_end(uv_loop_t *loop);
 /* Monotonic time, without the time for which a busy machine has stalled the loop. */
 uint64_t turned_ms(const uv_loop_t *loop);
 
 struct client client_open(uv_loop_t *loop, const char *url, const char *region);
-/* With another timeout than TIMEOUT_MS. */
+/* Works like client_open, with a timeout other than TIMEOUT_MS. */
 struct client client_open_timed(uv_loop_t *loop, const char *url, const char *region, uint32_t timeout_ms);
 /* `closed` is set later. */
 void client_begin_close(struct client *client);
@@ -64,12 +64,13 @@ void client_close(struct client *client);
 struct gs_redis_stats client_stats(const struct client *client);
 struct gs_slice text(const char *text);
 
-/* A read of an entry of which the caller remembers this text. */
+/* Starts a read of an entry whose expected value is `remembered`. */
 void ask(struct client *client, struct asked *asked, const char *key, const char *remembered);
-/* Its outcome, which comes once and in time, and with the bytes that were remembered or none. */
+/* Reads an entry and returns the outcome. Asserts that the callback runs once, in time, and with the expected bytes or
+ * none. */
 enum gs_redis_outcome outcome_of(struct client *client, const char *key, const char *remembered);
 void put(struct client *client, const char *key, const char *value);
-/* Puts `count` entries of so many bytes. */
+/* Stores `count` entries of `bytes` bytes each. */
 void put_many(struct client *client, uint32_t count, size_t bytes);
 
 #endif

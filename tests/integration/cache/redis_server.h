@@ -1,4 +1,4 @@
-/* A redis-server of the test's own, on a Unix socket in a folder of its own, and what talks to it. */
+/* A private redis-server on a Unix socket in its own folder, and its clients. */
 #ifndef GS_TESTS_REDIS_SERVER_H
 #define GS_TESTS_REDIS_SERVER_H
 
@@ -14,12 +14,13 @@ struct world {
     uv_prepare_t before_poll;
 };
 
-/* `memory`: as Redis' maxmemory, "0" is no limit. `password`: "" is none. It ends with this process at the latest. */
+/* Starts a server that does not outlive this process. `memory` is Redis's maxmemory, or "0" for no limit. `password`
+ * may be "" for none. */
 void server_start(struct world *world, const char *memory, const char *password);
-/* At once, and it remembers nothing. */
+/* Stops the server at once, without saving its data. */
 void server_end(struct world *world);
 
-/* For cmocka. No server runs yet, and no client is open; both are ended. */
+/* The cmocka fixture. It starts no server and opens no client, but tear_down ends both. */
 int set_up(void **state);
 /* The same, but the loop polls only while the server sleeps or is stopped. The client polls once more before it counts
  * a timeout, so a server that waits for a processor causes none. */

@@ -93,7 +93,7 @@ static void test_stopped(void **state) {
         ask(client, &asked[0], "player/1", "one");
         put_many(client, 1, 100);
         TURN_UNTIL(client, asked[0].answers > 0);
-        assert_int_equal(asked[0].outcome, GS_REDIS_AWAY);
+        assert_int_equal(asked[0].outcome, GS_REDIS_UNAVAILABLE);
         assert_in_range(asked[0].took_ms, 0, TIMEOUT_MS / 4);
     }
     assert_int_equal(client_stats(client).breaker.opened, 1);
@@ -120,7 +120,7 @@ static void test_restarted_empty(void **state) {
     struct world *world = *state;
     struct client *client = &world->client;
     *client = client_open(world->loop, world->url, "earth"); /* before there is any */
-    assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_AWAY);
+    assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_UNAVAILABLE);
     TURN_UNTIL(client, client_stats(client).breaker.state == GS_BREAKER_OPEN);
     assert_non_null(strstr(client_stats(client).reason, "no such file"));
     for (int i = 0; i < 3; i++) {
@@ -131,7 +131,7 @@ static void test_restarted_empty(void **state) {
         assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_HIT);
         server_end(world);
         TURN_UNTIL(client, !client_stats(client).connected);
-        assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_AWAY);
+        assert_int_equal(outcome_of(client, "player/1", "one"), GS_REDIS_UNAVAILABLE);
     }
     client_close(client);
 }
@@ -195,7 +195,7 @@ static void test_bounds_reads(void **state) {
         ask(client, &asked[i], "player/1", "one");
     }
     TURN_UNTIL(client, asked[COUNT - 1].answers > 0);
-    assert_int_equal(asked[COUNT - 1].outcome, GS_REDIS_AWAY);
+    assert_int_equal(asked[COUNT - 1].outcome, GS_REDIS_UNAVAILABLE);
     assert_in_range(asked[COUNT - 1].took_ms, 0, TIMEOUT_MS / 4);
     client_close(client);
     for (uint32_t i = 0; i < COUNT; i++) {
@@ -262,7 +262,7 @@ static void test_calls_from_answers(void **state) {
         TURN_UNTIL(client, client->closed);
         assert_int_equal(chain.answers, 5);
         assert_int_equal(chain.beside.answers, 1);
-        assert_int_equal(chain.beside.outcome, GS_REDIS_AWAY);
+        assert_int_equal(chain.beside.outcome, GS_REDIS_UNAVAILABLE);
     }
 }
 

@@ -157,19 +157,19 @@ static void test_answers_to_a_read(void **state) {
                  {"-WRONGTYPE it is a list\r\n", GS_REDIS_MISS, false},
                  {"$-1\r\n$-1\r\n", GS_REDIS_MISS, true},
                  {"$100\r\none\r\n", GS_REDIS_TIMED_OUT, true},
-                 {",1.5\r\n", GS_REDIS_AWAY, true},
-                 {"#t\r\n", GS_REDIS_AWAY, true},
-                 {"+one\r\n", GS_REDIS_AWAY, true},
-                 {":1\r\n", GS_REDIS_AWAY, true},
-                 {"*1\r\n$3\r\none\r\n", GS_REDIS_AWAY, true},
-                 {"*0\r\n", GS_REDIS_AWAY, true},
-                 {"*1000000000\r\n", GS_REDIS_AWAY, true},
-                 {"*99999999999999999999\r\n", GS_REDIS_AWAY, true},
-                 {"$99999999999999999999\r\n", GS_REDIS_AWAY, true},
-                 {"$-7\r\n", GS_REDIS_AWAY, true},
-                 {"one\r\n", GS_REDIS_AWAY, true},
-                 {"HTTP/1.1 400 Bad Request\r\n\r\n", GS_REDIS_AWAY, true},
-                 {"", GS_REDIS_AWAY, true}};
+                 {",1.5\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"#t\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"+one\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {":1\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"*1\r\n$3\r\none\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"*0\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"*1000000000\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"*99999999999999999999\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"$99999999999999999999\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"$-7\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"one\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"HTTP/1.1 400 Bad Request\r\n\r\n", GS_REDIS_UNAVAILABLE, true},
+                 {"", GS_REDIS_UNAVAILABLE, true}};
     (void)state;
     uv_loop_t *loop = loop_new();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -206,7 +206,7 @@ static void test_refused_read_opens_the_breaker(void **state) {
         peer_start(&peer);
         struct client client = client_open(loop, peer.url, "earth");
         TURN_UNTIL(&client, client_stats(&client).connected);
-        assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_AWAY);
+        assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_UNAVAILABLE);
         assert_non_null(strstr(client_stats(&client).reason, cases[i][1]));
         assert_null(strstr(client_stats(&client).reason, "player/1"));
         TURN_UNTIL(&client, client_stats(&client).connected || client_stats(&client).breaker.state == GS_BREAKER_OPEN);
@@ -227,7 +227,7 @@ static void test_greetings(void **state) {
         peer_start(&peer);
         struct client client = client_open(loop, peer.url, "earth");
         while (client_stats(&client).breaker.state != GS_BREAKER_OPEN) {
-            assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_AWAY);
+            assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_UNAVAILABLE);
         }
         assert_string_not_equal(client_stats(&client).reason, "");
         client_close(&client);
@@ -292,7 +292,7 @@ static void test_slow(void **state) {
         timed_out += outcome_of(&client, "player/1", "one") == GS_REDIS_TIMED_OUT;
     }
     assert_in_range(timed_out, 1, THRESHOLD);
-    assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_AWAY);
+    assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_UNAVAILABLE);
     client_close(&client);
     peer_end(&peer);
     loop_end(loop);
@@ -329,7 +329,7 @@ static void test_name_server_away(void **state) {
     struct client client = client_open(loop, peer.url, "earth");
     TURN_UNTIL(&client, lookups.count == 2);
     assert_int_equal(lookups.most, 1);
-    assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_AWAY);
+    assert_int_equal(outcome_of(&client, "player/1", "one"), GS_REDIS_UNAVAILABLE);
     lookups.takes_ms = 0;
     client_close(&client);
     peer_end(&peer);

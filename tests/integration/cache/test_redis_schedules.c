@@ -135,7 +135,7 @@ static void test_schedules(void **state) {
         free(schedule);
     }
     print_message("%u hits, %u misses, %u away, %u timed out\n", outcomes[GS_REDIS_HIT], outcomes[GS_REDIS_MISS],
-                  outcomes[GS_REDIS_AWAY], outcomes[GS_REDIS_TIMED_OUT]);
+                  outcomes[GS_REDIS_UNAVAILABLE], outcomes[GS_REDIS_TIMED_OUT]);
 }
 
 int main(int argc, char **argv) {

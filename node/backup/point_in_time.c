@@ -1,4 +1,4 @@
-#include "node/backup/moment.h"
+#include "node/backup/point_in_time.h"
 
 #include <globalstate/error.h>
 
@@ -7,12 +7,12 @@ struct walk {
     struct gs_vector kept; /* the last event that stays, of each origin */
     uint64_t after;        /* all records up to here stay */
     uint64_t dropped;
-    struct gs_buffer records; /* that stay, and come after one that does not */
+    struct gs_buffer records; /* The retained records that follow a discarded one. */
     uint32_t count;
 };
 
-/* It continues what stays of its origin, and all that it depends on stays. */
-static bool stands(const struct walk *walk, const struct gs_batch_head *head) {
+/* True if the batch continues its origin's retained events, and all its dependencies are retained. */
+static bool is_retained(const struct walk *walk, const struct gs_batch_head *head) {
     if (gs_hlc_ms(head->clock_last) > walk->at_ms ||
         (walk->dropped > 0 && gs_vector_seq(&walk->kept, &head->origin) + 1 != head->first_seq)) {
         return false;
@@ -36,7 +36,7 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     if (error != 0) {
         return GS_ECORRUPT;
     }
-    if (!stands(walk, &head)) {
+    if (!is_retained(walk, &head)) {
         walk->dropped++;
         return 0;
     }
@@ -51,7 +51,8 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     return error != 0 ? error : walk->records.failed;
 }
 
-int gs_moment_return(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropped, struct gs_problem *problem) {
+int gs_point_in_time_restore(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropped,
+                             struct gs_problem *problem) {
     struct walk walk = {.at_ms = at_ms, .after = store->log_base.position};
     int error = gs_vector_copy(&walk.kept, &store->log_base.heads);
     error = error != 0 ? error : store->methods->replay(store, visit, &walk);

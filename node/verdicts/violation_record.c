@@ -1,4 +1,4 @@
-#include "node/verdicts/verdict.h"
+#include "node/verdicts/violation_record.h"
 
 #include "node/history/rollback_plan.h"
 #include "node/verdicts/evaluate.h"
@@ -12,15 +12,15 @@ static struct gs_slice violation_type(void) {
     return gs_slice_make(GS_VIOLATION_TYPE, strlen(GS_VIOLATION_TYPE));
 }
 
-static void write_name(const struct gs_breach *breach, uint32_t change, struct gs_buffer *out) {
-    gs_buffer_printf(out, "%013llu-", (unsigned long long)gs_hlc_ms(breach->clock));
-    gs_past_event_id_write(&breach->event.origin, breach->event.seq, out);
+static void write_name(const struct gs_violating_event *violating, uint32_t change, struct gs_buffer *out) {
+    gs_buffer_printf(out, "%013llu-", (unsigned long long)gs_hlc_ms(violating->clock));
+    gs_past_event_id_write(&violating->event.origin, violating->event.seq, out);
     gs_buffer_printf(out, "-%u", (unsigned)change);
 }
 
-enum gs_breach_state gs_verdict_read(const struct gs_event *event, struct gs_event_name *ret_breach) {
+enum gs_violation_state gs_violation_record_read(const struct gs_event *event, struct gs_event_name *ret_violating) {
     if (event->change_count == 0 || !gs_slice_is(event->changes[0].aggregate_type, GS_VIOLATION_TYPE)) {
-        return GS_BREACH_OPEN;
+        return GS_VIOLATION_OPEN;
     }
     struct gs_slice name = event->changes[0].aggregate_id;
     size_t first = 0;
@@ -31,22 +31,23 @@ enum gs_breach_state gs_verdict_read(const struct gs_event *event, struct gs_eve
     }
     struct gs_rollback_event named;
     if (gs_rollback_event_parse(gs_slice_make(name.bytes + first, end - first), &named) != 0) {
-        return GS_BREACH_OPEN;
+        return GS_VIOLATION_OPEN;
     }
-    *ret_breach = (struct gs_event_name){.origin = named.origin, .seq = named.seq};
-    return gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) ? GS_BREACH_COMPENSATED : GS_BREACH_STAYS;
+    *ret_violating = (struct gs_event_name){.origin = named.origin, .seq = named.seq};
+    return gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) ? GS_VIOLATION_COMPENSATED : GS_VIOLATION_STAYS;
 }
 
-int gs_verdict_exists(const struct gs_past *past, const struct gs_breach *breach, bool *ret_exists) {
+int gs_violation_record_exists(const struct gs_past *past, const struct gs_violating_event *violating,
+                               bool *ret_exists) {
     struct gs_buffer name = {0};
-    struct gs_finding finding;
+    struct gs_rule_finding finding;
     struct gs_reader reader;
     uint64_t version = 0;
     int error = 0;
-    gs_reader_init(&reader, breach->findings.bytes, breach->findings.length);
-    while (error == 0 && version == 0 && gs_finding_read(&reader, &finding)) {
+    gs_reader_init(&reader, violating->findings.bytes, violating->findings.length);
+    while (error == 0 && version == 0 && gs_rule_finding_read(&reader, &finding)) {
         name.length = 0;
-        write_name(breach, finding.change, &name);
+        write_name(violating, finding.change, &name);
         error = name.failed != 0 ? GS_ENOMEM
                                  : past->reader->methods->version(past->reader, violation_type(),
                                                                   gs_slice_make(name.bytes, name.length), &version);
@@ -56,22 +57,22 @@ int gs_verdict_exists(const struct gs_past *past, const struct gs_breach *breach
     return error;
 }
 
-/* What all verdicts on one breach have in common. */
+/* What all violation records on one violation have in common. */
 struct ruling {
-    const struct gs_breach *breach;
+    const struct gs_violating_event *violating;
     const struct gs_event *event;
     const char *region;
     const char *done;
     const char *reason;
 };
 
-static void write_document(const struct ruling *ruling, const struct gs_finding *finding, struct gs_buffer *out) {
+static void write_document(const struct ruling *ruling, const struct gs_rule_finding *finding, struct gs_buffer *out) {
     const struct gs_event *event = ruling->event;
     gs_json_object(out, NULL);
     gs_json_array(out, "violation");
     gs_json_object(out, NULL);
     gs_json_open_text(out, "eventId");
-    gs_past_event_id_write(&ruling->breach->event.origin, event->seq, out);
+    gs_past_event_id_write(&ruling->violating->event.origin, event->seq, out);
     gs_json_close_text(out);
     gs_json_slice(out, "eventType", event->event_type);
     gs_json_slice(out, "aggregateType", event->changes[finding->change].aggregate_type);
@@ -89,13 +90,13 @@ static void write_document(const struct ruling *ruling, const struct gs_finding 
     gs_json_end_object(out);
 }
 
-static bool make_change(const struct ruling *ruling, const struct gs_finding *finding, struct gs_arena *arena,
+static bool make_change(const struct ruling *ruling, const struct gs_rule_finding *finding, struct gs_arena *arena,
                         struct gs_write_change *ret_change) {
     struct gs_buffer id = {0};
     struct gs_buffer json = {0};
     struct gs_buffer value = {0};
     struct gs_problem problem;
-    write_name(ruling->breach, finding->change, &id);
+    write_name(ruling->violating, finding->change, &id);
     write_document(ruling, finding, &json);
     bool parsed = json.failed == 0 && id.failed == 0 &&
                   gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX, &value, &problem) == 0;
@@ -112,15 +113,15 @@ static bool make_change(const struct ruling *ruling, const struct gs_finding *fi
     return name != NULL && document != NULL;
 }
 
-struct gs_command *gs_verdict_command(const struct gs_past *past, const struct gs_breach *breach,
-                                      const struct gs_event *event, bool compensated, const char *reason,
-                                      struct gs_write **ret_write, struct gs_write_change **ret_changes) {
+struct gs_command *gs_violation_record_command(const struct gs_past *past, const struct gs_violating_event *violating,
+                                               const struct gs_event *event, bool compensated, const char *reason,
+                                               struct gs_write **ret_write, struct gs_write_change **ret_changes) {
     for (uint32_t i = 0; reason != NULL && i < event->change_count; i++) {
         reason = event->changes[i].seal != GS_SEAL_NONE ? GS_PERSONAL_DETAIL : reason;
     }
-    const struct ruling ruling = {.breach = breach,
+    const struct ruling ruling = {.violating = violating,
                                   .event = event,
-                                  .region = gs_past_region(past, &breach->event.origin),
+                                  .region = gs_past_region(past, &violating->event.origin),
                                   .done = compensated ? "compensated" : "flagged",
                                   .reason = reason};
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
@@ -129,12 +130,12 @@ struct gs_command *gs_verdict_command(const struct gs_past *past, const struct g
     }
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     struct gs_write_change *changes = gs_arena_alloc(&command->arena, sizeof *changes * 2 * event->change_count);
-    struct gs_finding finding;
+    struct gs_rule_finding finding;
     struct gs_reader reader;
     uint32_t count = 0;
     bool made = write != NULL && changes != NULL;
-    gs_reader_init(&reader, breach->findings.bytes, breach->findings.length);
-    while (made && gs_finding_read(&reader, &finding)) {
+    gs_reader_init(&reader, violating->findings.bytes, violating->findings.length);
+    while (made && gs_rule_finding_read(&reader, &finding)) {
         made = finding.change < event->change_count && count < event->change_count &&
                make_change(&ruling, &finding, &command->arena, &changes[count++]);
     }

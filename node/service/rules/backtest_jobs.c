@@ -1,4 +1,4 @@
-#include "node/service/rules/trial_jobs.h"
+#include "node/service/rules/backtest_jobs.h"
 
 #include "node/base/clock.h"
 #include "node/base/system/priority.h"
@@ -6,15 +6,15 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-struct gs_trial_jobs {
+struct gs_backtest_jobs {
     pthread_mutex_t lock;
     struct gs_signal ended; /* raised when a job ends */
-    struct gs_trial_job *kept[GS_TRIAL_JOBS_KEPT];
+    struct gs_backtest_job *retained[GS_BACKTEST_JOBS_RETAINED];
     bool ending;
 };
 
-struct gs_trial_jobs *gs_trial_jobs_new(void) {
-    struct gs_trial_jobs *jobs = calloc(1, sizeof *jobs);
+struct gs_backtest_jobs *gs_backtest_jobs_new(void) {
+    struct gs_backtest_jobs *jobs = calloc(1, sizeof *jobs);
     if (jobs != NULL) {
         pthread_mutex_init(&jobs->lock, NULL);
         gs_signal_init(&jobs->ended);
@@ -22,41 +22,41 @@ struct gs_trial_jobs *gs_trial_jobs_new(void) {
     return jobs;
 }
 
-struct gs_trial_job *gs_trial_job_new(void) {
-    return calloc(1, sizeof(struct gs_trial_job));
+struct gs_backtest_job *gs_backtest_job_new(void) {
+    return calloc(1, sizeof(struct gs_backtest_job));
 }
 
-void gs_trial_job_free(struct gs_trial_job *job) {
+void gs_backtest_job_free(struct gs_backtest_job *job) {
     if (job != NULL) {
-        gs_trial_close(&job->trial);
+        gs_backtest_close(&job->trial);
         gs_arena_close(&job->arena);
         free(job);
     }
 }
 
-void gs_trial_jobs_end(struct gs_trial_jobs *jobs) {
+void gs_backtest_jobs_end(struct gs_backtest_jobs *jobs) {
     if (jobs == NULL) {
         return;
     }
     pthread_mutex_lock(&jobs->lock);
     jobs->ending = true;
-    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) {
-        if (jobs->kept[i] != NULL) {
-            atomic_store(&jobs->kept[i]->trial.cancelled, true);
+    for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED; i++) {
+        if (jobs->retained[i] != NULL) {
+            atomic_store(&jobs->retained[i]->trial.cancelled, true);
         }
     }
     pthread_mutex_unlock(&jobs->lock);
 }
 
-void gs_trial_jobs_free(struct gs_trial_jobs *jobs) {
+void gs_backtest_jobs_free(struct gs_backtest_jobs *jobs) {
     if (jobs == NULL) {
         return;
     }
-    gs_trial_jobs_end(jobs);
-    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) {
-        if (jobs->kept[i] != NULL) {
-            pthread_join(jobs->kept[i]->thread, NULL);
-            gs_trial_job_free(jobs->kept[i]);
+    gs_backtest_jobs_end(jobs);
+    for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED; i++) {
+        if (jobs->retained[i] != NULL) {
+            pthread_join(jobs->retained[i]->thread, NULL);
+            gs_backtest_job_free(jobs->retained[i]);
         }
     }
     gs_signal_destroy(&jobs->ended);
@@ -65,10 +65,10 @@ void gs_trial_jobs_free(struct gs_trial_jobs *jobs) {
 }
 
 static void *run(void *context) {
-    struct gs_trial_job *job = context;
+    struct gs_backtest_job *job = context;
     struct gs_problem problem;
     (void)gs_priority_background();
-    (void)gs_trial_run(&job->trial, &problem);
+    (void)gs_backtest_run(&job->trial, &problem);
     pthread_mutex_lock(&job->jobs->lock);
     job->problem = problem;
     job->finished_ms = gs_wall_ms();
@@ -78,30 +78,30 @@ static void *run(void *context) {
     return NULL;
 }
 
-/* A free place, or that of the job that was over first; NULL: there is none. With the lock held. */
-static struct gs_trial_job **find_place(struct gs_trial_jobs *jobs) {
-    struct gs_trial_job **place = NULL;
+/* Returns a free slot, or else that of the job that ended first, or NULL. The caller holds the lock. */
+static struct gs_backtest_job **find_place(struct gs_backtest_jobs *jobs) {
+    struct gs_backtest_job **place = NULL;
     int running = 0;
-    for (int i = 0; i < GS_TRIAL_JOBS_KEPT; i++) {
-        struct gs_trial_job **at = &jobs->kept[i];
+    for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED; i++) {
+        struct gs_backtest_job **at = &jobs->retained[i];
         running += *at != NULL && !(*at)->over ? 1 : 0;
         bool may_go = *at == NULL || ((*at)->over && (*at)->users == 0);
         bool better = place == NULL || (*place != NULL && (*at == NULL || (*at)->finished_ms < (*place)->finished_ms));
         place = may_go && better ? at : place;
     }
-    return running < GS_TRIAL_JOBS_RUNNING ? place : NULL;
+    return running < GS_BACKTEST_JOBS_RUNNING ? place : NULL;
 }
 
-int gs_trial_jobs_start(struct gs_trial_jobs *jobs, struct gs_trial_job *job) {
-    uint8_t id[GS_TRIAL_JOB_ID_SIZE / 2];
+int gs_backtest_jobs_start(struct gs_backtest_jobs *jobs, struct gs_backtest_job *job) {
+    uint8_t id[GS_BACKTEST_JOB_ID_SIZE / 2];
     randombytes_buf(id, sizeof id);
     sodium_bin2hex(job->id, sizeof job->id, id, sizeof id);
     job->jobs = jobs;
     job->users = 1;
     job->started_ms = gs_wall_ms();
     pthread_mutex_lock(&jobs->lock);
-    struct gs_trial_job **place = find_place(jobs);
-    struct gs_trial_job *old = NULL;
+    struct gs_backtest_job **place = find_place(jobs);
+    struct gs_backtest_job *old = NULL;
     int error = jobs->ending ? GS_ESHUTDOWN : place == NULL ? GS_EOVERLOADED : 0;
     if (error == 0 && pthread_create(&job->thread, NULL, run, job) != 0) {
         error = GS_ENOMEM;
@@ -113,16 +113,16 @@ int gs_trial_jobs_start(struct gs_trial_jobs *jobs, struct gs_trial_job *job) {
     pthread_mutex_unlock(&jobs->lock);
     if (old != NULL) {
         pthread_join(old->thread, NULL);
-        gs_trial_job_free(old);
+        gs_backtest_job_free(old);
     }
     return error;
 }
 
-struct gs_trial_job *gs_trial_jobs_find(struct gs_trial_jobs *jobs, struct gs_slice id) {
-    struct gs_trial_job *found = NULL;
+struct gs_backtest_job *gs_backtest_jobs_find(struct gs_backtest_jobs *jobs, struct gs_slice id) {
+    struct gs_backtest_job *found = NULL;
     pthread_mutex_lock(&jobs->lock);
-    for (int i = 0; i < GS_TRIAL_JOBS_KEPT && found == NULL; i++) {
-        found = jobs->kept[i] != NULL && gs_slice_is(id, jobs->kept[i]->id) ? jobs->kept[i] : NULL;
+    for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED && found == NULL; i++) {
+        found = jobs->retained[i] != NULL && gs_slice_is(id, jobs->retained[i]->id) ? jobs->retained[i] : NULL;
     }
     if (found != NULL) {
         found->users++;
@@ -131,7 +131,7 @@ struct gs_trial_job *gs_trial_jobs_find(struct gs_trial_jobs *jobs, struct gs_sl
     return found;
 }
 
-void gs_trial_jobs_release(struct gs_trial_job *job) {
+void gs_backtest_jobs_release(struct gs_backtest_job *job) {
     if (job != NULL) {
         pthread_mutex_lock(&job->jobs->lock);
         job->users--;
@@ -139,13 +139,13 @@ void gs_trial_jobs_release(struct gs_trial_job *job) {
     }
 }
 
-bool gs_trial_job_is_over(struct gs_trial_job *job) {
+bool gs_backtest_job_is_over(struct gs_backtest_job *job) {
     pthread_mutex_lock(&job->jobs->lock);
     bool over = job->over;
     pthread_mutex_unlock(&job->jobs->lock);
     return over;
 }
 
-struct gs_signal *gs_trial_jobs_signal(struct gs_trial_jobs *jobs) {
+struct gs_signal *gs_backtest_jobs_signal(struct gs_backtest_jobs *jobs) {
     return &jobs->ended;
 }

@@ -1,4 +1,4 @@
-#include "node/script/words.h"
+#include "node/script/syntax.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -72,7 +72,7 @@ static bool squares(struct place place) {
     return peek(&place, 0) == '2' && !isalnum(after) && after != '_' && after != '.';
 }
 
-int gs_words_refused(struct gs_slice text, const char **ret_reason) {
+int gs_syntax_find_forbidden(struct gs_slice text, const char **ret_reason) {
     struct place place = {.at = text.bytes, .end = text.bytes + text.length, .line = 1};
     while (place.at < place.end) {
         int byte = peek(&place, 0);

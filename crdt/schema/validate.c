@@ -1,4 +1,4 @@
-/* What a change would leave, held against the schema: field by field, each once. */
+/* Validates the result of a change against the schema, visiting each field once. */
 #include "crdt/aggregate/impl.h"
 #include "crdt/delta/path.h"
 #include "crdt/dots/root.h"
@@ -19,25 +19,25 @@
 
 enum { SHOWN_MAX = 60 };
 
-/* A field that a change touches, and the line of the schema that speaks of it. */
+/* A changed field and its schema rule. */
 struct item {
     const struct gs_schema_field *rule;
     struct gs_path path;
     const struct gs_change *change; /* NULL if the field is validated for another reason */
 };
 
-struct judging {
+struct validation {
     const struct gs_schema *schema;
     const struct gs_aggregate *aggregate;
     const struct gs_delta *delta;
     bool is_accepted;           /* gs_schema_judge_accepted */
-    struct gs_preview *preview; /* NULL: a state is judged as it is */
+    struct gs_preview *preview; /* NULL if an existing state is validated. */
     gs_gained_fn gained;
     void *context;
     struct gs_violations *violations;
     struct item *items;
     uint32_t count, capacity;
-    const struct gs_change *change; /* that is looked at */
+    const struct gs_change *change; /* The change being validated. */
 };
 
 /* A field as it was, and as it will be: type 0 and no value if there is none. */
@@ -123,7 +123,7 @@ static bool shows_kind(int type, struct gs_slice shown, enum gs_schema_value wan
     return all;
 }
 
-static int judge_limits(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
+static int validate_limits(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
     const struct gs_schema_field *rule = item->rule;
     char found[SHOWN_MAX + 4];
     char limit[SHOWN_MAX + 4];
@@ -152,7 +152,7 @@ static int judge_limits(const struct item *item, const struct sides *sides, stru
     return error;
 }
 
-static int judge_extent(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
+static int validate_extent(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
     const struct gs_schema_field *rule = item->rule;
     int error = 0;
     if (rule->max_length > 0) {
@@ -192,13 +192,13 @@ static int compare_changes(const void *a, const void *b) {
 }
 
 /* `first` is the first of the sorted items of its field. */
-static int list_changes(const struct judging *judging, const struct item *first, struct gs_sized_field *field) {
+static int list_changes(const struct validation *validation, const struct item *first, struct gs_sized_field *field) {
     const size_t size = sizeof(const struct gs_change *);
     const struct item *end = first + 1;
-    while (end < judging->items + judging->count && order(first, end) == 0) {
+    while (end < validation->items + validation->count && order(first, end) == 0) {
         end++;
     }
-    const struct gs_change **changes = gs_arena_alloc(judging->violations->arena, (size_t)(end - first) * size);
+    const struct gs_change **changes = gs_arena_alloc(validation->violations->arena, (size_t)(end - first) * size);
     if (!changes) {
         return GS_ENOMEM;
     }
@@ -212,7 +212,8 @@ static int list_changes(const struct judging *judging, const struct item *first,
     return 0;
 }
 
-static int judge_size(const struct gs_sized_field *field, enum gs_size_limit limit, struct gs_violations *violations) {
+static int validate_size(const struct gs_sized_field *field, enum gs_size_limit limit,
+                         struct gs_violations *violations) {
     const bool has_elements = gs_type_has(field->type, GS_TRAIT_ELEMENTS);
     size_t size = 0;
     int error = gs_size_find_violation(field, limit, &size);
@@ -229,29 +230,29 @@ static int judge_size(const struct gs_sized_field *field, enum gs_size_limit lim
                    (unsigned)(in_bytes ? field->rule->max_bytes : field->rule->max_length));
 }
 
-/* `maxBytes`, and `maxLength` for everything except the string in a register, which judge_extent measures. */
-static int judge_sizes(const struct judging *judging, const struct item *item, const struct sides *sides) {
+/* `maxBytes`, and `maxLength` for everything except the string in a register, which validate_extent measures. */
+static int validate_sizes(const struct validation *validation, const struct item *item, const struct sides *sides) {
     const struct gs_schema_field *rule = item->rule;
-    struct gs_violations *violations = judging->violations;
+    struct gs_violations *violations = validation->violations;
     const bool has_values =
-        !judging->is_accepted && gs_type_has(sides->type_after, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS);
+        !validation->is_accepted && gs_type_has(sides->type_after, GS_TRAIT_ANY_VALUE | GS_TRAIT_ELEMENTS);
     const bool in_characters = rule->max_length > 0 && has_values && gs_value_kind(sides->after) != GS_KIND_STR;
     const bool in_bytes = rule->max_bytes > 0 && (has_values || sides->type_after == GS_TYPE_MAP);
     const uint32_t count = violations->count;
     struct gs_sized_field field = {.rule = rule,
                                    .path = &item->path,
                                    .type = sides->type_after,
-                                   .aggregate = judging->aggregate,
-                                   .delta = judging->delta,
-                                   .preview = judging->preview};
-    int error = in_characters || in_bytes ? list_changes(judging, item, &field) : 0;
+                                   .aggregate = validation->aggregate,
+                                   .delta = validation->delta,
+                                   .preview = validation->preview};
+    int error = in_characters || in_bytes ? list_changes(validation, item, &field) : 0;
     if (error == 0 && in_characters && rule->value == GS_SCHEMA_ANY) {
-        error = judge_size(&field, GS_SIZE_STRINGS_ONLY, violations);
+        error = validate_size(&field, GS_SIZE_STRINGS_ONLY, violations);
     }
     if (error == 0 && in_characters && violations->count == count) {
-        error = judge_size(&field, GS_SIZE_CHARACTERS, violations);
+        error = validate_size(&field, GS_SIZE_CHARACTERS, violations);
     }
-    return error == 0 && in_bytes ? judge_size(&field, GS_SIZE_BYTES, violations) : error;
+    return error == 0 && in_bytes ? validate_size(&field, GS_SIZE_BYTES, violations) : error;
 }
 
 static bool is_listed(struct gs_slice texts, struct gs_slice wanted) {
@@ -279,7 +280,7 @@ static struct gs_slice look_up(struct gs_slice map, struct gs_slice wanted) {
     return (struct gs_slice){0};
 }
 
-static int judge_step(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
+static int validate_step(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
     static const uint8_t empty[] = {0xa0};
     struct gs_slice none = gs_slice_make(empty, sizeof(empty));
     struct gs_slice from = sides->before.length > 0 ? sides->before : none;
@@ -298,27 +299,27 @@ static int judge_step(const struct item *item, const struct sides *sides, struct
     return violate(violations, "transitions", &item->path, "cannot change from %s to %s", shown[0], shown[1]);
 }
 
-static int judge_gain(const struct judging *judging, const struct item *item, const struct sides *sides) {
+static int validate_gain(const struct validation *validation, const struct item *item, const struct sides *sides) {
     int64_t before = 0;
     int64_t after = 0;
     (void)gs_whole_read(sides->before, &before);
     (void)gs_whole_read(sides->after, &after);
     int64_t gained = 0;
     int64_t sum = 0;
-    if (!judging->gained || after <= before) {
+    if (!validation->gained || after <= before) {
         return 0;
     }
-    gained = judging->gained(judging->context, item->rule, &item->path);
+    gained = validation->gained(validation->context, item->rule, &item->path);
     bool past = __builtin_sub_overflow(after, before, &sum) || __builtin_add_overflow(sum, gained, &sum) ||
                 sum > item->rule->gain_by;
-    return past ? violate(judging->violations, "maxGain", &item->path,
+    return past ? violate(validation->violations, "maxGain", &item->path,
                           "gains %lld after gaining %lld in the last %u seconds; the maximum is %lld",
                           (long long)(after - before), (long long)gained, (unsigned)item->rule->gain_seconds,
                           (long long)item->rule->gain_by)
                 : 0;
 }
 
-static int judge_presence(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
+static int validate_presence(const struct item *item, const struct sides *sides, struct gs_violations *violations) {
     const struct gs_schema_field *rule = item->rule;
     if (rule->required && sides->type_after == 0) {
         return violate(violations, "required", &item->path, "%s",
@@ -332,17 +333,17 @@ static int judge_presence(const struct item *item, const struct sides *sides, st
     return 0;
 }
 
-/* All that the line of the schema says of the field. */
-static int judge_sides(const struct judging *judging, const struct item *item, const struct sides *sides) {
-    struct gs_violations *violations = judging->violations;
+/* Validates all constraints of the field's rule. */
+static int validate_sides(const struct validation *validation, const struct item *item, const struct sides *sides) {
+    struct gs_violations *violations = validation->violations;
     const struct gs_schema_field *rule = item->rule;
-    int error = judge_presence(item, sides, violations);
-    if (error == 0 && rule->transitions.length > 0 && judging->preview) {
-        error = judge_step(item, sides, violations);
+    int error = validate_presence(item, sides, violations);
+    if (error == 0 && rule->transitions.length > 0 && validation->preview) {
+        error = validate_step(item, sides, violations);
     }
     if (error == 0 && sides->type_after == 0 && gs_type_has((int)rule->type, GS_TRAIT_ELEMENTS)) {
         /* Listeners receive an element even if the same delta removes it again. */
-        return judge_sizes(judging, item, &(struct sides){.type_after = (int)rule->type});
+        return validate_sizes(validation, item, &(struct sides){.type_after = (int)rule->type});
     }
     if (error != 0 || sides->type_after == 0) {
         return error;
@@ -361,16 +362,16 @@ static int judge_sides(const struct judging *judging, const struct item *item, c
             return error;
         }
     }
-    error = judge_limits(item, sides, violations);
-    error = error != 0 ? error : judge_extent(item, sides, violations);
+    error = validate_limits(item, sides, violations);
+    error = error != 0 ? error : validate_extent(item, sides, violations);
     if (error == 0 && (rule->max_length > 0 || rule->max_bytes > 0)) {
-        error = judge_sizes(judging, item, sides);
+        error = validate_sizes(validation, item, sides);
     }
-    return error != 0 || rule->gain_seconds == 0 ? error : judge_gain(judging, item, sides);
+    return error != 0 || rule->gain_seconds == 0 ? error : validate_gain(validation, item, sides);
 }
 
-/* Does the line of the schema speak of more than a type? Only then the field is copied, and its value looked at. */
-static bool looks_at_value(const struct gs_schema_field *rule) {
+/* True if the rule constrains more than the type. Only then is the field copied and its value read. */
+static bool needs_value(const struct gs_schema_field *rule) {
     return rule->value != GS_SCHEMA_ANY || rule->required || rule->immutable || rule->max_length > 0 ||
            rule->max_size > 0 || rule->min.length > 0 || rule->max.length > 0 || rule->transitions.length > 0 ||
            rule->gain_seconds > 0 || rule->max_bytes > 0;
@@ -388,17 +389,18 @@ static int use_declared_name(const struct gs_schema_field *rule, struct gs_arena
 
 /* Reads the field from the preview, or from the aggregate if that is NULL. Of a collection only the size is read,
  * unless the rule compares its content. Returns the type, or GS_ENOMEM. */
-static int read_side(const struct judging *judging, struct gs_preview *preview, const struct item *item,
+static int read_side(const struct validation *validation, struct gs_preview *preview, const struct item *item,
                      struct gs_buffer *value, uint32_t *ret_size) {
     const struct gs_schema_field *rule = item->rule;
     const struct gs_path *path = &item->path;
-    int type = preview ? gs_preview_field(preview, path, NULL) : gs_aggregate_field(judging->aggregate, path, NULL);
+    int type = preview ? gs_preview_field(preview, path, NULL) : gs_aggregate_field(validation->aggregate, path, NULL);
     if (type <= 0) {
         return type;
     }
     if (!gs_type_find(type)->entries || rule->value != GS_SCHEMA_ANY || rule->immutable ||
         rule->transitions.length > 0) {
-        type = preview ? gs_preview_field(preview, path, value) : gs_aggregate_field(judging->aggregate, path, value);
+        type =
+            preview ? gs_preview_field(preview, path, value) : gs_aggregate_field(validation->aggregate, path, value);
         if (type < 0 || value->failed) {
             return GS_ENOMEM;
         }
@@ -406,55 +408,55 @@ static int read_side(const struct judging *judging, struct gs_preview *preview, 
     } else if (rule->max_size > 0 && preview) {
         return gs_preview_count_entries(preview, path, ret_size) == 0 ? type : GS_ENOMEM;
     } else if (rule->max_size > 0) {
-        *ret_size = gs_aggregate_count_entries(judging->aggregate, path);
+        *ret_size = gs_aggregate_count_entries(validation->aggregate, path);
     }
     return type;
 }
 
-static int judge_item(struct judging *judging, const struct item *item) {
+static int validate_item(struct validation *validation, const struct item *item) {
     struct gs_buffer before = {0};
     struct gs_buffer after = {0};
     struct sides sides = {0};
-    if (judging->preview) {
-        if (!looks_at_value(item->rule) && gs_aggregate_field(judging->aggregate, &item->path, NULL) != 0) {
+    if (validation->preview) {
+        if (!needs_value(item->rule) && gs_aggregate_field(validation->aggregate, &item->path, NULL) != 0) {
             return 0;
         }
-        sides.type_before = read_side(judging, NULL, item, &before, &sides.size_before);
+        sides.type_before = read_side(validation, NULL, item, &before, &sides.size_before);
     }
-    sides.type_after = read_side(judging, judging->preview, item, &after, &sides.size_after);
+    sides.type_after = read_side(validation, validation->preview, item, &after, &sides.size_after);
     sides.before = gs_slice_make(before.bytes, before.length);
     sides.after = gs_slice_make(after.bytes, after.length);
     int error = sides.type_before < 0 || sides.type_after < 0 ? GS_ENOMEM : 0;
-    uint32_t first = judging->violations->count;
-    error = error != 0 ? error : judge_sides(judging, item, &sides);
-    for (uint32_t i = first; item->rule->rename && i < judging->violations->count && error == 0; i++) {
-        error = use_declared_name(item->rule, judging->violations->arena, &judging->violations->items[i].path);
+    uint32_t first = validation->violations->count;
+    error = error != 0 ? error : validate_sides(validation, item, &sides);
+    for (uint32_t i = first; item->rule->rename && i < validation->violations->count && error == 0; i++) {
+        error = use_declared_name(item->rule, validation->violations->arena, &validation->violations->items[i].path);
     }
     gs_buffer_close(&before);
     gs_buffer_close(&after);
     return error;
 }
 
-static int add_item(struct judging *judging, const struct gs_schema_field *rule, const struct gs_path *path,
+static int add_item(struct validation *validation, const struct gs_schema_field *rule, const struct gs_path *path,
                     uint32_t depth) {
-    struct item item = {.rule = rule, .change = judging->change};
+    struct item item = {.rule = rule, .change = validation->change};
     const struct gs_path field = {.depth = depth, .names = path->names};
-    if (gs_arena_grow(judging->violations->arena, &judging->items, judging->count, &judging->capacity, 8,
+    if (gs_arena_grow(validation->violations->arena, &validation->items, validation->count, &validation->capacity, 8,
                       sizeof(item)) != 0 ||
-        gs_path_copy(&field, judging->violations->arena, &item.path) != 0) {
+        gs_path_copy(&field, validation->violations->arena, &item.path) != 0) {
         return GS_ENOMEM;
     }
-    judging->items[judging->count++] = item;
+    validation->items[validation->count++] = item;
     return 0;
 }
 
-/* Each field on the way to `path`, and at its end, of which the schema says something. */
-static int add_along(struct judging *judging, const struct gs_path *path, uint32_t from) {
+/* Adds each field along `path`, including the last, that has a rule. */
+static int add_along(struct validation *validation, const struct gs_path *path, uint32_t from) {
     int error = 0;
     for (uint32_t depth = from; depth <= path->depth && error == 0; depth++) {
         const struct gs_path field = {.depth = depth, .names = path->names};
-        const struct gs_schema_field *rule = gs_schema_find(judging->schema, &field);
-        error = rule ? add_item(judging, rule, path, depth) : 0;
+        const struct gs_schema_field *rule = gs_schema_find(validation->schema, &field);
+        error = rule ? add_item(validation, rule, path, depth) : 0;
     }
     return error;
 }
@@ -476,8 +478,8 @@ static bool begins(const struct gs_schema_field *rule, const struct gs_path *pat
     return same;
 }
 
-/* In a closed schema: named itself, on the way to a field that is, or below a map that says nothing of what is in it.
- */
+/* A closed schema allows a field that it declares, an ancestor of one, or a field in a map without rules for its
+ * members. */
 static bool is_known(const struct gs_schema *schema, const struct gs_path *path) {
     bool known = gs_schema_find(schema, path) != NULL || gs_expiry_is_at(path);
     for (uint32_t i = 0; i < schema->count && !known; i++) {
@@ -496,10 +498,10 @@ static bool is_known(const struct gs_schema *schema, const struct gs_path *path)
     return known;
 }
 
-static int judge_known(const struct judging *judging, const struct gs_path *path) {
-    return !judging->schema->closed || is_known(judging->schema, path)
+static int validate_known(const struct validation *validation, const struct gs_path *path) {
+    return !validation->schema->closed || is_known(validation->schema, path)
                ? 0
-               : violate(judging->violations, "closed", path, "is not a field of this type");
+               : violate(validation->violations, "closed", path, "is not a field of this type");
 }
 
 /* True if the schema has no rule for the field itself, and one for a field in it that names it. */
@@ -512,40 +514,41 @@ static bool has_rules_below(const struct gs_schema *schema, const struct gs_path
     return has && !gs_schema_find(schema, path);
 }
 
-/* Rules apply to the fields of maps. A collection or an array in the place of such a map would hold values that they
- * never judge. `value` is that of a register. */
-static int judge_container(const struct judging *judging, const struct gs_path *path, int type, struct gs_slice value) {
+/* Rules apply to the fields of maps. A collection or array in place of such a map would bypass them. `value` is that of
+ * a register. */
+static int validate_container(const struct validation *validation, const struct gs_path *path, int type,
+                              struct gs_slice value) {
     bool holds_values = type == GS_TYPE_REGISTER
                             ? gs_is_array(value) && count_elements(value) > 0
                             : type != GS_TYPE_MAP && gs_type_has(type, GS_TRAIT_COLLECTION | GS_TRAIT_MULTI_VALUE);
-    return holds_values ? violate(judging->violations, "type", path,
+    return holds_values ? violate(validation->violations, "type", path,
                                   "is a %s; the schema requires a map, because it has rules for nested fields",
                                   gs_type_name(type))
                         : 0;
 }
 
 /* A collection from before the schema keeps its type here, too. */
-static int judge_new_container(const struct judging *judging, const struct gs_change *change) {
+static int validate_new_container(const struct validation *validation, const struct gs_change *change) {
     int type = gs_change_type(change);
-    if (type == 0 || !has_rules_below(judging->schema, &change->path) ||
-        (type != GS_TYPE_REGISTER && gs_aggregate_field(judging->aggregate, &change->path, NULL) == type)) {
+    if (type == 0 || !has_rules_below(validation->schema, &change->path) ||
+        (type != GS_TYPE_REGISTER && gs_aggregate_field(validation->aggregate, &change->path, NULL) == type)) {
         return 0;
     }
-    const struct gs_violations *violations = judging->violations;
+    const struct gs_violations *violations = validation->violations;
     if (violations->count > 0 && gs_path_compare(&violations->items[violations->count - 1].path, &change->path) == 0) {
         return 0; /* the change before has reported it */
     }
-    return judge_container(judging, &change->path, type, change->value);
+    return validate_container(validation, &change->path, type, change->value);
 }
 
-static int judge_old_container(const struct judging *judging, const struct gs_path *path, int type) {
+static int validate_old_container(const struct validation *validation, const struct gs_path *path, int type) {
     struct gs_buffer value = {0};
-    if (type == GS_TYPE_MAP || !has_rules_below(judging->schema, path)) {
+    if (type == GS_TYPE_MAP || !has_rules_below(validation->schema, path)) {
         return 0;
     }
-    (void)gs_aggregate_field(judging->aggregate, path, type == GS_TYPE_REGISTER ? &value : NULL);
+    (void)gs_aggregate_field(validation->aggregate, path, type == GS_TYPE_REGISTER ? &value : NULL);
     int error =
-        value.failed ? GS_ENOMEM : judge_container(judging, path, type, gs_slice_make(value.bytes, value.length));
+        value.failed ? GS_ENOMEM : validate_container(validation, path, type, gs_slice_make(value.bytes, value.length));
     gs_buffer_close(&value);
     return error;
 }
@@ -570,41 +573,42 @@ static bool precedes_removal(const struct gs_delta *delta, uint32_t index, uint3
     return removed->depth <= change->path.depth && gs_path_compare(&above, removed) == 0;
 }
 
-static int take_change(struct judging *judging, const struct gs_change *change, bool is_removal) {
-    judging->change = change;
-    int error = add_along(judging, &change->path, 1);
+static int take_change(struct validation *validation, const struct gs_change *change, bool is_removal) {
+    validation->change = change;
+    int error = add_along(validation, &change->path, 1);
     if (error == 0 && change->kind == GS_OP_UNSET) {
-        return gs_aggregate_visit_fields(judging->aggregate, &change->path, add_below, judging);
+        return gs_aggregate_visit_fields(validation->aggregate, &change->path, add_below, validation);
     }
-    return error != 0 || is_removal || change->path.depth == 0 ? error : judge_known(judging, &change->path);
+    return error != 0 || is_removal || change->path.depth == 0 ? error : validate_known(validation, &change->path);
 }
 
-static int judge_items(struct judging *judging) {
+static int validate_items(struct validation *validation) {
     int error = 0;
-    if (judging->count > 0) {
-        qsort(judging->items, judging->count, sizeof(*judging->items), order);
+    if (validation->count > 0) {
+        qsort(validation->items, validation->count, sizeof(*validation->items), order);
     }
-    for (uint32_t i = 0; i < judging->count && error == 0; i++) {
-        if (i == 0 || order(&judging->items[i - 1], &judging->items[i]) != 0) {
-            error = judge_item(judging, &judging->items[i]);
+    for (uint32_t i = 0; i < validation->count && error == 0; i++) {
+        if (i == 0 || order(&validation->items[i - 1], &validation->items[i]) != 0) {
+            error = validate_item(validation, &validation->items[i]);
         }
     }
     return error;
 }
 
-/* What whoever creates an aggregate must give. */
-static int add_required(struct judging *judging) {
+/* Adds the fields that are required when an aggregate is created. */
+static int add_required(struct validation *validation) {
     int error = 0;
-    for (uint32_t i = 0; i < judging->schema->count && error == 0; i++) {
-        const struct gs_schema_field *rule = &judging->schema->fields[i];
+    for (uint32_t i = 0; i < validation->schema->count && error == 0; i++) {
+        const struct gs_schema_field *rule = &validation->schema->fields[i];
         bool one = rule->required;
         for (uint32_t j = 0; j < rule->path.depth; j++) {
             one = one && !gs_slice_is(rule->path.names[j], "*");
         }
         struct gs_path path = rule->path;
-        error =
-            one ? gs_schema_resolve_path(judging->schema, judging->aggregate, judging->violations->arena, &path) : 0;
-        error = one && error == 0 ? add_item(judging, rule, &path, path.depth) : error;
+        error = one ? gs_schema_resolve_path(validation->schema, validation->aggregate, validation->violations->arena,
+                                             &path)
+                    : 0;
+        error = one && error == 0 ? add_item(validation, rule, &path, path.depth) : error;
     }
     return error;
 }
@@ -613,7 +617,8 @@ static bool unsets_root(const struct gs_change *change) {
     return change->kind == GS_OP_UNSET && change->path.depth == 0;
 }
 
-/* Nothing of the aggregate stays, and nothing comes. A deletion first draws and spends its writer's rights. */
+/* True if the delta removes the whole aggregate and adds nothing. A deletion first draws and spends its writer's
+ * rights. */
 static bool takes_all(const struct gs_delta *delta) {
     bool all = delta->count > 0 && unsets_root(&delta->changes[delta->count - 1]);
     for (uint32_t i = 0; i < delta->count && all; i++) {
@@ -622,16 +627,16 @@ static bool takes_all(const struct gs_delta *delta) {
     return all;
 }
 
-static int judge_delta(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
-                       const struct gs_delta *delta, gs_gained_fn gained, void *context,
-                       struct gs_violations *violations, bool is_accepted) {
-    struct judging judging = {.schema = schema,
-                              .aggregate = aggregate,
-                              .delta = delta,
-                              .is_accepted = is_accepted,
-                              .gained = gained,
-                              .context = context,
-                              .violations = violations};
+static int validate_delta(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
+                          const struct gs_delta *delta, gs_gained_fn gained, void *context,
+                          struct gs_violations *violations, bool is_accepted) {
+    struct validation validation = {.schema = schema,
+                                    .aggregate = aggregate,
+                                    .delta = delta,
+                                    .is_accepted = is_accepted,
+                                    .gained = gained,
+                                    .context = context,
+                                    .violations = violations};
     struct gs_delta unnamed = *delta;
     if (gs_delta_name(delta).length > 0) { /* its marker is not a field */
         unnamed.changes++;
@@ -645,35 +650,35 @@ static int judge_delta(const struct gs_schema *schema, const struct gs_aggregate
     if (delta->count == 0 || takes_all(delta)) {
         return 0;
     }
-    judging.preview = gs_preview_new(aggregate, delta);
-    int error = judging.preview ? 0 : GS_ENOMEM;
+    validation.preview = gs_preview_new(aggregate, delta);
+    int error = validation.preview ? 0 : GS_ENOMEM;
     if (error == 0 && !gs_aggregate_exists(aggregate)) {
-        error = add_required(&judging);
+        error = add_required(&validation);
     }
     for (uint32_t i = 0, next = 0; i < delta->count && error == 0; i++) {
-        error = take_change(&judging, &delta->changes[i], precedes_removal(delta, i, &next));
-        error = error != 0 ? error : judge_new_container(&judging, &delta->changes[i]);
+        error = take_change(&validation, &delta->changes[i], precedes_removal(delta, i, &next));
+        error = error != 0 ? error : validate_new_container(&validation, &delta->changes[i]);
     }
-    error = error != 0 ? error : judge_items(&judging);
-    gs_preview_free(judging.preview);
+    error = error != 0 ? error : validate_items(&validation);
+    gs_preview_free(validation.preview);
     return error;
 }
 
 int gs_schema_judge(const struct gs_schema *schema, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                     gs_gained_fn gained, void *context, struct gs_violations *violations) {
-    return judge_delta(schema, aggregate, delta, gained, context, violations, false);
+    return validate_delta(schema, aggregate, delta, gained, context, violations, false);
 }
 
 int gs_schema_judge_accepted(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                              const struct gs_delta *delta, gs_gained_fn gained, void *context,
                              struct gs_violations *violations) {
-    return judge_delta(schema, aggregate, delta, gained, context, violations, true);
+    return validate_delta(schema, aggregate, delta, gained, context, violations, true);
 }
 
-static int take_field(struct judging *judging, const struct gs_path *path, int type) {
-    int error = add_along(judging, path, path->depth);
-    error = error != 0 ? error : judge_old_container(judging, path, type);
-    return error != 0 ? error : judge_known(judging, path);
+static int take_field(struct validation *validation, const struct gs_path *path, int type) {
+    int error = add_along(validation, path, path->depth);
+    error = error != 0 ? error : validate_old_container(validation, path, type);
+    return error != 0 ? error : validate_known(validation, path);
 }
 
 /* True if the schema says anything about the field at the path, or about one below it. */
@@ -686,31 +691,32 @@ static bool reaches(const struct gs_schema *schema, const struct gs_path *path) 
 }
 
 /* Takes the fields of the map at `depth` names that the schema reaches. The others stay packed. */
-static int take_map(struct judging *judging, const struct gs_dot_map *map, struct gs_slice *names, uint32_t depth) {
+static int take_map(struct validation *validation, const struct gs_dot_map *map, struct gs_slice *names,
+                    uint32_t depth) {
     const struct gs_path path = {.depth = depth + 1, .names = names};
     struct gs_map_members members = gs_map_members_begin(map, depth == 0);
     int error = 0;
     while (error == 0 && depth < GS_PATH_DEPTH_MAX && gs_map_members_next(&members)) {
         names[depth] = members.name;
-        const struct gs_field *field = reaches(judging->schema, &path) ? gs_map_members_unpack(&members) : NULL;
+        const struct gs_field *field = reaches(validation->schema, &path) ? gs_map_members_unpack(&members) : NULL;
         if (field) {
             names[depth] = gs_field_name(field);
-            error = take_field(judging, &path, field->type);
+            error = take_field(validation, &path, field->type);
         }
         if (field && error == 0 && field->type == GS_TYPE_MAP) {
-            error = take_map(judging, field->store.map, names, depth + 1);
+            error = take_map(validation, field->store.map, names, depth + 1);
         }
     }
     return error;
 }
 
 /* A region that did not know of a rename yet can have made a second field under the new name. */
-static int judge_rename(const struct judging *judging, const struct gs_rename *rename) {
-    struct gs_slice first = gs_rename_resolve(rename, judging->aggregate, rename->names[0]);
+static int validate_rename(const struct validation *validation, const struct gs_rename *rename) {
+    struct gs_slice first = gs_rename_resolve(rename, validation->aggregate, rename->names[0]);
     for (uint32_t i = 1; i < rename->count; i++) {
         struct gs_slice name = rename->names[i];
-        if (gs_slice_compare(name, first) != 0 && gs_aggregate_has_name(judging->aggregate, name)) {
-            return violate(judging->violations, "was", &(struct gs_path){.depth = 1, .names = &first},
+        if (gs_slice_compare(name, first) != 0 && gs_aggregate_has_name(validation->aggregate, name)) {
+            return violate(validation->violations, "was", &(struct gs_path){.depth = 1, .names = &first},
                            "and \"/%.*s\" exist as separate fields: unset one of them", (int)name.length,
                            (const char *)name.bytes);
         }
@@ -720,21 +726,21 @@ static int judge_rename(const struct judging *judging, const struct gs_rename *r
 
 int gs_schema_judge_state(const struct gs_schema *schema, const struct gs_aggregate *aggregate,
                           struct gs_violations *violations) {
-    struct judging judging = {.schema = schema, .aggregate = aggregate, .violations = violations};
+    struct validation validation = {.schema = schema, .aggregate = aggregate, .violations = violations};
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     struct gs_aggregate *copy = NULL;
     if (!gs_aggregate_exists(aggregate)) {
         return 0;
     }
     if (schema->closed && gs_aggregate_is_packed(aggregate)) { /* a copy is cheaper than packing every field again */
-        judging.aggregate = copy = gs_aggregate_clone(aggregate, NULL);
+        validation.aggregate = copy = gs_aggregate_clone(aggregate, NULL);
     }
-    int error = judging.aggregate ? add_required(&judging) : GS_ENOMEM;
+    int error = validation.aggregate ? add_required(&validation) : GS_ENOMEM;
     for (uint32_t i = 0; i < schema->rename_count && error == 0; i++) {
-        error = judge_rename(&judging, &schema->renames[i]);
+        error = validate_rename(&validation, &schema->renames[i]);
     }
-    error = error != 0 ? error : take_map(&judging, &judging.aggregate->root, names, 0);
-    error = error != 0 ? error : judge_items(&judging);
+    error = error != 0 ? error : take_map(&validation, &validation.aggregate->root, names, 0);
+    error = error != 0 ? error : validate_items(&validation);
     gs_aggregate_free(copy);
     return error;
 }

@@ -1,4 +1,4 @@
-/* A subscription as it is stored, and back. */
+/* Stores and loads a subscription. */
 #include "node/model/command.h"
 #include "node/service/subscriptions/queue.h"
 
@@ -17,9 +17,9 @@ static struct gs_slice slice_of(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
 
-/* Ours, or else what was written last. */
-static bool find_kept(struct gs_queue *queue, struct gs_slice state, struct gs_queue_member *ret_kept) {
-    queue->ours = gs_queue_member_find(state, slice_of(queue->region), ret_kept);
+/* Finds this region's member, or else the most recently written one. */
+static bool find_stored(struct gs_queue *queue, struct gs_slice state, struct gs_queue_member *ret_stored) {
+    queue->ours = gs_queue_member_find(state, slice_of(queue->region), ret_stored);
     if (queue->ours || gs_map_get(gs_map_get(state, queue->region), GS_QUEUE_MEMBER_FORGET).length > 0) {
         return queue->ours;
     }
@@ -27,19 +27,19 @@ static bool find_kept(struct gs_queue *queue, struct gs_slice state, struct gs_q
     struct gs_queue_member member;
     bool found = false;
     while (gs_queue_members_next(&members, &member)) {
-        if (!found || member.written_ms > ret_kept->written_ms) {
-            *ret_kept = member;
+        if (!found || member.written_ms > ret_stored->written_ms) {
+            *ret_stored = member;
             found = true;
         }
     }
     return found;
 }
 
-/* Events that were under way take their places in this region's log. */
+/* Looks up the positions of the events in progress in this region's log. */
 static int place_items(struct gs_queue *queue, struct gs_work *read) {
     int error = 0;
     for (uint32_t i = 0; i < read->count && error == 0; i++) {
-        struct gs_under_way item = read->items[i];
+        struct gs_work_item item = read->items[i];
         error = gs_queue_describe(queue, &item);
         if (error == GS_ENOTFOUND) {
             queue->reach.gone++;
@@ -51,13 +51,13 @@ static int place_items(struct gs_queue *queue, struct gs_work *read) {
     return error;
 }
 
-static int read_settings(struct gs_queue *queue, const struct gs_queue_member *kept) {
+static int read_settings(struct gs_queue *queue, const struct gs_queue_member *stored) {
     struct gs_problem problem = {0};
-    const void *copy = gs_arena_copy(&queue->arena, kept->settings.bytes, kept->settings.length);
+    const void *copy = gs_arena_copy(&queue->arena, stored->settings.bytes, stored->settings.length);
     int error = copy == NULL ? GS_ENOMEM
-                             : gs_queue_settings_read(gs_slice_make(copy, kept->settings.length), true, &queue->arena,
+                             : gs_queue_settings_read(gs_slice_make(copy, stored->settings.length), true, &queue->arena,
                                                       &queue->settings, &problem);
-    return error != 0 ? error : gs_paused_read(kept->paused, &queue->paused);
+    return error != 0 ? error : gs_paused_read(stored->paused, &queue->paused);
 }
 
 /* Another region's subscription with `regions` may have delivered other writing regions than it does here. Each origin
@@ -70,15 +70,15 @@ static int take_over_regions(struct gs_queue *queue, struct gs_slice state) {
     return error != 0 ? error : gs_queue_regions_change(queue, NULL, state, (struct gs_slice){0});
 }
 
-static int take_over(struct gs_queue *queue, struct gs_slice state, const struct gs_queue_member *kept) {
+static int take_over(struct gs_queue *queue, struct gs_slice state, const struct gs_queue_member *stored) {
     struct gs_work read = {0};
     struct gs_place_statement statement = {0};
-    int error = read_settings(queue, kept);
+    int error = read_settings(queue, stored);
     if (error == 0 && !queue->ours && gs_queue_settings_has_regions(&queue->settings)) {
         return take_over_regions(queue, state);
     }
-    error = error != 0 ? error : gs_statement_read_place(kept->place, &statement, &read);
-    error = error != 0 ? error : gs_statement_read_parked(kept->parked, &queue->work);
+    error = error != 0 ? error : gs_statement_read_place(stored->place, &statement, &read);
+    error = error != 0 ? error : gs_statement_read_parked(stored->parked, &queue->work);
     error = error != 0 ? error : gs_reach_move(&queue->reach, statement.cursor, &queue->log, queue->past.reader);
     queue->reach.gone += statement.gone;
     error = error != 0 ? error : place_items(queue, &read);
@@ -130,7 +130,7 @@ int gs_queue_load(struct gs_queue *queue) {
         return 0;
     }
     struct gs_buffer document = {0};
-    struct gs_queue_member kept;
+    struct gs_queue_member stored;
     struct gs_slice state;
     int error = gs_queue_read_state(queue, &document, &state);
     uint64_t hash = hash_own_member(queue, state);
@@ -138,21 +138,21 @@ int gs_queue_load(struct gs_queue *queue) {
         gs_buffer_close(&document);
         return error;
     }
-    gs_queue_forget(queue);
-    error = error == 0 ? gs_queue_look(queue) : error; /* after it: whatever the view speaks of is in the log */
-    error = error != 0 ? error : find_kept(queue, state, &kept) ? take_over(queue, state, &kept) : GS_ENOTFOUND;
+    gs_queue_unload(queue);
+    error = error == 0 ? gs_queue_begin_read(queue) : error; /* the log now has all events that the view names */
+    error = error != 0 ? error : find_stored(queue, state, &stored) ? take_over(queue, state, &stored) : GS_ENOTFOUND;
     gs_buffer_close(&document);
     queue->loaded = error == 0;
     queue->loaded_hash = hash;
     queue->generation = generation;
     queue->stored_position = queue->reach.position;
     if (error != 0) {
-        gs_queue_forget(queue);
+        gs_queue_unload(queue);
     }
     return error;
 }
 
-void gs_queue_forget(struct gs_queue *queue) {
+void gs_queue_unload(struct gs_queue *queue) {
     queue->loaded = queue->ours = queue->written = false;
     gs_arena_close(&queue->arena);
     queue->settings = (struct gs_queue_settings){0};
@@ -259,7 +259,7 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
 
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    gs_queue_rest(queue); /* readers are few, and a disk may take its time */
+    gs_queue_end_read(queue); /* frees a scarce reader during the commit */
     part = part == GS_QUEUE_PLACE && !queue->ours ? GS_QUEUE_ALL : part;
     int error = command == NULL ? GS_ENOMEM : make_write(queue, part, actor, command);
     if (error == 0) {
@@ -272,7 +272,7 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
     }
     gs_command_free(command);
     if (error != 0 || is_removal(part)) {
-        gs_queue_forget(queue);
+        gs_queue_unload(queue);
         return error;
     }
     queue->ours = queue->written = true;

@@ -1,4 +1,4 @@
-#include "node/script/seen.h"
+#include "node/script/proxy.h"
 
 #include <globalstate/json.h>
 
@@ -10,7 +10,7 @@
 #define METATABLE "table"
 
 enum {
-    LOOK_STEPS = 8,    /* what it takes to call back and to make a value, in instructions of Lua */
+    LOOKUP_STEPS = 8,  /* what it takes to call back and to make a value, in instructions of Lua */
     BYTES_A_STEP = 16, /* of a value that is passed over */
 };
 
@@ -24,7 +24,7 @@ struct seen {
     struct gs_slice body; /* the values behind the head of an array or map */
     uint32_t near;        /* a list is mostly read in order: the element that was read last, and where it is */
     const uint8_t *near_at;
-    struct gs_path path; /* of a source; the names lie behind this struct */
+    struct gs_path path; /* The path in the source. Its names are stored after this struct. */
 };
 
 /* How far a loop has come. */
@@ -125,7 +125,7 @@ static struct gs_script_found find(lua_State *lua, const struct gs_script_source
             memcpy(ret_names, path->names, path->depth * sizeof *ret_names);
         }
         ret_names[path->depth] = name;
-        gs_room_spend(lua, LOOK_STEPS);
+        gs_room_spend(lua, LOOKUP_STEPS);
         const struct gs_path member = {path->depth + 1, ret_names};
         check_callback(lua, (peeks ? source->peek : source->find)(source->context, &member, &found));
         gs_room_spend(lua, found.value.length / BYTES_A_STEP);
@@ -166,7 +166,7 @@ static void count(lua_State *lua, struct seen *seen) {
     read_list(lua, seen);
     if (seen->source != NULL && !seen->is_counted) {
         struct gs_slice names = {0};
-        gs_room_spend(lua, seen->is_measured ? 0 : LOOK_STEPS);
+        gs_room_spend(lua, seen->is_measured ? 0 : LOOKUP_STEPS);
         check_callback(lua, seen->source->names(seen->source->context, &seen->path, &names));
         gs_room_spend(lua, names.length / BYTES_A_STEP);
         set_body(seen, names);
@@ -184,7 +184,7 @@ static void push_element(lua_State *lua, struct seen *seen, uint32_t index) {
     for (; seen->near < index; seen->near++) {
         (void)gs_skip_value(&reader);
     }
-    gs_room_spend(lua, LOOK_STEPS + (size_t)(reader.at - seen->near_at) / BYTES_A_STEP);
+    gs_room_spend(lua, LOOKUP_STEPS + (size_t)(reader.at - seen->near_at) / BYTES_A_STEP);
     seen->near_at = reader.at;
     push_value(lua, gs_skip_value(&reader));
 }
@@ -195,17 +195,16 @@ static void push_named(lua_State *lua, const struct seen *seen, struct gs_slice 
         int order = gs_slice_compare(gs_read_str(&reader, SIZE_MAX), name);
         struct gs_slice value = gs_skip_value(&reader);
         if (order >= 0) { /* names are sorted */
-            gs_room_spend(lua, LOOK_STEPS + (size_t)(value.bytes - seen->body.bytes) / BYTES_A_STEP);
+            gs_room_spend(lua, LOOKUP_STEPS + (size_t)(value.bytes - seen->body.bytes) / BYTES_A_STEP);
             push_value(lua, order == 0 ? value : (struct gs_slice){0});
             return;
         }
     }
-    gs_room_spend(lua, LOOK_STEPS + seen->body.length / BYTES_A_STEP);
+    gs_room_spend(lua, LOOKUP_STEPS + seen->body.length / BYTES_A_STEP);
     lua_pushnil(lua);
 }
 
-/* A list or map that was looked at under the name at stack index 2: pushed as it is, so that `after.items[i]` in a loop
- * reads the list once. */
+/* Pushes the cached proxy for the name at stack index 2, so that `after.items[i]` in a loop reads the list once. */
 static bool recall(lua_State *lua) {
     if (lua_getiuservalue(lua, 1, 1) == LUA_TTABLE) {
         lua_pushvalue(lua, 2);
@@ -270,7 +269,7 @@ static int seen_length(lua_State *lua) {
     if (source == NULL || source->count == NULL || seen->path.depth == 0) {
         count(lua, seen);
     } else if (!seen->is_measured) {
-        gs_room_spend(lua, seen->is_list ? 0 : LOOK_STEPS);
+        gs_room_spend(lua, seen->is_list ? 0 : LOOKUP_STEPS);
         check_callback(lua, source->count(source->context, &seen->path, &seen->count));
         seen->is_measured = true;
     }
@@ -332,7 +331,7 @@ static int seen_equal(lua_State *lua) {
     return 1;
 }
 
-void gs_seen_open(lua_State *lua) {
+void gs_script_proxy_open(lua_State *lua) {
     static const luaL_Reg methods[] = {
         {"__index", seen_index},
         {"__newindex", seen_change},
@@ -345,7 +344,7 @@ void gs_seen_open(lua_State *lua) {
     lua_pop(lua, 1);
 }
 
-void gs_seen_push(lua_State *lua, const struct gs_script_source *source) {
+void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source) {
     if (source == NULL) {
         lua_pushnil(lua);
     } else {
@@ -374,13 +373,13 @@ static int walk_on(lua_State *lua) {
         }
     }
     struct gs_slice value = gs_skip_value(&reader);
-    gs_room_spend(lua, LOOK_STEPS + value.length / BYTES_A_STEP);
+    gs_room_spend(lua, LOOKUP_STEPS + value.length / BYTES_A_STEP);
     walk->at = reader.at;
     push_value(lua, value);
     return 2;
 }
 
-int gs_seen_pairs(lua_State *lua) {
+int gs_script_proxy_pairs(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
     count(lua, seen);
     lua_pushvalue(lua, 1); /* kept with the iterator */
@@ -390,13 +389,13 @@ int gs_seen_pairs(lua_State *lua) {
     return 1;
 }
 
-int gs_seen_ipairs(lua_State *lua) {
+int gs_script_proxy_ipairs(lua_State *lua) {
     struct seen *seen = lua_touserdata(lua, 1);
     if (seen->is_list) {
-        return gs_seen_pairs(lua);
+        return gs_script_proxy_pairs(lua);
     }
     struct seen *empty = push_seen(lua, 0); /* a map has no elements */
     empty->is_list = true;
     lua_replace(lua, 1);
-    return gs_seen_pairs(lua);
+    return gs_script_proxy_pairs(lua);
 }

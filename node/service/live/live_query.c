@@ -1,4 +1,4 @@
-#include "node/service/live/subscription.h"
+#include "node/service/live/live_query.h"
 
 #include "node/service/access/player.h"
 #include "node/service/live/hub.h"
@@ -30,56 +30,54 @@ static int compare_hashes(const void *a, const void *b) {
     return (left > right) - (left < right);
 }
 
-void gs_subscription_sort_selectors(struct gs_subscription *subscription) {
-    qsort(subscription->by_hash, subscription->selector_count, sizeof(struct gs_selector *), compare_hashes);
-    for (uint32_t i = 0; i < subscription->selector_count; i++) {
-        subscription->hash_bits |= gs_hash_bit(subscription->selectors[i].hash);
+void gs_live_query_sort_selectors(struct gs_live_query *query) {
+    qsort(query->by_hash, query->selector_count, sizeof(struct gs_selector *), compare_hashes);
+    for (uint32_t i = 0; i < query->selector_count; i++) {
+        query->hash_bits |= gs_hash_bit(query->selectors[i].hash);
     }
 }
 
-static bool has_selector(const struct gs_subscription *subscription, uint64_t hash, struct gs_slice type,
-                         struct gs_slice id) {
+static bool has_selector(const struct gs_live_query *query, uint64_t hash, struct gs_slice type, struct gs_slice id) {
     uint32_t low = 0;
-    for (uint32_t high = subscription->selector_count; low < high;) {
+    for (uint32_t high = query->selector_count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
-        if (subscription->by_hash[middle]->hash < hash) {
+        if (query->by_hash[middle]->hash < hash) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    for (; low < subscription->selector_count && subscription->by_hash[low]->hash == hash; low++) {
-        if (gs_selector_matches(subscription->by_hash[low], type, id)) {
+    for (; low < query->selector_count && query->by_hash[low]->hash == hash; low++) {
+        if (gs_selector_matches(query->by_hash[low], type, id)) {
             return true;
         }
     }
     return false;
 }
 
-bool gs_subscription_wants(const struct gs_subscription *subscription, uint64_t hash, uint64_t type_hash,
-                           struct gs_slice type, struct gs_slice id) {
-    return (has_selector(subscription, hash, type, id) ||
-            (subscription->has_patterns && has_selector(subscription, type_hash, type, id))) &&
-           gs_principal_covers(subscription->client->principal, type, id);
+bool gs_live_query_wants(const struct gs_live_query *query, uint64_t hash, uint64_t type_hash, struct gs_slice type,
+                         struct gs_slice id) {
+    return (has_selector(query, hash, type, id) || (query->has_patterns && has_selector(query, type_hash, type, id))) &&
+           gs_principal_covers(query->client->principal, type, id);
 }
 
-bool gs_subscription_takes_states(const struct gs_subscription *subscription, const struct gs_principal *principal) {
-    return subscription->content != GS_CONTENT_VERSIONS &&
+bool gs_live_query_takes_states(const struct gs_live_query *query, const struct gs_principal *principal) {
+    return query->content != GS_CONTENT_VERSIONS &&
            (principal->player || gs_principal_has(principal, GS_SCOPE_STATE_READ));
 }
 
-void gs_subscription_free(struct gs_subscription *subscription) {
-    if (subscription != NULL) {
-        for (uint32_t i = 0; i < subscription->selector_count; i++) {
-            const struct gs_access_loss *loss = subscription->selectors[i].loss;
+void gs_live_query_free(struct gs_live_query *query) {
+    if (query != NULL) {
+        for (uint32_t i = 0; i < query->selector_count; i++) {
+            const struct gs_access_loss *loss = query->selectors[i].loss;
             gs_view_release(loss != NULL ? loss->state : NULL);
         }
-        gs_place_release(subscription->place);
-        gs_progress_close(&subscription->progress);
-        gs_shown_close(&subscription->shown);
-        free(subscription->since);
-        gs_arena_close(&subscription->arena);
-        free(subscription);
+        gs_live_position_release(query->place);
+        gs_live_progress_close(&query->progress);
+        gs_shown_close(&query->shown);
+        free(query->since);
+        gs_arena_close(&query->arena);
+        free(query);
     }
 }
 
@@ -91,8 +89,8 @@ static bool read_text(struct gs_slice value, size_t max, struct gs_slice *ret_te
     return value.bytes != NULL && reader.error == 0;
 }
 
-static int keep(struct gs_subscription *subscription, struct gs_slice text, struct gs_slice *ret_copy) {
-    *ret_copy = gs_slice_make(gs_arena_copy(&subscription->arena, text.bytes, text.length), text.length);
+static int keep(struct gs_live_query *query, struct gs_slice text, struct gs_slice *ret_copy) {
+    *ret_copy = gs_slice_make(gs_arena_copy(&query->arena, text.bytes, text.length), text.length);
     return ret_copy->bytes == NULL ? GS_ENOMEM : 0;
 }
 
@@ -117,72 +115,72 @@ static bool covers(const struct gs_principal *principal, const struct gs_selecto
 }
 
 static int read_selector(struct gs_slice value, uint32_t index, const struct gs_principal *principal,
-                         struct gs_subscription *subscription, struct gs_problem *problem) {
+                         struct gs_live_query *query, struct gs_problem *problem) {
     static const char *const names[] = {"type", "id", "prefix"};
-    struct gs_selector *selector = &subscription->selectors[index];
+    struct gs_selector *selector = &query->selectors[index];
     struct gs_slice members[3];
     char prefix[GS_FIELD_SIZE];
     snprintf(prefix, sizeof prefix, "/aggregates/%u", (unsigned)index);
     int error = gs_members_read(value, prefix, names, 3, members, problem);
     error = error == 0 ? gs_member_name(members[0], prefix, names[0], &selector->type, problem) : error;
     error = error == 0 ? read_id(members[1], members[2], prefix, selector, problem) : error;
-    error = error == 0 ? keep(subscription, selector->type, &selector->type) : error;
-    error = error == 0 ? keep(subscription, selector->id, &selector->id) : error;
+    error = error == 0 ? keep(query, selector->type, &selector->type) : error;
+    error = error == 0 ? keep(query, selector->id, &selector->id) : error;
     if (error == 0 && !covers(principal, selector)) {
         error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
     if (error == 0 && principal->player && selector->is_prefix) {
         error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "a player must name each aggregate by its id");
     }
-    selector->subscription = subscription;
-    subscription->by_hash[index] = selector;
-    subscription->has_patterns = subscription->has_patterns || selector->is_prefix;
+    selector->query = query;
+    query->by_hash[index] = selector;
+    query->has_patterns = query->has_patterns || selector->is_prefix;
     return error;
 }
 
-static int read_aggregates(struct gs_slice value, const struct gs_principal *principal,
-                           struct gs_subscription *subscription, struct gs_problem *problem) {
+static int read_aggregates(struct gs_slice value, const struct gs_principal *principal, struct gs_live_query *query,
+                           struct gs_problem *problem) {
     struct gs_reader reader;
     uint32_t count = 0;
     int error = gs_member_array(value, "", "aggregates", &reader, &count, problem);
     if (error == 0 && principal->player && count > GS_PLAYER_AGGREGATES_MAX) {
         error = gs_problem_set(problem, GS_ETOOBIG, "/aggregates", "has more than %d items", GS_PLAYER_AGGREGATES_MAX);
     }
-    if (error == 0 && (count == 0 || count > GS_SUBSCRIPTION_AGGREGATES_MAX)) {
-        error = gs_problem_set(problem, GS_EINVAL, "/aggregates", "must have 1 to %d items",
-                               GS_SUBSCRIPTION_AGGREGATES_MAX);
+    if (error == 0 && (count == 0 || count > GS_LIVE_QUERY_AGGREGATES_MAX)) {
+        error =
+            gs_problem_set(problem, GS_EINVAL, "/aggregates", "must have 1 to %d items", GS_LIVE_QUERY_AGGREGATES_MAX);
     }
     if (error == 0) {
-        subscription->selectors = gs_arena_alloc(&subscription->arena, count * sizeof *subscription->selectors);
-        subscription->by_hash = gs_arena_alloc(&subscription->arena, count * sizeof(struct gs_selector *));
-        error = subscription->selectors == NULL || subscription->by_hash == NULL ? GS_ENOMEM : 0;
+        query->selectors = gs_arena_alloc(&query->arena, count * sizeof *query->selectors);
+        query->by_hash = gs_arena_alloc(&query->arena, count * sizeof(struct gs_selector *));
+        error = query->selectors == NULL || query->by_hash == NULL ? GS_ENOMEM : 0;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
-        subscription->selectors[i] = (struct gs_selector){0};
-        error = read_selector(gs_skip_value(&reader), i, principal, subscription, problem);
-        subscription->selector_count = i + 1;
+        query->selectors[i] = (struct gs_selector){0};
+        error = read_selector(gs_skip_value(&reader), i, principal, query, problem);
+        query->selector_count = i + 1;
     }
     return error;
 }
 
-static int read_fields(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+static int read_fields(struct gs_slice value, struct gs_live_query *query, struct gs_problem *problem) {
     struct gs_reader reader;
     uint32_t count = 0;
     int error = gs_member_array(value, "", "fields", &reader, &count, problem);
-    if (error == 0 && (count == 0 || count > GS_SUBSCRIPTION_FIELDS_MAX)) {
-        error = gs_problem_set(problem, GS_EINVAL, "/fields", "must have 1 to %d items", GS_SUBSCRIPTION_FIELDS_MAX);
+    if (error == 0 && (count == 0 || count > GS_LIVE_QUERY_FIELDS_MAX)) {
+        error = gs_problem_set(problem, GS_EINVAL, "/fields", "must have 1 to %d items", GS_LIVE_QUERY_FIELDS_MAX);
     }
     if (error == 0) {
-        subscription->fields = gs_arena_alloc(&subscription->arena, count * sizeof *subscription->fields);
-        error = subscription->fields == NULL ? GS_ENOMEM : 0;
+        query->fields = gs_arena_alloc(&query->arena, count * sizeof *query->fields);
+        error = query->fields == NULL ? GS_ENOMEM : 0;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_slice field = {0};
         if (!read_text(gs_skip_value(&reader), FIELD_MAX, &field) || field.length == 0 || field.bytes[0] != '/') {
             return gs_problem_set(problem, GS_EINVAL, "/fields", "must be paths like \"/hp\"");
         }
-        error = keep(subscription, field, &subscription->fields[i]);
-        subscription->field_count = i + 1;
+        error = keep(query, field, &query->fields[i]);
+        query->field_count = i + 1;
     }
     return error;
 }
@@ -201,9 +199,9 @@ static uint64_t mix(uint64_t hash, struct gs_slice value) {
     return hash;
 }
 
-static int read_show(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
-    struct gs_fields *show = &subscription->show;
-    struct gs_arena *arena = &subscription->arena;
+static int read_show(struct gs_slice value, struct gs_live_query *query, struct gs_problem *problem) {
+    struct gs_fields *show = &query->show;
+    struct gs_arena *arena = &query->arena;
     struct gs_reader reader;
     uint32_t count = 0;
     int error = gs_member_array(value, "", "show", &reader, &count, problem);
@@ -218,7 +216,7 @@ static int read_show(struct gs_slice value, struct gs_subscription *subscription
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_slice text = {0};
         error = read_text(gs_skip_value(&reader), SIZE_MAX, &text) && text.length > 0 ? 0 : GS_EINVAL;
-        error = error == 0 ? keep(subscription, text, &text) : error;
+        error = error == 0 ? keep(query, text, &text) : error;
         error = error == 0 ? gs_field_parse(text, arena, &show->items[i]) : error;
         error = error == 0 ? gs_path_parse(text, arena, &show->paths[i]) : error;
         if (error != 0 && error != GS_ENOMEM) {
@@ -226,11 +224,11 @@ static int read_show(struct gs_slice value, struct gs_subscription *subscription
         }
     }
     show->count = count;
-    subscription->show_hash = mix(0, value);
+    query->show_hash = mix(0, value);
     return error;
 }
 
-static int check_scope(enum gs_subscription_content content, const struct gs_principal *principal,
+static int check_scope(enum gs_live_query_content content, const struct gs_principal *principal,
                        struct gs_problem *problem) {
     static const uint32_t scopes[] = {GS_SCOPE_STATE_READ, GS_SCOPE_EVENTS_READ,
                                       GS_SCOPE_STATE_READ | GS_SCOPE_EVENTS_READ,
@@ -242,10 +240,10 @@ static int check_scope(enum gs_subscription_content content, const struct gs_pri
                      gs_scope_name(content == GS_CONTENT_CHANGES ? GS_SCOPE_EVENTS_READ : GS_SCOPE_STATE_READ));
 }
 
-int gs_subscription_authorize(const struct gs_subscription *subscription, const struct gs_principal *principal,
-                              struct gs_problem *problem) {
-    for (uint32_t i = 0; i < subscription->selector_count; i++) {
-        const struct gs_selector *selector = &subscription->selectors[i];
+int gs_live_query_authorize(const struct gs_live_query *query, const struct gs_principal *principal,
+                            struct gs_problem *problem) {
+    for (uint32_t i = 0; i < query->selector_count; i++) {
+        const struct gs_selector *selector = &query->selectors[i];
         if (!covers(principal, selector)) {
             return gs_problem_set(problem, GS_EFORBIDDEN, "/aggregates",
                                   "the token's aggregates do not include %.*s/%.*s", (int)selector->type.length,
@@ -253,11 +251,11 @@ int gs_subscription_authorize(const struct gs_subscription *subscription, const 
                                   (const char *)selector->id.bytes);
         }
     }
-    return check_scope(subscription->content, principal, problem);
+    return check_scope(query->content, principal, problem);
 }
 
-static int read_content(struct gs_slice value, const struct gs_principal *principal,
-                        struct gs_subscription *subscription, struct gs_problem *problem) {
+static int read_content(struct gs_slice value, const struct gs_principal *principal, struct gs_live_query *query,
+                        struct gs_problem *problem) {
     static const char *const names[] = {"state", "changes", "none", "versions"};
     struct gs_slice text = gs_slice_make("state", 5);
     if (value.bytes != NULL) {
@@ -265,76 +263,76 @@ static int read_content(struct gs_slice value, const struct gs_principal *princi
     }
     for (uint32_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (gs_slice_is(text, names[i])) {
-            subscription->content = (enum gs_subscription_content)i;
-            return check_scope(subscription->content, principal, problem);
+            query->content = (enum gs_live_query_content)i;
+            return check_scope(query->content, principal, problem);
         }
     }
     return gs_problem_set(problem, GS_EINVAL, "/content", "must be \"state\", \"changes\", \"none\" or \"versions\"");
 }
 
-static int read_since(struct gs_slice value, const char *member, struct gs_subscription *subscription,
+static int read_since(struct gs_slice value, const char *member, struct gs_live_query *query,
                       struct gs_problem *problem) {
     struct gs_slice text = {0};
     if (read_text(value, GS_CURSOR_MAX, &text) && gs_slice_is(text, "now")) {
-        subscription->from_now = true;
+        query->from_now = true;
         return 0;
     }
-    subscription->since = malloc(sizeof *subscription->since);
-    if (subscription->since == NULL) {
+    query->since = malloc(sizeof *query->since);
+    if (query->since == NULL) {
         return GS_ENOMEM;
     }
-    if (!read_text(value, GS_CURSOR_MAX, &text) || !gs_cursor_parse(text, subscription->since)) {
+    if (!read_text(value, GS_CURSOR_MAX, &text) || !gs_cursor_parse(text, query->since)) {
         return gs_problem_set(problem, GS_EINVAL, member, "is not a cursor issued by a node");
     }
     return 0;
 }
 
-static int read_name(struct gs_slice value, struct gs_subscription *subscription, struct gs_problem *problem) {
+static int read_name(struct gs_slice value, struct gs_live_query *query, struct gs_problem *problem) {
     struct gs_slice id = {0};
-    if (!read_text(value, GS_SUBSCRIPTION_ID_MAX, &id) || !gs_id_valid(id)) {
+    if (!read_text(value, GS_LIVE_QUERY_ID_MAX, &id) || !gs_id_valid(id)) {
         return gs_problem_set(problem, GS_EINVAL, "/id", "must be a name of at most %d characters: [A-Za-z0-9_.:-]",
-                              GS_SUBSCRIPTION_ID_MAX);
+                              GS_LIVE_QUERY_ID_MAX);
     }
-    memcpy(subscription->id, id.bytes, id.length);
+    memcpy(query->id, id.bytes, id.length);
     return 0;
 }
 
-int gs_subscription_read(struct gs_slice value, const struct gs_principal *principal,
-                         struct gs_subscription **ret_subscription, struct gs_problem *problem) {
+int gs_live_query_read(struct gs_slice value, const struct gs_principal *principal, struct gs_live_query **ret_query,
+                       struct gs_problem *problem) {
     static const char *const names[] = {"id", "aggregates", "content", "fields", "since", "show", "page"};
     struct gs_slice members[7];
-    struct gs_subscription *subscription = calloc(1, sizeof *subscription);
-    if (subscription == NULL) {
+    struct gs_live_query *query = calloc(1, sizeof *query);
+    if (query == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a live query");
     }
-    gs_arena_expect(&subscription->arena, sizeof(struct gs_selector) + GS_ID_BYTES_MAX); /* usually one aggregate */
+    gs_arena_expect(&query->arena, sizeof(struct gs_selector) + GS_ID_BYTES_MAX); /* usually one aggregate */
     int error = gs_members_read(value, "", names, 7, members, problem);
-    error = error == 0 ? read_name(members[0], subscription, problem) : error;
-    error = error == 0 ? read_content(members[2], principal, subscription, problem) : error;
-    error = error == 0 ? read_aggregates(members[1], principal, subscription, problem) : error;
+    error = error == 0 ? read_name(members[0], query, problem) : error;
+    error = error == 0 ? read_content(members[2], principal, query, problem) : error;
+    error = error == 0 ? read_aggregates(members[1], principal, query, problem) : error;
     if (error == 0 && members[3].bytes != NULL) {
-        error = read_fields(members[3], subscription, problem);
+        error = read_fields(members[3], query, problem);
     }
     if (error == 0 && members[4].bytes != NULL) {
-        error = read_since(members[4], "/since", subscription, problem);
+        error = read_since(members[4], "/since", query, problem);
     }
     if (error == 0 && members[6].bytes != NULL) {
-        error = members[4].bytes == NULL ? read_since(members[6], "/page", subscription, problem)
+        error = members[4].bytes == NULL ? read_since(members[6], "/page", query, problem)
                                          : gs_problem_set(problem, GS_EINVAL, "/page", "cannot be combined with since");
     }
     if (error == 0 && members[5].bytes != NULL) {
-        error = read_show(members[5], subscription, problem);
+        error = read_show(members[5], query, problem);
     }
     if (error != 0) {
-        gs_subscription_free(subscription);
+        gs_live_query_free(query);
         return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory for a live query") : error;
     }
-    subscription->is_player = principal->player;
-    if (subscription->is_player) {
-        subscription->show_hash = mix(subscription->show_hash, gs_slice_make("player", 6));
+    query->is_player = principal->player;
+    if (query->is_player) {
+        query->show_hash = mix(query->show_hash, gs_slice_make("player", 6));
     }
-    subscription->fingerprint = mix(mix(subscription->show_hash + subscription->content, members[1]), members[3]);
-    subscription->step = subscription->since != NULL ? GS_STEP_WAIT : GS_STEP_SNAPSHOT;
-    *ret_subscription = subscription;
+    query->fingerprint = mix(mix(query->show_hash + query->content, members[1]), members[3]);
+    query->step = query->since != NULL ? GS_STEP_WAIT : GS_STEP_SNAPSHOT;
+    *ret_query = query;
     return 0;
 }

@@ -1,4 +1,4 @@
-#include "node/history/trial.h"
+#include "node/history/backtest.h"
 
 #include "node/base/clock.h"
 #include "node/core/rules/checks.h"
@@ -10,8 +10,8 @@
 #include <string.h>
 
 enum {
-    RECORDS_A_LOOK = 64, /* between two looks at the clock */
-    PATIENCE = 12        /* readers are asked for so often, GS_HISTORY_WAIT_MS each */
+    RECORDS_PER_CLOCK_READ = 64, /* The number of records between clock readings. */
+    PATIENCE = 12                /* The attempts to borrow a reader, each waiting GS_HISTORY_WAIT_MS. */
 };
 
 struct aggregate {
@@ -21,7 +21,7 @@ struct aggregate {
 };
 
 struct walk {
-    struct gs_trial *trial;
+    struct gs_backtest *backtest;
     struct gs_problem *problem;
     struct gs_past past;
     uint64_t first, position, last; /* records; `position` is the next */
@@ -35,8 +35,8 @@ struct walk {
     size_t bytes;
     size_t found_bytes;
 
-    /* The record that is looked at. */
-    struct gs_slice region; /* whose it is */
+    /* The current record. */
+    struct gs_slice region; /* The region that wrote it. */
     struct gs_buffer record;
     struct gs_arena events;
     struct gs_buffer versions; /* its version list, once it was needed */
@@ -45,16 +45,16 @@ struct walk {
     struct gs_version_vector vector;
 };
 
-static int say_damaged(const struct walk *walk) {
+static int report_damaged(const struct walk *walk) {
     return gs_problem_set(walk->problem, GS_ECORRUPT, NULL, "log record %llu is damaged",
                           (unsigned long long)walk->position);
 }
 
-static int say_too_big(const struct walk *walk) {
+static int report_too_big(const struct walk *walk) {
     return gs_problem_set(
         walk->problem, GS_ETOOBIG, NULL,
         "the aggregates that changed in this time range need more than %d MiB of memory: backtest a shorter range",
-        GS_TRIAL_BYTES_MAX / (1024 * 1024));
+        GS_BACKTEST_BYTES_MAX / (1024 * 1024));
 }
 
 /* The version that change number `index` of the record made. Asked for in rising order. */
@@ -74,7 +74,7 @@ static int find_version(struct walk *walk, uint32_t index, uint64_t *ret_version
     return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
 }
 
-/* The state before the change, which is the first of its aggregate that counts. GS_EGONE: it is no longer kept. */
+/* Rebuilds the state before an aggregate's first relevant change. Returns GS_EGONE if it is no longer retained. */
 static int make_state(struct walk *walk, const struct gs_event_change *change, uint32_t index,
                       struct gs_aggregate **ret_state) {
     struct gs_past_point point = {.kind = GS_POINT_VERSION};
@@ -82,7 +82,7 @@ static int make_state(struct walk *walk, const struct gs_event_change *change, u
     uint64_t version = 0;
     int error = find_version(walk, index, &version);
     if (error != 0) {
-        return error == GS_ECORRUPT ? say_damaged(walk) : error;
+        return error == GS_ECORRUPT ? report_damaged(walk) : error;
     }
     if (version <= 1) {
         *ret_state = gs_aggregate_new(NULL);
@@ -94,7 +94,7 @@ static int make_state(struct walk *walk, const struct gs_event_change *change, u
     return error;
 }
 
-/* `*ret_aggregate` is NULL if its state is no longer kept; or, where `wanted` is false, if nobody wanted it so far. */
+/* `*ret_aggregate` is NULL if the state is no longer retained, or if it is not loaded and `wanted` is false. */
 static int obtain(struct walk *walk, const struct gs_event_change *change, uint32_t index, bool wanted,
                   struct aggregate **ret_aggregate) {
     struct gs_slice id = change->aggregate_id;
@@ -131,14 +131,14 @@ static int64_t tell_gained(void *context, const struct gs_schema_field *rule, co
     return gs_gains_sum(&asker->walk->gains, asker->id, path, rule, asker->now_ms);
 }
 
-/* What became of an event of the span. */
-struct verdict {
+/* The outcome for one event in the time range. */
+struct outcome {
     bool counts; /* it changes the type */
     bool unknown;
     struct gs_violations violations;
 };
 
-/* What the schema's function says. A write at which it fails is refused, too. */
+/* Runs the schema's check. An error in the script also rejects the write. */
 static int ask_script(struct walk *walk, const struct gs_aggregate *state, const struct gs_event *event,
                       const struct gs_event_change *change, struct gs_violations *violations) {
     const struct gs_check_case judged = {.aggregate = state,
@@ -150,7 +150,7 @@ static int ask_script(struct walk *walk, const struct gs_aggregate *state, const
                                          .region = walk->region,
                                          .detached = event->detached};
     struct gs_problem cause = {0};
-    int error = gs_check_run(walk->trial->scripts, walk->script, &judged, violations, &cause);
+    int error = gs_check_run(walk->backtest->scripts, walk->script, &judged, violations, &cause);
     if (error != GS_ECHECK) {
         return error;
     }
@@ -164,27 +164,27 @@ static int ask_script(struct walk *walk, const struct gs_aggregate *state, const
 }
 
 static int take_change(struct walk *walk, const struct gs_event *event, const struct gs_event_change *change,
-                       uint32_t index, struct verdict *verdict) {
-    const struct gs_trial *trial = walk->trial;
+                       uint32_t index, struct outcome *outcome) {
+    const struct gs_backtest *backtest = walk->backtest;
     uint64_t ms = gs_hlc_ms(event->clock);
-    bool inside = ms >= trial->since_ms && ms <= trial->until_ms;
+    bool inside = ms >= backtest->since_ms && ms <= backtest->until_ms;
     bool own = event->event_type.length > 3 && memcmp(event->event_type.bytes, "gs.", 3) == 0;
     struct aggregate *aggregate = NULL;
     int error = obtain(walk, change, index, inside, &aggregate);
     if (error == 0 && inside) {
-        verdict->counts = true;
-        verdict->unknown = verdict->unknown || aggregate == NULL;
+        outcome->counts = true;
+        outcome->unknown = outcome->unknown || aggregate == NULL;
     }
     if (error == 0 && inside && aggregate != NULL && !own && !change->delta.erases) {
         struct asker asker = {.walk = walk, .id = change->aggregate_id, .now_ms = ms};
-        error = gs_schema_judge(&trial->rules->schema, aggregate->state, &change->delta, tell_gained, &asker,
-                                &verdict->violations);
+        error = gs_schema_judge(&backtest->rules->schema, aggregate->state, &change->delta, tell_gained, &asker,
+                                &outcome->violations);
         if (error == 0 && walk->script != NULL) {
-            error = ask_script(walk, aggregate->state, event, change, &verdict->violations);
+            error = ask_script(walk, aggregate->state, event, change, &outcome->violations);
         }
     }
-    if (error == 0 && trial->rules->counts_gains && ms >= walk->gains_ms) {
-        error = gs_gains_note(&walk->gains, &trial->rules->schema, change->aggregate_id,
+    if (error == 0 && backtest->rules->counts_gains && ms >= walk->gains_ms) {
+        error = gs_gains_note(&walk->gains, &backtest->rules->schema, change->aggregate_id,
                               (struct gs_gain_source){event->event_type, event->actor}, &change->delta);
     }
     if (error == 0 && aggregate != NULL) {
@@ -192,19 +192,19 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
         error = gs_aggregate_apply(aggregate->state, &change->delta);
         walk->bytes += gs_aggregate_bytes(aggregate->state) - before;
     }
-    return error != 0 || walk->bytes <= GS_TRIAL_BYTES_MAX ? error : say_too_big(walk);
+    return error != 0 || walk->bytes <= GS_BACKTEST_BYTES_MAX ? error : report_too_big(walk);
 }
 
 static int count_actor(struct walk *walk, const struct gs_event *event) {
     const struct gs_slice name = gs_erased_show_actor(walk->past.reader->erased, event->actor, event->clock);
-    struct gs_trial_actor *actor = (struct gs_trial_actor *)gs_table_find(&walk->actors, name);
+    struct gs_backtest_actor *actor = (struct gs_backtest_actor *)gs_table_find(&walk->actors, name);
     if (actor == NULL) {
-        actor = gs_arena_alloc(&walk->trial->arena, sizeof *actor);
-        const void *copy = gs_arena_copy(&walk->trial->arena, name.bytes, name.length);
+        actor = gs_arena_alloc(&walk->backtest->arena, sizeof *actor);
+        const void *copy = gs_arena_copy(&walk->backtest->arena, name.bytes, name.length);
         if (actor == NULL || copy == NULL) {
             return GS_ENOMEM;
         }
-        *actor = (struct gs_trial_actor){.entry.key = gs_slice_make(copy, name.length), .clock = event->clock};
+        *actor = (struct gs_backtest_actor){.entry.key = gs_slice_make(copy, name.length), .clock = event->clock};
         walk->bytes += sizeof *actor + name.length;
         if (gs_table_insert(&walk->actors, &actor->entry) != 0) {
             return GS_ENOMEM;
@@ -215,44 +215,44 @@ static int count_actor(struct walk *walk, const struct gs_event *event) {
 }
 
 static int add_found(struct walk *walk, uint32_t event, const struct gs_violations *violations) {
-    struct gs_trial *trial = walk->trial;
+    struct gs_backtest *backtest = walk->backtest;
     struct gs_buffer json = {0};
-    if (trial->found_count >= trial->limit || walk->found_bytes > GS_TRIAL_FOUND_BYTES_MAX) {
+    if (backtest->found_count >= backtest->limit || walk->found_bytes > GS_BACKTEST_FOUND_BYTES_MAX) {
         return 0;
     }
     gs_render_violations(violations, &json);
-    const void *copy = json.failed != 0 ? NULL : gs_arena_copy(&trial->arena, json.bytes, json.length);
-    struct gs_trial_found found = {
+    const void *copy = json.failed != 0 ? NULL : gs_arena_copy(&backtest->arena, json.bytes, json.length);
+    struct gs_backtest_found found = {
         .position = walk->position, .event = event, .violations = gs_slice_make(copy, json.length)};
     gs_buffer_close(&json);
-    if (copy == NULL || gs_arena_grow(&trial->arena, &trial->found, trial->found_count, &trial->found_capacity, 16,
-                                      sizeof found) != 0) {
+    if (copy == NULL || gs_arena_grow(&backtest->arena, &backtest->found, backtest->found_count,
+                                      &backtest->found_capacity, 16, sizeof found) != 0) {
         return GS_ENOMEM;
     }
     walk->found_bytes += found.violations.length;
-    trial->found[trial->found_count++] = found;
+    backtest->found[backtest->found_count++] = found;
     return 0;
 }
 
 /* `index` is that of the event's first change in the record's version list. */
 static int take_event(struct walk *walk, const struct gs_event *event, uint32_t number, uint32_t index) {
-    struct gs_trial *trial = walk->trial;
+    struct gs_backtest *backtest = walk->backtest;
     struct gs_arena arena = {0};
-    struct verdict verdict = {.violations = {.arena = &arena}};
+    struct outcome outcome = {.violations = {.arena = &arena}};
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        if (gs_slice_compare(event->changes[i].aggregate_type, trial->type) == 0) {
-            error = take_change(walk, event, &event->changes[i], index + i, &verdict);
+        if (gs_slice_compare(event->changes[i].aggregate_type, backtest->type) == 0) {
+            error = take_change(walk, event, &event->changes[i], index + i, &outcome);
         }
     }
-    if (error == 0 && verdict.counts) {
-        atomic_fetch_add(&trial->events, 1);
-        atomic_fetch_add(&trial->unknown, verdict.unknown ? 1 : 0);
+    if (error == 0 && outcome.counts) {
+        atomic_fetch_add(&backtest->events, 1);
+        atomic_fetch_add(&backtest->unknown, outcome.unknown ? 1 : 0);
     }
-    if (error == 0 && verdict.violations.count > 0) {
-        atomic_fetch_add(&trial->breaches, 1);
+    if (error == 0 && outcome.violations.count > 0) {
+        atomic_fetch_add(&backtest->breaches, 1);
         error = count_actor(walk, event);
-        error = error != 0 ? error : add_found(walk, number, &verdict.violations);
+        error = error != 0 ? error : add_found(walk, number, &outcome.violations);
     }
     gs_arena_close(&arena);
     return error;
@@ -272,13 +272,13 @@ static int take_record(struct walk *walk) {
     error = error != 0 ? error : gs_record_parse(gs_slice_make(walk->record.bytes, walk->record.length), &record);
     error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &walk->events, &events);
-    if (error == 0 && walk->script != NULL) { /* which may ask for data, and for the region */
+    if (error == 0 && walk->script != NULL) { /* The check may read the data and the region. */
         const char *region = gs_past_region(&walk->past, &head.origin);
         walk->region = gs_slice_make(region, strlen(region));
         error = gs_record_attach(&record, events, head.count);
     }
     if (error != 0) {
-        return error == GS_ENOMEM || error == GS_EIO || error == GS_ESTORE ? error : say_damaged(walk);
+        return error == GS_ENOMEM || error == GS_EIO || error == GS_ESTORE ? error : report_damaged(walk);
     }
     gs_past_hide_erased(reader->erased, events, head.count);
     uint32_t index = 0;
@@ -290,48 +290,48 @@ static int take_record(struct walk *walk) {
     return error;
 }
 
-/* From when on the past of the type is kept, where its beginning is gone. */
-static int find_kept(struct walk *walk, const struct gs_base *base, uint64_t floor) {
-    struct gs_trial *trial = walk->trial;
+/* Finds the start of the type's retained history after a truncation. */
+static int find_retained(struct walk *walk, const struct gs_base *base, uint64_t floor) {
+    struct gs_backtest *backtest = walk->backtest;
     struct gs_record record;
     struct gs_batch_head head;
-    trial->kept_position = floor + 1;
-    trial->kept_ms = gs_hlc_ms(base->clock) + 1;
+    backtest->kept_position = floor + 1;
+    backtest->kept_ms = gs_hlc_ms(base->clock) + 1;
     int error = GS_ENOTFOUND;
     for (uint64_t at = floor + 1; at <= base->position && error == GS_ENOTFOUND; at++) {
-        walk->record.length = 0; /* the type is remembered longer than others */
+        walk->record.length = 0; /* This type is retained longer than others. */
         error = walk->past.reader->methods->record(walk->past.reader, at, &walk->record);
     }
     if (error == 0 && gs_record_parse(gs_slice_make(walk->record.bytes, walk->record.length), &record) == 0 &&
         gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
-        trial->kept_ms = gs_hlc_ms(head.clock_first);
+        backtest->kept_ms = gs_hlc_ms(head.clock_first);
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
 static int begin_at(struct walk *walk, const struct gs_base *base) {
-    struct gs_trial *trial = walk->trial;
-    uint64_t floor = gs_base_floor(base, trial->type);
+    struct gs_backtest *backtest = walk->backtest;
+    uint64_t floor = gs_base_floor(base, backtest->type);
     uint64_t span_ms = 0;
-    for (uint32_t i = 0; i < trial->rules->schema.count; i++) {
-        uint64_t ms = trial->rules->schema.fields[i].gain_seconds * UINT64_C(1000);
+    for (uint32_t i = 0; i < backtest->rules->schema.count; i++) {
+        uint64_t ms = backtest->rules->schema.fields[i].gain_seconds * UINT64_C(1000);
         span_ms = ms > span_ms ? ms : span_ms;
     }
     span_ms += span_ms / (GS_GAIN_SLOTS - 1) + 1;
-    walk->gains_ms = trial->since_ms > span_ms ? trial->since_ms - span_ms : 0;
+    walk->gains_ms = backtest->since_ms > span_ms ? backtest->since_ms - span_ms : 0;
     walk->gone = base->position;
     walk->first = floor + 1;
-    int error = floor > 0 ? find_kept(walk, base, floor) : 0;
-    if (error == 0 && trial->since_ms > 0 && trial->since_ms < trial->kept_ms) {
+    int error = floor > 0 ? find_retained(walk, base, floor) : 0;
+    if (error == 0 && backtest->since_ms > 0 && backtest->since_ms < backtest->kept_ms) {
         char time[25];
-        gs_hlc_format(gs_hlc_from_ms(trial->kept_ms), time);
+        gs_hlc_format(gs_hlc_from_ms(backtest->kept_ms), time);
         return gs_problem_set(
             walk->problem, GS_EGONE, "/since",
             "events from that time are no longer retained: the events of this type are available from %s", time);
     }
-    if (error == 0 && trial->since_ms > 0) {
-        error =
-            gs_trial_find_start(walk->past.reader, &trial->own, walk->gains_ms, walk->first, walk->last, &walk->first);
+    if (error == 0 && backtest->since_ms > 0) {
+        error = gs_backtest_find_start(walk->past.reader, &backtest->own, walk->gains_ms, walk->first, walk->last,
+                                       &walk->first);
     }
     walk->position = walk->first;
     return error;
@@ -348,29 +348,29 @@ static int begin(struct walk *walk) {
     return error;
 }
 
-/* Reads on for GS_TRIAL_SLICE_MS. */
+/* Reads on for GS_BACKTEST_SLICE_MS. */
 static int read_on(struct walk *walk) {
-    struct gs_trial *trial = walk->trial;
-    uint64_t end = gs_mono_ms() + GS_TRIAL_SLICE_MS;
+    struct gs_backtest *backtest = walk->backtest;
+    uint64_t end = gs_mono_ms() + GS_BACKTEST_SLICE_MS;
     int error = 0;
     for (uint32_t i = 1; error == 0 && walk->position <= walk->last; i++) {
         error = take_record(walk);
         walk->position += error == 0 ? 1 : 0;
-        if (i % RECORDS_A_LOOK == 0 && (gs_mono_ms() >= end || atomic_load(&trial->cancelled))) {
+        if (i % RECORDS_PER_CLOCK_READ == 0 && (gs_mono_ms() >= end || atomic_load(&backtest->cancelled))) {
             break;
         }
     }
     uint64_t all = walk->last + 1 - walk->first;
-    atomic_store(&trial->percent, all == 0 ? 100 : (unsigned)((walk->position - walk->first) * 100 / all));
+    atomic_store(&backtest->percent, all == 0 ? 100 : (unsigned)((walk->position - walk->first) * 100 / all));
     return error;
 }
 
-/* One look at the log: a slice of the walk. */
-static int look_once(struct walk *walk, bool *begun) {
-    struct gs_trial *trial = walk->trial;
+/* Borrows a reader and processes one time slice. */
+static int run_slice(struct walk *walk, bool *begun) {
+    struct gs_backtest *backtest = walk->backtest;
     int error = GS_EOVERLOADED;
-    for (int i = 0; i < PATIENCE && error == GS_EOVERLOADED && !atomic_load(&trial->cancelled); i++) {
-        error = gs_history_borrow(trial->pool, &walk->past.reader); /* a long trial does not end for others' sake */
+    for (int i = 0; i < PATIENCE && error == GS_EOVERLOADED && !atomic_load(&backtest->cancelled); i++) {
+        error = gs_history_borrow(backtest->pool, &walk->past.reader); /* Contention must not end a long backtest. */
     }
     if (error != 0) {
         return error;
@@ -378,7 +378,7 @@ static int look_once(struct walk *walk, bool *begun) {
     error = *begun ? 0 : begin(walk);
     *begun = true;
     error = error != 0 ? error : read_on(walk);
-    gs_history_return(trial->pool, walk->past.reader);
+    gs_history_return(backtest->pool, walk->past.reader);
     return error;
 }
 
@@ -386,30 +386,30 @@ static int walk_all(struct walk *walk) {
     int error = 0;
     bool begun = false;
     while (error == 0 && (!begun || walk->position <= walk->last)) {
-        error = look_once(walk, &begun);
-        error = atomic_load(&walk->trial->cancelled) ? GS_ESHUTDOWN : error;
+        error = run_slice(walk, &begun);
+        error = atomic_load(&walk->backtest->cancelled) ? GS_ESHUTDOWN : error;
     }
     return error;
 }
 
 static int order_actors(const void *a, const void *b) {
-    const struct gs_trial_actor *x = *(struct gs_trial_actor *const *)a;
-    const struct gs_trial_actor *y = *(struct gs_trial_actor *const *)b;
+    const struct gs_backtest_actor *x = *(struct gs_backtest_actor *const *)a;
+    const struct gs_backtest_actor *y = *(struct gs_backtest_actor *const *)b;
     return x->breaches != y->breaches ? (x->breaches < y->breaches) - (x->breaches > y->breaches)
                                       : gs_slice_compare(x->entry.key, y->entry.key);
 }
 
 static int list_actors(struct walk *walk) {
-    struct gs_trial *trial = walk->trial;
-    trial->actors = gs_arena_alloc(&trial->arena, (walk->actors.count + 1) * sizeof *trial->actors);
-    if (trial->actors == NULL) {
+    struct gs_backtest *backtest = walk->backtest;
+    backtest->actors = gs_arena_alloc(&backtest->arena, (walk->actors.count + 1) * sizeof *backtest->actors);
+    if (backtest->actors == NULL) {
         return GS_ENOMEM;
     }
     for (struct gs_table_entry *it = gs_table_next(&walk->actors, NULL); it != NULL;
          it = gs_table_next(&walk->actors, it)) {
-        trial->actors[trial->actor_count++] = (struct gs_trial_actor *)it;
+        backtest->actors[backtest->actor_count++] = (struct gs_backtest_actor *)it;
     }
-    qsort(trial->actors, trial->actor_count, sizeof *trial->actors, order_actors);
+    qsort(backtest->actors, backtest->actor_count, sizeof *backtest->actors, order_actors);
     return 0;
 }
 
@@ -424,10 +424,10 @@ static void close_walk(struct walk *walk) {
     gs_table_close(&walk->actors);
     gs_gains_close(&walk->gains);
     if (walk->script != NULL) {
-        walk->trial->scripts->free(walk->script);
+        walk->backtest->scripts->free(walk->script);
     }
     if (walk->scripts != NULL) {
-        walk->trial->scripts->close(walk->scripts);
+        walk->backtest->scripts->close(walk->scripts);
     }
     gs_buffer_close(&walk->record);
     gs_buffer_close(&walk->versions);
@@ -440,23 +440,24 @@ static void close_walk(struct walk *walk) {
 }
 
 static int compile(struct walk *walk) {
-    const struct gs_trial *trial = walk->trial;
+    const struct gs_backtest *backtest = walk->backtest;
     struct gs_problem cause = {0};
-    if (trial->rules->check.length == 0 || trial->scripts == NULL) {
+    if (backtest->rules->check.length == 0 || backtest->scripts == NULL) {
         return 0;
     }
-    int error = trial->scripts->open(NULL, &walk->scripts);
-    error = error != 0 ? error : trial->scripts->compile(walk->scripts, trial->rules->check, &walk->script, &cause);
+    int error = backtest->scripts->open(NULL, &walk->scripts);
+    error =
+        error != 0 ? error : backtest->scripts->compile(walk->scripts, backtest->rules->check, &walk->script, &cause);
     return error == 0 || error == GS_ENOMEM ? error
                                             : gs_problem_set(walk->problem, error, "/schema/check", "%s", cause.detail);
 }
 
-int gs_trial_run(struct gs_trial *trial, struct gs_problem *problem) {
-    struct walk walk = {.trial = trial, .problem = problem};
-    walk.past.origins = trial->origins;
-    walk.past.origin_count = trial->origin_count;
+int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem) {
+    struct walk walk = {.backtest = backtest, .problem = problem};
+    walk.past.origins = backtest->origins;
+    walk.past.origin_count = backtest->origin_count;
     *problem = (struct gs_problem){0};
-    walk.past.records = calloc(1, sizeof *walk.past.records); /* without, it takes longer */
+    walk.past.records = calloc(1, sizeof *walk.past.records); /* This cache is optional. */
     int error = compile(&walk);
     error = error != 0 ? error : walk_all(&walk);
     error = error != 0 ? error : list_actors(&walk);
@@ -465,9 +466,9 @@ int gs_trial_run(struct gs_trial *trial, struct gs_problem *problem) {
                                                 : gs_problem_set(problem, error, NULL, "%s", gs_error_message(error));
 }
 
-void gs_trial_close(struct gs_trial *trial) {
-    gs_arena_close(&trial->arena);
-    trial->found = NULL;
-    trial->actors = NULL;
-    trial->found_count = trial->found_capacity = trial->actor_count = 0;
+void gs_backtest_close(struct gs_backtest *backtest) {
+    gs_arena_close(&backtest->arena);
+    backtest->found = NULL;
+    backtest->actors = NULL;
+    backtest->found_count = backtest->found_capacity = backtest->actor_count = 0;
 }

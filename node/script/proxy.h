@@ -1,0 +1,21 @@
+/* Lazy proxies through which a script reads the maps and lists of the state and the event.
+ *
+ * They behave like read-only tables, and are implemented as userdata with a metatable. A script can obtain no other
+ * userdata. Private to node/script/. */
+#ifndef GS_NODE_SCRIPT_PROXY_H
+#define GS_NODE_SCRIPT_PROXY_H
+
+#include "node/script/room.h"
+
+/* Registers the proxies' metatable in a new state. */
+void gs_script_proxy_open(lua_State *lua);
+
+/* Pushes a whole aggregate; nil for NULL. */
+void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source);
+
+/* These implement pairs and ipairs for the proxy at stack index 1. They push an iterator that takes no arguments, and
+ * return 1. */
+int gs_script_proxy_pairs(lua_State *lua);
+int gs_script_proxy_ipairs(lua_State *lua);
+
+#endif

@@ -1,0 +1,308 @@
+#include "node/verdicts/validator.h"
+
+#include "node/script/script.h"
+#include "node/verdicts/compensation.h"
+#include "node/verdicts/detection.h"
+#include "node/verdicts/progress.h"
+#include "node/verdicts/violation_record.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    SAVE_EVERY_MS = 2000,
+    PROGRESS_BYTES_MAX = 16 * 1024 * 1024, /* of a note */
+    CONFLICTS_MAX = 5                      /* compensations of one violation in a round that another write forestalls */
+};
+
+struct gs_validator {
+    struct gs_detection detection;
+    struct gs_verdict_exchange exchange;
+    uint64_t instance; /* of the core that `detection` belongs to */
+    uint64_t saved_ms;
+    uint64_t round;
+    bool is_idle;
+    bool has_written;                     /* the last response was that of a violation record that was written */
+    struct gs_command *facts;             /* the first command of the round; owned */
+    struct gs_command *write;             /* the violation record under way; owned */
+    struct gs_violating_event *violating; /* that it is about */
+    uint32_t conflicts;                   /* of its compensation */
+    struct gs_problem refusal;            /* why it cannot be compensated; code 0: it may be */
+    struct gs_past_records read;          /* records of the current step */
+};
+
+struct gs_validator *gs_validator_new(const struct gs_script_calls *calls) {
+    struct gs_validator *validator = calloc(1, sizeof *validator);
+    if (validator == NULL || (calls != NULL && calls->open(NULL, &validator->detection.scripts) != 0)) {
+        free(validator);
+        return NULL;
+    }
+    validator->detection.calls = calls;
+    return validator;
+}
+
+static void end_round(struct gs_validator *validator) {
+    gs_command_free(validator->write);
+    gs_command_free(validator->facts);
+    gs_buffer_close(&validator->exchange.progress);
+    validator->write = validator->facts = NULL;
+    validator->violating = NULL;
+}
+
+void gs_validator_free(struct gs_validator *validator) {
+    if (validator == NULL) {
+        return;
+    }
+    end_round(validator);
+    gs_detection_reset(&validator->detection);
+    if (validator->detection.calls != NULL) {
+        validator->detection.calls->close(validator->detection.scripts);
+    }
+    free(validator);
+}
+
+static void offer_progress(struct gs_validator *validator) {
+    struct gs_verdict_exchange *exchange = &validator->exchange;
+    bool is_recent = exchange->now_ms >= validator->saved_ms && exchange->now_ms - validator->saved_ms < SAVE_EVERY_MS;
+    if (!validator->detection.changed || is_recent) {
+        return;
+    }
+    gs_validator_progress_write(&validator->detection.sweep, &validator->detection.violation_set, &exchange->progress);
+    if (exchange->progress.failed != 0 || exchange->progress.length > PROGRESS_BYTES_MAX) {
+        gs_buffer_close(&exchange->progress);
+        return;
+    }
+    exchange->position = validator->detection.position;
+    exchange->clock = validator->detection.sweep.clock;
+    validator->detection.changed = false;
+    validator->saved_ms = exchange->now_ms;
+}
+
+struct gs_command *gs_validator_begin(struct gs_validator *validator) {
+    end_round(validator);
+    validator->round++;
+    validator->has_written = false;
+    validator->facts = gs_command_new(GS_COMMAND_ORIGINS);
+    if (validator->facts != NULL) {
+        validator->exchange.instance = validator->instance;
+        validator->facts->request.origins.verdicts = &validator->exchange;
+        offer_progress(validator);
+    }
+    return validator->facts;
+}
+
+bool gs_validator_needs_log(const struct gs_validator *validator) {
+    return validator->facts != NULL && validator->facts->error == 0 && validator->exchange.has_schemas;
+}
+
+/* True if the sweep has passed events that this log lacks: the progress is that of another log. */
+static bool is_ahead(const struct gs_sweep *sweep) {
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        if (sweep->cursors[i].seq > sweep->cursors[i].facts->seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int restore(struct gs_validator *validator, const struct gs_past *past) {
+    struct gs_detection *detection = &validator->detection;
+    const struct gs_buffer *saved = &validator->exchange.progress;
+    gs_detection_reset(detection);
+    int error = past->reader == NULL || saved->length == 0
+                    ? 0
+                    : gs_validator_progress_read(gs_slice_make(saved->bytes, saved->length), past, &detection->sweep,
+                                                 &detection->violation_set);
+    error = error != 0 ? error : gs_sweep_begin(&detection->sweep, validator->facts);
+    if (error != 0 || is_ahead(&detection->sweep)) {
+        gs_detection_reset(detection);
+    }
+    if (error != 0 && error != GS_EFORMAT) {
+        return error;
+    }
+    validator->instance = validator->exchange.instance;
+    return 0;
+}
+
+/* Without any schema the log is not read. A schema that is still to arrive is later than all acknowledged events. */
+static void skip_acknowledged(struct gs_sweep *sweep) {
+    for (uint32_t i = 0; i < sweep->count; i++) {
+        gs_sweep_skip(&sweep->cursors[i], sweep->cursors[i].facts->acknowledged);
+    }
+}
+
+static bool has_passed_all(const struct gs_detection *detection) {
+    for (uint32_t i = 0; i < detection->sweep.count; i++) {
+        if (detection->sweep.cursors[i].seq < detection->sweep.cursors[i].facts->seq) {
+            return false;
+        }
+    }
+    return detection->violation_set.count == 0;
+}
+
+static int detect(struct gs_validator *validator, const struct gs_past *past) {
+    struct gs_detection *detection = &validator->detection;
+    int error = validator->instance != validator->exchange.instance ? restore(validator, past) : 0;
+    error = error != 0 ? error : gs_sweep_begin(&detection->sweep, validator->facts);
+    if (error == 0 && !validator->exchange.has_schemas) {
+        skip_acknowledged(&detection->sweep);
+    } else if (error == 0) {
+        error = gs_detection_run(detection, past, &validator->exchange);
+    }
+    detection->is_behind = detection->is_behind && error == 0;
+    validator->is_idle = error == 0 && (!validator->exchange.has_schemas || has_passed_all(detection));
+    return error;
+}
+
+/* True if the same write may succeed later: the fault is not the event's. */
+static bool is_transient(int error) {
+    static const int transient[] = {GS_ENOMEM,   GS_EOVERLOADED,      GS_ESTORE,     GS_EIO,
+                                    GS_EBUSY,    GS_ECLOCK,           GS_EUNCERTAIN, GS_ESHUTDOWN,
+                                    GS_ERETIRED, GS_EVERSIONCONFLICT, GS_EHOME,      GS_EDRAINING};
+    for (size_t i = 0; i < sizeof transient / sizeof transient[0]; i++) {
+        if (error == transient[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void reject(struct gs_validator *validator, int error, const struct gs_problem *problem) {
+    validator->refusal = *problem;
+    if (problem->code == 0) {
+        gs_problem_set(&validator->refusal, error, NULL, "%s", gs_error_message(error));
+    }
+}
+
+/* Leaves `validator->violating` set if it needs another write in this round. */
+static void take_response(struct gs_validator *validator) {
+    const struct gs_command *answered = validator->write;
+    struct gs_violating_event *violating = validator->violating;
+    int error = answered->error != 0 ? answered->error : answered->result.write.items[0].error;
+    bool compensated = violating->compensates && validator->refusal.code == 0;
+    validator->has_written = error == 0;
+    violating->was_rejected = error == 0 && validator->refusal.code != 0;
+    if (error == 0 || error == GS_EPRECONDITION) { /* the violation record existed */
+        gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
+        validator->violating = NULL;
+    } else if (compensated && !is_transient(error)) {
+        reject(validator, error, answered->error != 0 ? &answered->problem : &answered->result.write.items[0].problem);
+    } else if (error != GS_EVERSIONCONFLICT || ++validator->conflicts == CONFLICTS_MAX) {
+        validator->violating = NULL;
+    }
+    gs_command_free(validator->write);
+    validator->write = NULL;
+}
+
+/* The violation whose violation record this region owes, and has not tried to write for the longest time. */
+static struct gs_violating_event *choose_violation(const struct gs_validator *validator) {
+    const struct gs_detection *detection = &validator->detection;
+    struct gs_violating_event *chosen = NULL;
+    for (uint32_t i = 0; i < detection->violation_set.count; i++) {
+        struct gs_violating_event *violating = detection->violation_set.items[i];
+        if (violating->findings.length == 0 ||
+            violating->tried_round >= (chosen != NULL ? chosen->tried_round : validator->round)) {
+            continue;
+        }
+        const struct gs_sweep_cursor *writer = gs_sweep_find(&detection->sweep, &violating->event.origin);
+        /* A compensation waits for the writes of regions that had not seen the violation, so that it undoes none. */
+        bool is_due = writer != NULL && writer->facts->may_write &&
+                      (!violating->compensates || violating->event.seq <= writer->facts->acknowledged);
+        chosen = is_due ? violating : chosen;
+    }
+    return chosen;
+}
+
+static void flag(struct gs_validator *validator, const struct gs_past *past, const struct gs_event *event) {
+    const struct gs_problem *refusal = &validator->refusal;
+    char reason[GS_PROBLEM_FIELD_MAX + GS_PROBLEM_DETAIL_MAX + 2];
+    struct gs_write *write = NULL;
+    struct gs_write_change *changes = NULL;
+    snprintf(reason, sizeof reason, "%s%s%s", refusal->field, refusal->field[0] != '\0' ? ": " : "", refusal->detail);
+    validator->write = gs_violation_record_command(past, validator->violating, event, false,
+                                                   refusal->code != 0 ? reason : NULL, &write, &changes);
+}
+
+/* Sets `validator->write`, unless the violation record exists or cannot be written now. */
+static void prepare_write(struct gs_validator *validator, const struct gs_past *past) {
+    struct gs_violating_event *violating = validator->violating;
+    struct gs_past_record record = {0};
+    struct gs_logged_event logged = {0};
+    bool exists = false;
+    int error = gs_violation_record_exists(past, violating, &exists);
+    if (error == 0 && !exists) {
+        error = gs_sweep_load(past, &violating->event.origin, violating->event.seq, &record, &logged);
+    }
+    if (exists || error == GS_EGONE) {
+        gs_violation_set_mark_decided(&validator->detection.violation_set, violating);
+    } else if (error == 0 && violating->compensates && validator->refusal.code == 0) {
+        const struct gs_compensation compensation = {.past = past,
+                                                     .violation_set = &validator->detection.violation_set,
+                                                     .violating = violating,
+                                                     .event = logged.event,
+                                                     .earlier_position = validator->detection.position};
+        struct gs_problem problem = {0};
+        error = gs_compensation_command(&compensation, &validator->write, &problem);
+        if (error != 0 && !is_transient(error)) {
+            reject(validator, error, &problem);
+            flag(validator, past, logged.event);
+        }
+    } else if (error == 0) {
+        flag(validator, past, logged.event);
+    }
+    gs_past_record_close(&record);
+}
+
+static void prepare_next(struct gs_validator *validator, const struct gs_past *past) {
+    while (validator->write == NULL) {
+        if (validator->violating == NULL) {
+            validator->violating = choose_violation(validator);
+            validator->conflicts = 0;
+            validator->refusal = (struct gs_problem){0};
+        }
+        if (validator->violating == NULL) {
+            validator->has_written = false;
+            return;
+        }
+        validator->violating->tried_round = validator->round;
+        prepare_write(validator, past);
+        validator->violating = validator->write != NULL ? validator->violating : NULL;
+    }
+}
+
+struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_history_reader *reader) {
+    const struct gs_past past = {.reader = reader,
+                                 .origins = validator->facts->result.origins.names,
+                                 .origin_count = validator->facts->result.origins.count,
+                                 .records = &validator->read,
+                                 .keeps_actors = true};
+    int error = validator->facts->error != 0 || (reader == NULL && validator->exchange.has_schemas) ? GS_EBUSY : 0;
+    if (validator->write != NULL) {
+        take_response(validator);
+    } else if (error == 0) {
+        error = detect(validator, &past);
+    }
+    if (error == 0 && reader != NULL) {
+        prepare_next(validator, &past);
+    } else if (error != 0) {
+        validator->is_idle = validator->has_written = validator->detection.is_behind = false;
+    }
+    gs_past_records_close(&validator->read);
+    return validator->write;
+}
+
+bool gs_validator_is_repeating(const struct gs_validator *validator) {
+    return validator->write != NULL && (validator->conflicts > 0 || validator->refusal.code != 0);
+}
+
+bool gs_validator_is_behind(const struct gs_validator *validator) {
+    return validator->detection.is_behind || validator->has_written;
+}
+
+bool gs_validator_found_damage(const struct gs_validator *validator) {
+    return validator->detection.damaged_rounds == 1;
+}
+
+bool gs_validator_is_idle(const struct gs_validator *validator) {
+    return validator->is_idle;
+}
