@@ -69,6 +69,13 @@ class Operations(Sample):
         self.expect_source("node/history/a.c", "k == GS_OP_A || k == GS_OP_B\n")
 
 
+class Wording(Sample):
+    def test_only_the_prose_of_newer_files_is_checked(self):
+        text = '/* Reads `news` from judge.c,\n * and refuses it. */\nconst char *trouble = "/* a gift */";\n'
+        self.expect_source("crdt/words.c", text, "crdt/words.c:2: wording")
+        self.expect({"tests/tidy/older.txt": "crdt/words.c\n"})
+
+
 class Docs(Sample):
     def test_links_and_paths(self):
         page = """# A page

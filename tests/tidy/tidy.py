@@ -16,6 +16,7 @@ import rules_house
 import rules_include
 import rules_layout
 import rules_operations
+import rules_words
 
 CHECKS = (
     rules_include.check,
@@ -30,6 +31,7 @@ CHECKS = (
     rules_layout.check_format,
     rules_house.check_readmes,
     rules_house.check_built,
+    rules_words.check,
     rules_docs.check,
     rules_docs.check_headlines,
 )

@@ -67,7 +67,7 @@ static bool supersedes(const struct gs_delta *delta, const struct gs_expiry *exp
 }
 
 /* True if this node may remove writes to an aggregate that another region has deleted. The deleting region's clock may
- * be ahead of ours, but only as far as clocks may differ. */
+ * be ahead of this node's, but only as far as clocks may differ. */
 static bool agrees(const struct gs_core *core, const struct gs_cell *cell, const struct gs_expiry *expiry) {
     uint64_t skew_ms = core->config.max_skew_ms;
     return !cell->expiry_came_late && !expiry->is_left &&

@@ -3,7 +3,7 @@
  * A rollback restores counters, sets and registers with operations that count once, however many regions write them.
  * An amount of a bounded counter and an element of a list have no such operation. The core therefore carries out a
  * rollback with these operations only while its region has the aggregate's *turn*. This applies to every write of the
- * kind GS_WRITE_BACK with a version precondition, whether a client or the judge has planned it.
+ * kind GS_WRITE_BACK with a version precondition, whether a client or the node has planned it.
  *
  * Protocol. Each aggregate has a *turn record* of the type GS_TURN_TYPE, with one field for each claiming region.
  * - A region *claims* the turn with an event that sets its own field and unsets all other fields that it sees. It

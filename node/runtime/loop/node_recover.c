@@ -72,7 +72,7 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
     return gs_store_open(node->config.database_url, store, problem);
 }
 
-/* Once there is a store: a start that it refuses says nothing else, and another node that runs may keep its witness. */
+/* Runs once the store is open, so that a rejected start logs nothing else and leaves a running node's witness alone. */
 static void open_witness(struct gs_node *node) {
     const char *folder = node->config.witness_directory;
     if (folder != NULL && strcmp(folder, "off") != 0) {
@@ -308,7 +308,7 @@ static void on_opened(void *context, struct gs_store *store, int error, const st
         return;
     }
     if (node->core == NULL) {
-        return; /* its log is healed first */
+        return; /* the log is repaired first */
     }
     if (!is_takeover) {
         gs_log(GS_LOG_INFO, "store_back", "the store is available again; recovery is complete");

@@ -11,7 +11,7 @@ static const char lacks_standby[] =
     "'local' THEN false ELSE NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IS NULL OR sync_state IN "
     "('sync', 'quorum')) END";
 
-/* A server that refuses the query has answered, and counts as available. */
+/* A server that rejects the query has responded, and counts as available. */
 static int ask(struct gs_pg_link *link) {
     PGresult *result = NULL;
     const int wait_ms = link->wait_ms;
