@@ -5,13 +5,16 @@
 
 enum { DELETE_CHARACTER = 0x7f, TLS_HANDSHAKE_RECORD = 0x16 };
 
-/* True if one of eight bytes is below 0x20 or equal to 0x7f. */
-static bool has_control_character(const uint8_t *bytes) {
+/* Returns the index of the first of eight bytes that is below 0x20 or equal to 0x7f, or 8. A borrow can flag a later
+ * byte wrongly, but never an earlier one. */
+static size_t find_control_character(const uint8_t *bytes) {
     const uint64_t ones = UINT64_MAX / 255;
     uint64_t word = 0;
     memcpy(&word, bytes, sizeof word);
+    word = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? word : __builtin_bswap64(word);
     const uint64_t deletes = word ^ (ones * DELETE_CHARACTER);
-    return ((((word - ones * ' ') & ~word) | ((deletes - ones) & ~deletes)) & (ones * 0x80)) != 0;
+    const uint64_t flags = ((word - ones * ' ') | (deletes - ones)) & ~word & (ones * 0x80);
+    return flags == 0 ? sizeof word : (size_t)__builtin_ctzll(flags) / 8;
 }
 
 /* `at` is the position of an LF. Two bare LFs end a head, so that the client gets its error response at once. */
@@ -27,12 +30,10 @@ enum gs_http_scan gs_http_head_scan(struct gs_slice bytes, size_t *scanned) {
     const size_t length = bytes.length < GS_HTTP_HEAD_BUFFER ? bytes.length : GS_HTTP_HEAD_BUFFER;
     size_t at = *scanned;
     while (at < length) {
-        while (length - at > sizeof(uint64_t) && !has_control_character(bytes.bytes + at)) {
-            at += sizeof(uint64_t);
+        for (size_t plain = sizeof(uint64_t); plain == sizeof(uint64_t) && length - at > plain; at += plain) {
+            plain = find_control_character(bytes.bytes + at);
         }
-        while (at + 1 < length && bytes.bytes[at] >= ' ' && bytes.bytes[at] != DELETE_CHARACTER) {
-            at++;
-        }
+        at += bytes.bytes[at] == '\r' && at + 1 < length ? 1 : 0;
         const uint8_t byte = bytes.bytes[at];
         if (byte == '\n' && ends_head(bytes.bytes, at)) {
             *scanned = at + 1;
