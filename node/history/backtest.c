@@ -210,7 +210,7 @@ static int count_actor(struct walk *walk, const struct gs_event *event) {
             return GS_ENOMEM;
         }
     }
-    actor->breaches++;
+    actor->violation_count++;
     return 0;
 }
 
@@ -250,7 +250,7 @@ static int take_event(struct walk *walk, const struct gs_event *event, uint32_t 
         atomic_fetch_add(&backtest->unknown, outcome.unknown ? 1 : 0);
     }
     if (error == 0 && outcome.violations.count > 0) {
-        atomic_fetch_add(&backtest->breaches, 1);
+        atomic_fetch_add(&backtest->violation_count, 1);
         error = count_actor(walk, event);
         error = error != 0 ? error : add_found(walk, number, &outcome.violations);
     }
@@ -395,8 +395,9 @@ static int walk_all(struct walk *walk) {
 static int order_actors(const void *a, const void *b) {
     const struct gs_backtest_actor *x = *(struct gs_backtest_actor *const *)a;
     const struct gs_backtest_actor *y = *(struct gs_backtest_actor *const *)b;
-    return x->breaches != y->breaches ? (x->breaches < y->breaches) - (x->breaches > y->breaches)
-                                      : gs_slice_compare(x->entry.key, y->entry.key);
+    return x->violation_count != y->violation_count
+               ? (x->violation_count < y->violation_count) - (x->violation_count > y->violation_count)
+               : gs_slice_compare(x->entry.key, y->entry.key);
 }
 
 static int list_actors(struct walk *walk) {

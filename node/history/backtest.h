@@ -32,7 +32,7 @@ struct gs_backtest_found {
 
 struct gs_backtest_actor {
     struct gs_table_entry entry; /* The key is the actor, in the backtest's arena. */
-    uint64_t breaches;
+    uint64_t violation_count;
     gs_hlc clock; /* The time of the first violation, for an erasure that follows the backtest. */
 };
 
@@ -50,9 +50,9 @@ struct gs_backtest {
 
     /* During the run, other threads may read these members and set `cancelled`. */
     atomic_bool cancelled;
-    atomic_uint_fast64_t events;   /* The events in the range that change an aggregate of the type. */
-    atomic_uint_fast64_t breaches; /* The events that violate a rule. */
-    atomic_uint_fast64_t unknown;  /* The events not validated because their prior state is no longer retained. */
+    atomic_uint_fast64_t events;          /* The events in the range that change an aggregate of the type. */
+    atomic_uint_fast64_t violation_count; /* The events that violate a rule. */
+    atomic_uint_fast64_t unknown; /* The events not validated because their prior state is no longer retained. */
     atomic_uint percent;
 
     /* The results, which are valid after the run. */

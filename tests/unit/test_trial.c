@@ -114,7 +114,7 @@ static void fill_in(struct world *world, struct gs_backtest *trial, uint64_t sin
 }
 
 /* Tries the rules on what came from then on; which records broke one, "2 5 ". */
-static void expect(struct world *world, uint64_t since_ms, uint64_t events, const char *breaches) {
+static void expect(struct world *world, uint64_t since_ms, uint64_t events, const char *violation_count) {
     struct gs_backtest trial = {0};
     struct gs_problem problem;
     struct gs_buffer found = {0};
@@ -125,8 +125,8 @@ static void expect(struct world *world, uint64_t since_ms, uint64_t events, cons
         gs_buffer_printf(&found, "%u ", (unsigned)trial.found[i].position);
     }
     gs_buffer_byte(&found, '\0');
-    assert_string_equal((const char *)found.bytes, breaches);
-    assert_int_equal(trial.breaches, trial.found_count);
+    assert_string_equal((const char *)found.bytes, violation_count);
+    assert_int_equal(trial.violation_count, trial.found_count);
     assert_int_equal(trial.events, events);
     assert_int_equal(trial.unknown, 0);
     assert_int_equal(trial.percent, 100);
@@ -236,7 +236,7 @@ static void test_jobs(void **state) {
     gs_history_return(world->pool, reader);
     assert_true(ends_within(first, 10000) && ends_within(second, 10000));
     assert_int_equal(first->problem.code, 0);
-    assert_int_equal(first->trial.breaches, 1);
+    assert_int_equal(first->trial.violation_count, 1);
     assert_int_equal(second->problem.code, GS_ESHUTDOWN);
     memcpy(id, second->id, sizeof id);
     gs_backtest_jobs_release(second);

@@ -19,7 +19,7 @@ bool gs_homes_are_used(const struct gs_core *core) {
 }
 
 uint64_t gs_homes_last_transfer_commit(const struct gs_core *core) {
-    return core->homes->gift_group;
+    return core->homes->transfer_commit;
 }
 
 void gs_homes_note_write_finished(struct gs_core *core) {

@@ -50,7 +50,7 @@ static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from,
     } else if (gs_origin_equal(from, &core->origins.self->origin)) {
         moves->went_mono_ms = core->mono_ms;
         core->homes->went++;
-        core->homes->gift_group = core->log.open.number;
+        core->homes->transfer_commit = core->log.open.number;
     }
     return 0;
 }

@@ -19,7 +19,7 @@ struct gs_homes {
     uint32_t deferred_count, deferred_capacity;
     /* The last commit group that transfers a home away. A write that needs the home back repeats its request once that
      * group is stored. */
-    uint64_t gift_group;
+    uint64_t transfer_commit;
     uint64_t questions;       /* the total number of queries for the newest state */
     uint64_t latest_since_ms; /* the latest arrival time in any peer's request; new local writes queue behind it */
     uint64_t came, went, inherited, refused, waits, waited_ms; /* statistics since the node started */

@@ -63,8 +63,8 @@ struct gs_peer_state {
         uint64_t told;
     } wants;                    /* the peer awaits confirmation that this node has stored these events */
     uint64_t asked_seq;         /* the last local event for which this node has requested a storage confirmation */
-    uint64_t gifts_mono_ms;     /* the start of the rate limit's current interval */
-    uint32_t gifts;             /* the number of rights transfers to the peer in that interval */
+    uint64_t transfers_mono_ms; /* the start of the rate limit's current interval */
+    uint32_t transfers;         /* the number of rights transfers to the peer in that interval */
     uint64_t forks_mono_ms;     /* when this node last sent fork proofs to the peer */
     uint64_t decisions_mono_ms; /* when this node last sent fork decisions to the peer */
     gs_origin compared;         /* a forked origin whose history was compared with the peer's */

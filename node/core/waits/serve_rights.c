@@ -94,11 +94,11 @@ static int64_t choose_amount(const struct gs_core *core, const struct gs_rights_
 
 /* Limits the transfers per second. The peer repeats a request that exceeds the limit. */
 static bool may_transfer(const struct gs_core *core, struct gs_peer_state *peer) {
-    if (core->mono_ms - peer->gifts_mono_ms >= 1000) {
-        peer->gifts_mono_ms = core->mono_ms;
-        peer->gifts = 0;
+    if (core->mono_ms - peer->transfers_mono_ms >= 1000) {
+        peer->transfers_mono_ms = core->mono_ms;
+        peer->transfers = 0;
     }
-    return peer->gifts < GS_RIGHTS_TRANSFERS_MAX;
+    return peer->transfers < GS_RIGHTS_TRANSFERS_MAX;
 }
 
 static int write_transfer(struct gs_core *core, const struct gs_cell *cell, const struct gs_path *path,
@@ -141,6 +141,6 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     if (error != 0 || amount <= 0) {
         return error;
     }
-    peer->gifts++;
+    peer->transfers++;
     return write_transfer(core, cell, &path, &question->asker, amount);
 }

@@ -28,7 +28,7 @@ struct gs_backtest_job *gs_backtest_job_new(void) {
 
 void gs_backtest_job_free(struct gs_backtest_job *job) {
     if (job != NULL) {
-        gs_backtest_close(&job->trial);
+        gs_backtest_close(&job->backtest);
         gs_arena_close(&job->arena);
         free(job);
     }
@@ -42,7 +42,7 @@ void gs_backtest_jobs_end(struct gs_backtest_jobs *jobs) {
     jobs->ending = true;
     for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED; i++) {
         if (jobs->retained[i] != NULL) {
-            atomic_store(&jobs->retained[i]->trial.cancelled, true);
+            atomic_store(&jobs->retained[i]->backtest.cancelled, true);
         }
     }
     pthread_mutex_unlock(&jobs->lock);
@@ -68,7 +68,7 @@ static void *run(void *context) {
     struct gs_backtest_job *job = context;
     struct gs_problem problem;
     (void)gs_priority_background();
-    (void)gs_backtest_run(&job->trial, &problem);
+    (void)gs_backtest_run(&job->backtest, &problem);
     pthread_mutex_lock(&job->jobs->lock);
     job->problem = problem;
     job->finished_ms = gs_wall_ms();

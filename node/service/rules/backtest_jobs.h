@@ -14,7 +14,7 @@ struct gs_backtest_job {
     /* The caller sets these members before the job starts. The arena holds all data that they borrow. */
     struct gs_arena arena;
     struct gs_rules rules;
-    struct gs_backtest trial;
+    struct gs_backtest backtest;
 
     char id[GS_BACKTEST_JOB_ID_SIZE];
     uint64_t started_ms; /* Unix time */

@@ -72,18 +72,18 @@ static int read_schema(struct gs_slice value, struct gs_backtest_job *job, struc
 static int read_body(struct gs_request *request, struct gs_backtest_job *job, struct gs_fault *fault) {
     struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
-    struct gs_backtest *trial = &job->trial;
+    struct gs_backtest *backtest = &job->backtest;
     uint64_t limit = LIMIT;
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &job->arena, &body, fault);
     error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
-    error = error != 0 ? error : read_type(request, values[TYPE], &trial->type, fault);
+    error = error != 0 ? error : read_type(request, values[TYPE], &backtest->type, fault);
     error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
-    trial->rules = &job->rules;
-    trial->scripts = request->service->scripts;
-    trial->until_ms = UINT64_MAX;
-    error = error != 0 ? error : read_time(values[SINCE], "/since", &trial->since_ms, fault);
-    error = error != 0 ? error : read_time(values[UNTIL], "/until", &trial->until_ms, fault);
-    if (error == 0 && trial->until_ms < trial->since_ms) {
+    backtest->rules = &job->rules;
+    backtest->scripts = request->service->scripts;
+    backtest->until_ms = UINT64_MAX;
+    error = error != 0 ? error : read_time(values[SINCE], "/since", &backtest->since_ms, fault);
+    error = error != 0 ? error : read_time(values[UNTIL], "/until", &backtest->until_ms, fault);
+    if (error == 0 && backtest->until_ms < backtest->since_ms) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "/until", "is before \"since\"");
     }
     if (error == 0 && values[SHOW].bytes != NULL) {
@@ -92,27 +92,27 @@ static int read_body(struct gs_request *request, struct gs_backtest_job *job, st
     if (error == 0 && limit > LIMIT_MAX) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "/limit", "must be at most %d", LIMIT_MAX);
     }
-    trial->limit = (uint32_t)limit;
+    backtest->limit = (uint32_t)limit;
     return error;
 }
 
 /* Also determines whether any history is available. */
 static int read_origins(struct gs_request *request, struct gs_backtest_job *job, struct gs_fault *fault) {
-    struct gs_backtest *trial = &job->trial;
+    struct gs_backtest *backtest = &job->backtest;
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
     for (uint32_t i = 0; error == 0 && i < look.past.origin_count; i++) {
         const struct gs_origin_name *name = &look.past.origins[i];
         if (name->is_latest && strcmp(name->region, look.past.region) == 0) {
-            trial->own = name->origin;
+            backtest->own = name->origin;
         }
     }
     if (error == 0) {
-        trial->pool = look.pool;
-        trial->origin_count = look.past.origin_count;
-        trial->origins =
+        backtest->pool = look.pool;
+        backtest->origin_count = look.past.origin_count;
+        backtest->origins =
             gs_arena_copy(&job->arena, look.past.origins, look.past.origin_count * sizeof *look.past.origins);
-        error = trial->origins == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        error = backtest->origins == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_look_close(&look);
     return error;
@@ -142,15 +142,15 @@ static int write_found(const struct gs_past *past, struct gs_past_record *record
     return error == GS_ENOTFOUND ? 0 : error; /* retention has removed the event since the backtest */
 }
 
-static int write_first(struct gs_request *request, const struct gs_backtest *trial, struct gs_buffer *out,
+static int write_first(struct gs_request *request, const struct gs_backtest *backtest, struct gs_buffer *out,
                        struct gs_fault *fault) {
     struct gs_look look = {0};
     struct gs_past_record record = {0};
     struct gs_past_filter filter = gs_look_filter(request);
-    int error = trial->found_count > 0 ? gs_look_open(request, &look, fault) : 0;
+    int error = backtest->found_count > 0 ? gs_look_open(request, &look, fault) : 0;
     gs_json_array(out, "first");
-    for (uint32_t i = 0; error == 0 && i < trial->found_count && out->length <= GS_LOOK_BODY_MAX; i++) {
-        error = write_found(&look.past, &record, &trial->found[i], &filter, out, &fault->problem);
+    for (uint32_t i = 0; error == 0 && i < backtest->found_count && out->length <= GS_LOOK_BODY_MAX; i++) {
+        error = write_found(&look.past, &record, &backtest->found[i], &filter, out, &fault->problem);
     }
     gs_json_end_array(out);
     gs_past_record_close(&record);
@@ -158,12 +158,13 @@ static int write_first(struct gs_request *request, const struct gs_backtest *tri
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }
 
-static void write_actors(const struct gs_backtest *trial, struct gs_erased *erased, struct gs_buffer *out) {
+static void write_actors(const struct gs_backtest *backtest, struct gs_erased *erased, struct gs_buffer *out) {
     gs_json_array(out, "actors");
-    for (uint32_t i = 0; i < trial->actor_count && i < ACTORS_MAX; i++) {
+    for (uint32_t i = 0; i < backtest->actor_count && i < ACTORS_MAX; i++) {
         gs_json_object(out, NULL);
-        gs_json_slice(out, "actor", gs_erased_show_actor(erased, trial->actors[i]->entry.key, trial->actors[i]->clock));
-        gs_json_uint(out, "breaches", trial->actors[i]->breaches);
+        gs_json_slice(out, "actor",
+                      gs_erased_show_actor(erased, backtest->actors[i]->entry.key, backtest->actors[i]->clock));
+        gs_json_uint(out, "breaches", backtest->actors[i]->violation_count);
         gs_json_end_object(out);
     }
     gs_json_end_array(out);
@@ -180,10 +181,10 @@ static const char *status_of(const struct gs_backtest_job *job, bool over) {
 static int write_job(struct gs_request *request, struct gs_backtest_job *job, bool over, struct gs_buffer *out,
                      struct gs_fault *fault) {
     static const struct gs_backtest nothing;
-    struct gs_backtest *trial = &job->trial;
+    struct gs_backtest *backtest = &job->backtest;
     gs_json_object(out, NULL);
     gs_json_text(out, "checkId", job->id);
-    gs_json_slice(out, "aggregateType", trial->type);
+    gs_json_slice(out, "aggregateType", backtest->type);
     gs_json_text(out, "status", status_of(job, over));
     gs_json_time(out, "startedAt", job->started_ms);
     if (over) {
@@ -191,13 +192,13 @@ static int write_job(struct gs_request *request, struct gs_backtest_job *job, bo
     } else {
         gs_json_null(out, "finishedAt");
     }
-    gs_json_uint(out, "percent", atomic_load(&trial->percent));
+    gs_json_uint(out, "percent", atomic_load(&backtest->percent));
     gs_json_text(out, "error", over && job->problem.code != 0 ? job->problem.detail : NULL);
-    gs_json_uint(out, "events", atomic_load(&trial->events));
-    gs_json_uint(out, "breaches", atomic_load(&trial->breaches));
-    gs_json_uint(out, "unknown", atomic_load(&trial->unknown));
-    int error = write_first(request, over ? trial : &nothing, out, fault);
-    write_actors(over ? trial : &nothing, gs_gateway_erased(request->service->gateway), out);
+    gs_json_uint(out, "events", atomic_load(&backtest->events));
+    gs_json_uint(out, "breaches", atomic_load(&backtest->violation_count));
+    gs_json_uint(out, "unknown", atomic_load(&backtest->unknown));
+    int error = write_first(request, over ? backtest : &nothing, out, fault);
+    write_actors(over ? backtest : &nothing, gs_gateway_erased(request->service->gateway), out);
     gs_json_end_object(out);
     return error;
 }
@@ -227,8 +228,8 @@ static int write_response(struct gs_request *request, struct gs_response *respon
 /* The events that a finished job has found are read from the log. */
 static int show_job(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct watch *watch = request->state;
-    return watch->over && watch->job->trial.found_count > 0 ? gs_await_look(request, write_response)
-                                                            : write_response(request, response, fault);
+    return watch->over && watch->job->backtest.found_count > 0 ? gs_await_look(request, write_response)
+                                                               : write_response(request, response, fault);
 }
 
 static int wait_for_job(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -247,8 +248,9 @@ static int respond_to_start(struct gs_request *request, struct gs_response *resp
     const struct gs_backtest_job *job = watch->job;
     if (watch->over && job->problem.code != 0) {
         fault->problem = job->problem;
-        fault->oldest = (struct gs_oldest){
-            .present = job->problem.code == GS_EGONE, .position = job->trial.kept_position, .ms = job->trial.kept_ms};
+        fault->oldest = (struct gs_oldest){.present = job->problem.code == GS_EGONE,
+                                           .position = job->backtest.kept_position,
+                                           .ms = job->backtest.kept_ms};
         return job->problem.code;
     }
     if (!watch->over) {
@@ -305,7 +307,7 @@ int gs_handle_check_rules(struct gs_request *request, struct gs_response *respon
     int error = read_body(request, watch->job, fault);
     return error != 0
                ? error
-               : gs_await_view(request, gs_text_slice(GS_SCHEMA_TYPE), watch->job->trial.type, NULL, inherit_names);
+               : gs_await_view(request, gs_text_slice(GS_SCHEMA_TYPE), watch->job->backtest.type, NULL, inherit_names);
 }
 
 /* `cancels`: the job is cancelled first. */
@@ -320,12 +322,12 @@ static int respond(struct gs_request *request, bool cancels, struct gs_response 
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "checkId",
                               "the backtest does not exist, or is no longer retained");
     }
-    if (!gs_principal_covers_type(request->principal, job->trial.type)) {
+    if (!gs_principal_covers_type(request->principal, job->backtest.type)) {
         return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL,
                               "the token's aggregates do not include those of the backtest");
     }
     if (cancels) {
-        atomic_store(&job->trial.cancelled, true);
+        atomic_store(&job->backtest.cancelled, true);
         watch->end_ms = gs_mono_ms() + CANCEL_MS;
     }
     response->status = 200;
