@@ -199,7 +199,7 @@ static int start(struct world *world, struct gs_backtest_jobs *jobs, struct gs_b
     if (job == NULL) {
         return GS_ENOMEM;
     }
-    fill_in(world, &job->trial, 0);
+    fill_in(world, &job->backtest, 0);
     int error = gs_backtest_jobs_start(jobs, job);
     if (error != 0) {
         gs_backtest_job_free(job);
@@ -232,11 +232,11 @@ static void test_jobs(void **state) {
     }
     assert_int_equal(start(world, jobs, &third), GS_EOVERLOADED);
     assert_false(ends_within(first, 10));
-    atomic_store(&second->trial.cancelled, true);
+    atomic_store(&second->backtest.cancelled, true);
     gs_history_return(world->pool, reader);
     assert_true(ends_within(first, 10000) && ends_within(second, 10000));
     assert_int_equal(first->problem.code, 0);
-    assert_int_equal(first->trial.violation_count, 1);
+    assert_int_equal(first->backtest.violation_count, 1);
     assert_int_equal(second->problem.code, GS_ESHUTDOWN);
     memcpy(id, second->id, sizeof id);
     gs_backtest_jobs_release(second);
