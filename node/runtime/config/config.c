@@ -187,7 +187,7 @@ static const struct {
     [PLAYER_BYTES] = {"GS_PLAYER_BYTES", "player-bytes", "2097152",
                       "bytes per second that are sent to a player; 0: unlimited", .least = 0,
                       .most = UINT64_C(1) << 40},
-    [PLAYER_CPU_MS] = {"GS_PLAYER_CPU_MS", "player-cpu-ms", "20",
+    [PLAYER_CPU_MS] = {"GS_PLAYER_CPU_MS", "player-cpu-ms", "15",
                        "milliseconds of processor time per second that are spent for a player; 0: unlimited",
                        .least = 0, .most = 1000000},
     [PLAYER_UNSENT_BYTES] =
