@@ -7,7 +7,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define GS_PLAYER_PREFIX "player:" /* followed by the `sub` claim of the player's token */
+/* A player's actor name is this prefix, followed by the `sub` claim of the player's token. */
+#define GS_PLAYER_PREFIX "player:"
 
 static inline bool gs_actor_is_player(struct gs_slice actor) {
     return actor.length >= sizeof GS_PLAYER_PREFIX &&

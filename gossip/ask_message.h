@@ -33,23 +33,24 @@ struct gs_home_question {
     struct gs_slice type, id;
 };
 
-/* A request for a region's last event and for whether it is an aggregate's home, or the response. */
+/* A request, or its response, that asks a region for its latest event and whether it is the home of an aggregate. */
 struct gs_head_word {
     bool asks;
     uint64_t number; /* The number that identifies the request. */
     struct gs_slice type, id;
     bool is_home; /* Only a response has this member and the following ones. */
     gs_origin origin;
-    uint64_t seq; /* ≥ 1: the last event of the origin */
+    uint64_t seq; /* The sequence number of the responding origin's latest event, at least 1. */
 };
 
 /* Announces that aggregates of a type have homes, even if the receiver's log does not show that yet. */
 struct gs_owned_word {
     struct gs_slice type;
-    uint64_t round; /* The round of the agreement that the type has homes; at least 1. */
+    uint64_t round; /* Counts the times that the type was switched to "writes":"home"; at least 1. */
 };
 
-/* A decoded message of any of these kinds. Unused members are zero, and slices borrow from the input. */
+/* A decoded message from a peer about rights, stored events or homes. Only the member for the message's kind is set,
+ * and the others are zero. Slices borrow from the input. */
 struct gs_ask_message {
     struct gs_rights_question rights;
     struct gs_stored_word stored;
@@ -58,14 +59,15 @@ struct gs_ask_message {
     struct gs_owned_word owned;
 };
 
-/* Read what follows the kind in a message of `length` elements. 0 or the reader's error. */
+/* These decode the rest of a peer's message, after the caller has read its first element, the message kind. `length` is
+ * the message's number of elements. They return 0 or the reader's error. */
 int gs_rights_question_read(struct gs_reader *reader, uint32_t length, struct gs_rights_question *ret_question);
 int gs_stored_word_read(struct gs_reader *reader, uint32_t length, struct gs_stored_word *ret_word);
 int gs_home_question_read(struct gs_reader *reader, uint32_t length, struct gs_home_question *ret_question);
 int gs_head_word_read(struct gs_reader *reader, uint32_t length, struct gs_head_word *ret_word);
 int gs_owned_word_read(struct gs_reader *reader, uint32_t length, struct gs_owned_word *ret_word);
 
-/* Append a whole message to `out`. */
+/* These encode a complete message for a peer, and append it to `out`. */
 void gs_message_write_rights(const struct gs_rights_question *question, struct gs_buffer *out);
 void gs_message_write_stored(const struct gs_stored_word *word, struct gs_buffer *out);
 void gs_message_write_home(const struct gs_home_question *question, struct gs_buffer *out);

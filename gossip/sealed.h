@@ -16,38 +16,43 @@ struct gs_removal_proof {
     uint8_t signature[GS_SIGNATURE_SIZE];
 };
 
-/* An erased aggregate, and the proof that replaces its sealed changes. The names are borrowed. */
+/* An erased aggregate, and the signed proof that replaces its personal data in the log. `type` and `id` are
+ * borrowed. */
 struct gs_removal {
     struct gs_slice type;
     struct gs_slice id;
     struct gs_removal_proof proof;
 };
 
-/* Signs the erasure of an aggregate whose names are valid (gs_id_valid). */
+/* Signs the erasure of an aggregate. `type` and `id` must be valid (gs_id_valid). */
 struct gs_removal gs_removal_sign(const struct gs_key_pair *keys, const gs_cluster *cluster, struct gs_slice type,
                                   struct gs_slice id);
 
-/* Verifies the proofs of all removed changes in attached events. A revoked key still counts, because its proofs stay in
- * the log. 0, GS_ESIGNATURE, or GS_EUNTRUSTED if a signer is not in `trust`. Without `trust`, any signer counts. */
+/* Verifies the signed proofs that replace erased changes in a batch's events. Call gs_record_attach on the events
+ * first. Revoked keys are accepted, because their proofs stay in the log. Returns 0, GS_ESIGNATURE, or GS_EUNTRUSTED if
+ * a signer is not in `trust`. If `trust` is NULL, any signer is accepted. */
 int gs_removals_verify(const struct gs_trust *trust, const struct gs_batch_head *head, const struct gs_event *events);
 
-/* Returns the removal that applies to a change, or NULL if its aggregate is not erased. The result must stay valid
- * until the next call. */
+/* Returns the signed erasure of the change's aggregate, or NULL if the aggregate is not erased. The result must stay
+ * valid until the next call. */
 typedef const struct gs_removal *(*gs_removal_fn)(void *context, const struct gs_event_change *change);
 
-/* What gs_record_strip removes. Both members are optional. */
+/* Selects the personal data that gs_record_strip removes from a stored batch. `find` and `actor` may each be NULL. */
 struct gs_strip {
-    gs_removal_fn find; /* the sealed changes of these aggregates, and the data and request hashes of their events */
+    /* Identifies erased aggregates. Their sealed (erasable) changes are removed, as are the client data and request
+     * hashes of the events with those changes. */
+    gs_removal_fn find;
     void *context;
-    const struct gs_slice *actor; /* the data of this actor's events */
+    const struct gs_slice *actor; /* The client data of this actor's events is removed. */
 };
 
-/* Appends the record to `out` without the selected parts. If it has none of them, nothing is appended and
- * `*ret_changed` is false. The batch and its signature are unchanged. GS_EFORMAT or another error of gs_batch_decode,
- * GS_ETOOBIG, GS_ENOMEM. */
+/* Appends a copy of `record`, a stored batch, to `out` without the personal data that `strip` selects. If there is no
+ * such data, appends nothing and sets `*ret_changed` to false. The signed bytes and their signature do not change.
+ * Returns 0, GS_ETOOBIG, GS_ENOMEM, or an error of gs_batch_decode such as GS_EFORMAT. */
 int gs_record_strip(struct gs_slice record, const struct gs_strip *strip, struct gs_buffer *out, bool *ret_changed);
 
-/* True if `after` is `before` with the same batch, fewer or the same parts, and proofs in place of sealed changes. */
+/* Returns true if the log record `after` differs from `before` at most by erasures: it has the same signed batch, but
+ * erasable data may be missing, and erased changes are replaced with removal proofs. */
 bool gs_record_is_stripped_from(struct gs_slice before, struct gs_slice after);
 
 #endif

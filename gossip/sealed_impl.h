@@ -1,4 +1,5 @@
-/* The parts of sealed events, as the writer and the readers share them. Private to gossip. */
+/* The format of the erasable data of sealed events (sealed.h). Each piece of that data is a *part*, and starts with a
+ * *slot* number that says what it holds. This header is private to gossip/. */
 #ifndef GS_GOSSIP_SEALED_IMPL_H
 #define GS_GOSSIP_SEALED_IMPL_H
 
@@ -13,11 +14,12 @@ enum {
     GS_PART_BYTES_MAX = GS_PART_HEAD_SIZE + GS_DETACHED_BYTES_MAX,
     GS_SLOT_DATA = 0,
     GS_SLOT_REQUEST = 1,
-    GS_SLOT_CHANGE = 2,    /* plus the position of the change in its event */
-    GS_SLOT_PROOF = 0x8000 /* added to the slot of a change that was removed */
+    GS_SLOT_CHANGE = 2,    /* Change i of an event has the slot number GS_SLOT_CHANGE + i. */
+    GS_SLOT_PROOF = 0x8000 /* This flag is set in the slot number if a removal proof has replaced the change. */
 };
 
-/* The slot that a part begins with, or UINT32_MAX if the part is too short. */
+/* Returns the slot number at the start of a piece of erasable event data, or UINT32_MAX if `part` is too short. The
+ * number says whether `part` holds client data, the request hash or a change. */
 static inline uint32_t gs_part_slot(struct gs_slice part) {
     return part.length < GS_PART_HEAD_SIZE ? UINT32_MAX : (uint32_t)part.bytes[0] << 8 | part.bytes[1];
 }
@@ -26,20 +28,24 @@ static inline void gs_part_hash(struct gs_slice part, gs_hash *ret_hash) {
     gs_hash_bytes("gs-sealed-v1", part.bytes, part.length, ret_hash);
 }
 
-/* What the sealed events of one batch need in order to be decoded later. It is in the batch's arena. */
+/* The context for decoding a batch's sealed (erasable) changes after the batch itself has been decoded. It is allocated
+ * in the batch's arena. */
 struct gs_sealed_source {
     struct gs_origin_table table;
     struct gs_arena *arena;
 };
 
-/* Appends an event that has a sealed change to the writer's events, and its parts to the writer's detached data.
- * GS_ETOOBIG, GS_ENOMEM or an error of gs_delta_encode; the caller then rolls the writer back. */
+/* Adds an event with a sealed (erasable) change to the batch that `writer` builds. The erasable bytes go to the
+ * writer's detached data, outside the signed batch. Returns 0, GS_ETOOBIG, GS_ENOMEM or an error of gs_delta_encode.
+ * After an error, the caller must roll the writer back. */
 int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first);
 
-/* Verifies one part and attaches it to its event. `*next_slot` is the least slot that the part may have. GS_EFORMAT,
- * GS_ESIGNATURE, GS_ENOMEM. */
+/* Verifies `part`, one piece of an event's erasable data, and attaches it to `event`. Parts must come in order of their
+ * slot numbers: `*next_slot` is the lowest number allowed, and is advanced. Returns 0, GS_EFORMAT, GS_ESIGNATURE or
+ * GS_ENOMEM. */
 int gs_sealed_attach(struct gs_event *event, struct gs_slice part, uint32_t *next_slot);
-/* To be called after the event's last part. GS_ESIGNATURE: a part is missing without a proof. */
+/* Checks that an event is complete after its last gs_sealed_attach. `has_request` says whether its request hash was
+ * attached. Returns 0, or GS_ESIGNATURE if a change or the request hash is missing without a proof of erasure. */
 int gs_sealed_finish(struct gs_event *event, bool has_request);
 
 #endif

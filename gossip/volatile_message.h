@@ -8,18 +8,20 @@
 #include <globalstate/hlc.h>
 
 enum {
-    GS_VOLATILE_ITEMS_MAX = 4096,                /* The limit for one message. */
-    GS_VOLATILE_STATE_MAX = 128 * 1024,          /* bytes of one encoded state */
+    GS_VOLATILE_ITEMS_MAX = 4096,                /* The most aggregates in one message. */
+    GS_VOLATILE_STATE_MAX = 128 * 1024,          /* The size limit of one encoded state, in bytes. */
     GS_VOLATILE_TTL_MAX_MS = 24 * 60 * 60 * 1000 /* The longest time to live of a volatile state. */
 };
 
 /* The newest state of one aggregate. Slices are borrowed. */
 struct gs_volatile_item {
     struct gs_slice type, id;
-    gs_hlc clock;          /* The write's timestamp. The greatest one wins. */
-    gs_origin origin;      /* The writer. The greater origin wins if the clocks are equal. */
-    gs_hlc access_clock;   /* Takes precedence over `clock` and `origin`. It is less than `clock`; 0 means `clock`. */
-    uint64_t version;      /* ≥ 1 */
+    gs_hlc clock;     /* The write's timestamp. The greatest one wins. */
+    gs_origin origin; /* The writer. The greater origin wins if the clocks are equal. */
+    /* The timestamp of a server's last change to which players may access the aggregate. Conflict resolution compares
+     * it before `clock` and `origin`. It is less than `clock`, or 0 if it equals `clock`. */
+    gs_hlc access_clock;
+    uint64_t version;      /* The number of writes that led to this state, at least 1. */
     uint32_t left_ms;      /* The remaining time to live, as measured by the sender. */
     struct gs_slice state; /* The state as GS_ENCODE_FULL, or empty if the aggregate was deleted. */
 };
@@ -33,12 +35,14 @@ struct gs_volatile_message {
     struct gs_volatile_item *items; /* owned */
 };
 
-/* Reads what follows the kind in a message of `length` elements. 0 or the reader's error. */
+/* Decodes the rest of a message with volatile aggregates, after the caller has read its first element, the message
+ * kind. `length` is the message's number of elements. Returns 0 or the reader's error. */
 int gs_volatile_message_read(struct gs_reader *reader, uint32_t length, struct gs_volatile_message *ret_message);
 void gs_volatile_message_close(struct gs_volatile_message *message);
 
 void gs_volatile_item_write(const struct gs_volatile_item *item, struct gs_buffer *out);
-/* Appends a whole message to `out`; `items`: `message->count` of them, encoded one after another. */
+/* Encodes a complete message and appends it to `out`. `items` holds message->count aggregates, encoded one after
+ * another by gs_volatile_item_write. */
 void gs_message_write_volatile(const struct gs_volatile_message *message, struct gs_slice items, struct gs_buffer *out);
 
 #endif

@@ -10,15 +10,17 @@ struct gs_located {
         GS_LOCATED_ABSENT,       /* The path is valid, but nothing exists there. */
         GS_LOCATED_FIELD,        /* The result is in `field`. */
         GS_LOCATED_VALUE,        /* The result is in `value`. */
-        GS_LOCATED_BELOW_SCALAR, /* the path leads through a single value: `reason` */
-        GS_LOCATED_UNKNOWN       /* the path has no defined meaning: `reason` */
+        GS_LOCATED_BELOW_SCALAR, /* The path continues below a scalar value. `reason` has the error text. */
+        GS_LOCATED_UNKNOWN       /* The path has no defined meaning. `reason` says why. */
     } kind;
     const struct gs_field *field; /* borrowed from the state */
-    struct gs_slice value;        /* canonical; borrowed from the state or from the buffer */
-    const char *reason;           /* Static text that completes a sentence starting with "the path". */
+    /* The value in canonical encoding, borrowed from the aggregate or from the buffer passed to gs_locate. */
+    struct gs_slice value;
+    const char *reason; /* Static text that completes a sentence starting with "the path". */
 };
 
-/* Resolves a nonempty path. The caller supplies an empty `buffer`; if the buffer fails, the result is invalid. */
+/* Finds the field or value at a nonempty `path` below `root`. The result may point into `buffer`, which must be empty
+ * at the call. If buffer->failed is set afterward, the result is invalid. */
 struct gs_located gs_locate(const struct gs_dot_map *root, const struct gs_path *path, struct gs_buffer *buffer);
 
 #endif

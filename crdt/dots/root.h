@@ -15,7 +15,8 @@ extern const char gs_expiry_reserved[];
 /* The path of the expiry time. */
 extern const struct gs_path gs_expiry_path;
 
-/* Like gs_dot_map_next_shown and gs_dot_map_is_alive, but these ignore the expiry time. */
+/* gs_root_next_shown returns the visible top-level field after `field` (the first if `field` is NULL), or NULL.
+ * gs_root_is_alive returns true if the aggregate exists. Both ignore the hidden field that stores the expiry time. */
 struct gs_field *gs_root_next_shown(const struct gs_dot_map *root, const struct gs_field *field);
 bool gs_root_is_alive(const struct gs_dot_map *root);
 /* Returns the next visible field of a map that is `depth` levels below the root. */

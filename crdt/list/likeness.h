@@ -4,13 +4,14 @@
 
 #include <globalstate/codec.h>
 
-/* Equal for values that are the same (gs_value_same). It is not collision-resistant. */
+/* Returns a hash of the value that ignores how numbers are written, so 1 and 1.0 hash alike (see gs_value_same). It is
+ * not collision-resistant. */
 uint64_t gs_value_hash(struct gs_slice value);
-/* The number of members that two objects have in common, except booleans. 0 for other values, and if their members `id`
- * differ. */
+/* Measures the similarity of two objects: returns the number of non-boolean members that have the same name and value
+ * in both. Returns 0 if `a` or `b` is not an object, or if they have different values for `id`. */
 uint32_t gs_value_likeness(struct gs_slice a, struct gs_slice b);
 
-/* The positions of values by their hashes. */
+/* An index that finds the positions of a value in an array by the value's hash. */
 struct gs_value_index {
     struct gs_indexed_value {
         uint64_t hash;
@@ -19,10 +20,12 @@ struct gs_value_index {
     uint32_t count;
 };
 
-/* Indexes the values that are not `omitted`, in `arena`. 0 or GS_ENOMEM. */
+/* Builds a hash index of `values` in `arena`, skipping each value whose flag in `omitted` is true. Returns 0 or
+ * GS_ENOMEM. */
 int gs_value_index_build(const struct gs_slice *values, const bool *omitted, uint32_t count, struct gs_arena *arena,
                          struct gs_value_index *ret_index);
-/* The first position from `from` on whose value has the hash of this one, or UINT32_MAX. */
+/* Returns the first indexed position at or after `from` whose value has the same hash as `value`, or UINT32_MAX if
+ * there is none. */
 uint32_t gs_value_index_find(const struct gs_value_index *index, struct gs_slice value, uint32_t from);
 
 static inline bool gs_value_index_has(const struct gs_value_index *index, struct gs_slice value) {

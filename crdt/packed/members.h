@@ -1,10 +1,12 @@
-/* Iterates over the names that a map shows, in order, without unpacking them. */
+/* Iterates over the visible members of a map in name order, without decoding those that are packed (stored as
+ * bytes). */
 #ifndef GS_CRDT_PACKED_MEMBERS_H
 #define GS_CRDT_PACKED_MEMBERS_H
 
 #include "crdt/packed/pages.h"
 
-/* During the iteration, the map must not change, and no later member may be unpacked. */
+/* An iterator over a map's visible members. While it is in use, the map must not change, and members that it has not
+ * reached must not be unpacked (decoded from their stored bytes). */
 struct gs_map_members {
     struct gs_slice name;
     const struct gs_field *field; /* NULL if the member is packed */
@@ -13,14 +15,15 @@ struct gs_map_members {
     const struct gs_dot_map *map;
     const struct gs_field *next_field;
     struct gs_slot next_slot;
-    bool is_root; /* the expiry time is skipped */
+    bool is_root; /* True for an aggregate's root map, whose hidden expiry field the iterator skips. */
 };
 
 /* Returns an iterator that is positioned before the first member. */
 struct gs_map_members gs_map_members_begin(const struct gs_dot_map *map, bool is_root);
-/* False at the end. */
+/* Advances to the map's next member. Returns false at the end. */
 bool gs_map_members_next(struct gs_map_members *members);
-/* The field of the current member; NULL if it cannot be unpacked (gs_packer.error). Invalidates `name` and `json`. */
+/* Returns the current member's field, and first decodes it if it is packed (stored as bytes). If decoding fails,
+ * returns NULL and sets gs_packer.error. Invalidates members->name and members->json. */
 const struct gs_field *gs_map_members_unpack(const struct gs_map_members *members);
 
 #endif

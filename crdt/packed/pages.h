@@ -1,4 +1,6 @@
-/* The packed fields of one map. All of this is allocated in the aggregate's memory. README.md has the invariants. */
+/* Stores the packed fields of one map, which are held as encoded bytes to save memory. A *page* is a block of packed
+ * fields, with one field in each *slot*. Pages are allocated in the aggregate's memory. README.md has the
+ * invariants. */
 #ifndef GS_CRDT_PACKED_PAGES_H
 #define GS_CRDT_PACKED_PAGES_H
 
@@ -7,47 +9,53 @@
 
 enum {
     GS_PAGE_SLOTS_MAX = 32,
-    GS_SLOT_BYTES_MAX = 1024, /* The size limit of a slot in each format, before compression. */
+    GS_SLOT_BYTES_MAX = 1024, /* The size limit for a packed field's uncompressed state, and also for its JSON. */
     GS_SLOT_ROOM = GS_SLOT_BYTES_MAX + GS_TEMPLATE_PADDING
 };
 
 enum gs_page_format {
-    GS_PAGE_STATE, /* a field of crdt/FORMAT.md; in a page, the part after its name is compressed (template.h) */
-    GS_PAGE_JSON,  /* ,"name":value */
+    /* The field's binary encoding (crdt/FORMAT.md). In a page, the bytes after the field's name are compressed
+     * (template.h). */
+    GS_PAGE_STATE,
+    GS_PAGE_JSON, /* The field as a JSON member with a leading comma: ,"name":value */
     GS_PAGE_FORMATS
 };
 
-/* Fields in the order of their names. The state bytes of all slots follow `ends`, and their JSON follows those.
- * GS_TEMPLATE_PADDING bytes end the page. */
+/* A block of packed (encoded) fields, sorted by name, with one field in each slot. In memory, the array `ends` is
+ * followed by the binary state of all fields, then by their JSON, and then by GS_TEMPLATE_PADDING bytes of padding. */
 struct gs_page {
     uint32_t vacant; /* one bit for each slot whose field has been unpacked */
     uint32_t count;  /* The number of slots, at least 1. */
     uint16_t ends[][GS_PAGE_FORMATS];
 };
 
-/* The packing state of an aggregate that was added to a packer. The aggregate owns it. */
+/* The bookkeeping for an aggregate that was added to a gs_packer, which stores idle fields as bytes to save memory. The
+ * aggregate owns this structure. */
 struct gs_packing {
     struct gs_aggregate *aggregate;
     struct gs_packer *packer;
     void *owner;
     struct gs_packing *older, *newer; /* The neighbors in the packer's queue. */
-    struct gs_origins origins;        /* the numbering that all pages use */
-    size_t least_bytes;               /* The aggregate's smallest size since it was last packed; 0 if it never was. */
-    uint32_t entries;                 /* The number of entries (globalstate/parts.h) in all pages. */
+    /* The table of origins. The aggregate's packed fields refer to an origin by its index here. */
+    struct gs_origins origins;
+    size_t least_bytes; /* The aggregate's smallest size since it was last packed; 0 if it never was. */
+    uint32_t entries;   /* The number of entries (globalstate/parts.h) in all pages. */
     bool is_queued;
 };
 
-/* The pages of one map, which owns them. */
+/* All packed (encoded) fields of one map, in blocks called pages. The map owns this structure. */
 struct gs_pages {
     struct gs_packing *packing;
-    uint32_t fields;         /* slots that are not vacant; at least 1 */
-    uint32_t entries;        /* The number of entries in the packed fields. */
-    struct gs_template base; /* never changes, so slots move between pages as they are */
+    uint32_t fields;  /* The number of fields that are still packed, at least 1. */
+    uint32_t entries; /* The number of entries in the packed fields. */
+    /* The template against which the fields are compressed. It never changes, so a field can move between pages without
+     * recompression. */
+    struct gs_template base;
     size_t count;
-    struct gs_page *list[]; /* owned, in the order of their names */
+    struct gs_page *list[]; /* The owned pages, sorted by the names of their fields. */
 };
 
-/* A position among the slots. Zero is the first one, and {count, 0} is the end. */
+/* The position of a packed field in a map's pages. {0, 0} is the first field, and {number of pages, 0} is the end. */
 struct gs_slot {
     uint32_t page;
     uint32_t index;
@@ -57,12 +65,13 @@ static inline bool gs_page_is_vacant(const struct gs_page *page, uint32_t index)
     return page->vacant >> index & 1;
 }
 
-/* The bytes of the slots from `first` up to, but excluding, `end`, which is greater. Borrowed from the page. */
+/* Returns the bytes, in `format`, of the page's fields with indexes in [first, end). The range must not be empty. The
+ * result is borrowed from the page. */
 struct gs_slice gs_page_bytes(const struct gs_page *page, enum gs_page_format format, uint32_t first, uint32_t end);
 struct gs_slice gs_page_name(const struct gs_page *page, uint32_t index);
-/* The part of a field's state that follows its name. */
+/* Returns the bytes that follow the field's name in `state`, the binary encoding of one field. */
 struct gs_slice gs_page_after_name(struct gs_slice state);
-/* Writes the slot's state, decompressed, and returns its length. */
+/* Decompresses the binary state of the packed field at `slot` into `out`, and returns its length. */
 size_t gs_pages_expand(const struct gs_pages *pages, struct gs_slot slot, uint8_t out[GS_SLOT_ROOM]);
 void gs_page_free(struct gs_page *page, struct gs_memory *memory);
 /* The size of a struct gs_pages with `count` pages. */
@@ -70,25 +79,30 @@ size_t gs_pages_size(size_t count);
 /* Frees the map's pages, if it has any, with the fields in them. */
 void gs_pages_close(struct gs_dot_map *map, struct gs_memory *memory);
 
-/* The first slot, vacant or not, whose name is not less than `name`. */
+/* Returns the position of the first field in the pages whose name is not less than `name`, even if that field has since
+ * been unpacked. */
 struct gs_slot gs_pages_seek(const struct gs_pages *pages, struct gs_slice name);
-/* Appends the packed fields from `*at` that precede `name` (NULL: all that remain), and advances `*at` past them. */
+/* Appends packed fields to `out` in `format`, starting at `*at` and stopping before `name`, or at the end if `name` is
+ * NULL. Advances `*at` past the appended fields. */
 void gs_pages_copy(const struct gs_pages *pages, enum gs_page_format format, struct gs_slot *at,
                    const struct gs_slice *name, struct gs_buffer *out);
-/* True if the pages' state bytes are valid in an encoding with these origins, which may be NULL. */
+/* Returns true if the packed fields number their origins exactly as `origins` does, so that their bytes can be copied
+ * into an encoding that uses `origins`. Returns false for NULL. */
 bool gs_packing_has_origins(const struct gs_packing *packing, const struct gs_origins *origins);
 
-/* Unpacks the names from `first` to `last` inclusive (NULL: to the end) of a map that has pages. A failure sets
- * gs_packer.error. */
+/* Decodes the map's packed fields whose names are from `first` through `last`, or from `first` on if `last` is NULL.
+ * The map must have packed fields. A failure sets gs_packer.error. */
 void gs_pages_unpack(const struct gs_dot_map *map, struct gs_slice first, const struct gs_slice *last);
-/* Packs the settled fields in and below the map. Without memory, it packs fewer. */
+/* Packs fields of the map and its nested maps: stores them as bytes to save memory. It skips fields with conflicts,
+ * rights or metadata that compaction could remove. If memory runs out, it packs fewer fields. */
 void gs_pages_pack(struct gs_dot_map *map, struct gs_packing *packing);
 
-/* True if any of its fields is packed. */
+/* Returns true if any field of the aggregate is packed, that is, stored as bytes to save memory. */
 bool gs_aggregate_is_packed(const struct gs_aggregate *aggregate);
-/* Queues the aggregate if it has grown enough. */
+/* Queues the aggregate for packing if its memory use has grown enough since it was last packed. */
 void gs_packing_review(struct gs_packing *packing);
-/* Removes the aggregate, whose maps have no pages, from its packer, if it has one. */
+/* Removes the aggregate from its gs_packer, if it has one, and frees its gs_packing. The aggregate must have no packed
+ * fields left. */
 void gs_packing_close(struct gs_aggregate *aggregate);
 
 #endif

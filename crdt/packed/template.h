@@ -21,10 +21,11 @@ struct gs_template {
 };
 
 struct gs_template gs_template_make(struct gs_slice example);
-/* Appends the tokens for `bytes`. They are at most a fourteenth and one byte longer than `bytes`. */
+/* Compresses `bytes` as their difference from the template `base`, and appends the result to `out`. The result exceeds
+ * the input's length by at most length / 14 + 1 bytes. */
 void gs_template_compress(const struct gs_template *base, struct gs_slice bytes, struct gs_buffer *out);
-/* Writes the original bytes to `out`, and returns their length. GS_TEMPLATE_PADDING bytes after the tokens must be
- * readable, and as many after the result must be writable. */
+/* Decompresses `tokens`, a result of gs_template_compress, into `out`, and returns the decompressed length.
+ * GS_TEMPLATE_PADDING bytes must be readable after `tokens`, and writable after the output. */
 size_t gs_template_expand(const struct gs_template *base, struct gs_slice tokens, uint8_t *out);
 
 #endif

@@ -1,8 +1,8 @@
-/* Measures one field for the rules `maxLength` and `maxBytes`.
+/* Measures one field for the schema rules `maxLength` and `maxBytes`.
  *
- * The rules limit *values*: that of a register, each element of a collection, or a whole map. A valid write to a
- * collection costs the elements that it writes. A write to a map costs a copy of that map, which `maxBytes` bounds.
- * Values that already exceed a limit may be removed, moved, or replaced with values that are no larger. */
+ * The rules limit the value of a register, each element of a collection, or a whole map. For a valid write to a
+ * collection, only the written elements are measured. Measuring a write to a map copies that map, whose size `maxBytes`
+ * bounds. Values that already exceed a limit may be removed, moved, or replaced with values that are no larger. */
 #ifndef GS_CRDT_SCHEMA_SIZES_H
 #define GS_CRDT_SCHEMA_SIZES_H
 
@@ -11,20 +11,22 @@
 
 enum gs_size_limit {
     GS_SIZE_STRINGS_ONLY, /* maxLength: a value must be a string or null */
-    GS_SIZE_CHARACTERS,   /* maxLength */
-    GS_SIZE_BYTES         /* maxBytes */
+    GS_SIZE_CHARACTERS,   /* maxLength: limits the number of characters in a string */
+    GS_SIZE_BYTES         /* maxBytes: limits the size of a value in bytes */
 };
 
-/* All pointers are borrowed. */
+/* A field to validate against its schema's size limits. All pointers are borrowed. */
 struct gs_sized_field {
     const struct gs_schema_field *rule;
     const struct gs_path *path;
-    int type; /* after the delta, or as declared if the field is gone: a map, a register or a type with elements */
+    /* The field's type after the delta, or its declared type if it no longer exists. It is a map, a register or a type
+     * with elements. */
+    int type;
     const struct gs_aggregate *aggregate;
-    /* The remaining members are zero if a state is measured as it is. */
+    /* The remaining members describe the write to validate. They are zero if only the existing state is measured. */
     const struct gs_delta *delta;
     struct gs_preview *preview;
-    const struct gs_change *const *changes; /* those of the delta that affect the field, in their order */
+    const struct gs_change *const *changes; /* the delta's changes that affect the field, in order */
     uint32_t change_count;
 };
 

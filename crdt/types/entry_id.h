@@ -1,18 +1,22 @@
-/* The ids by which clients name log entries and list elements. An id is the text of a dot: ORIGIN-SEQ-INDEX. */
+/* The ids by which clients name log entries and list elements. An id has the form ORIGIN-SEQ-INDEX, and is the text of
+ * a *dot*: the writer, its event's sequence number, and a position within that event. */
 #ifndef GS_CRDT_ENTRY_ID_H
 #define GS_CRDT_ENTRY_ID_H
 
 #include "crdt/types/type.h"
 
-/* False unless `text` is exactly what gs_entry_id_write produces. */
+/* Parses the id of a log entry or list element. Returns false unless `text` has exactly the form that gs_entry_id_write
+ * produces. */
 bool gs_entry_id_parse(struct gs_slice text, gs_dot *ret_id);
-/* Appends a JSON member, or an element if `name` is NULL. */
+/* Appends an entry's id to `out` as a JSON string: as the member `name`, or as an array element if `name` is NULL. */
 void gs_entry_id_write(struct gs_buffer *out, const char *name, const gs_dot *id);
-/* Appends the member `ids`. */
+/* Appends the JSON member "ids", an array of the given entry ids, to `out`. */
 void gs_entry_ids_write(struct gs_buffer *out, const gs_dot *ids, uint32_t count);
-/* Appends the JSON members of an append or insert that follow from its event: the new ids, and the time of entries. */
+/* Appends the JSON member "ids", with the ids of the log entries or list elements that `change` adds. For log entries,
+ * also appends their timestamp as "time". */
 void gs_entry_ids_write_new(const struct gs_delta *delta, const struct gs_change *change, struct gs_buffer *out);
-/* Reads the member `id` into op->ids. 0 or an error that has been reported. */
+/* Parses the member "id" of a client's operation into op->ids. Returns 0, or GS_EINVAL or GS_ENOMEM after recording the
+ * problem through `asked`. */
 int gs_asked_id(const struct gs_asked *asked, struct gs_op *op);
 
 #endif

@@ -25,34 +25,42 @@
 
 enum { GS_TURN_MAX = INT32_MAX, GS_PLACE_MAX = 1000000000, GS_STEP_BYTES_MIN = 3 };
 
-/* Up to `at`, the increments of the current frame sum to `total`. */
+/* The running total of one origin's increments to a counter, through the position `at` in that origin's writes. The
+ * total can restart after the counter is unset (a new *frame* in crdt/SEMANTICS.md). */
 struct gs_mark {
     gs_point at;
     int64_t total;
 };
 
-/* A range of positions with equal state, from the end of the previous step through `to`. */
+/* One run in the run-length encoding of a gs_line: consecutive positions, such as numbered grants, that have the same
+ * state. It extends from the end of the previous run through `to`. */
 struct gs_step {
     gs_point to;
-    uint32_t turn;  /* The causal length, at most GS_TURN_MAX. */
-    int64_t amount; /* The amount per position in a series, or an origin's running total up to `to`. */
+    /* The causal length: 0 if never used, odd if used, and even if removed. It is at most GS_TURN_MAX. */
+    uint32_t turn;
+    /* For grants, the amount of each grant. For reverted increments, their origin's running total through `to`. */
+    int64_t amount;
 };
 
 struct gs_line {
-    gs_origin id; /* an origin, or the hash of a series */
+    /* If `series`, the hash of the grants' name without its number. Otherwise the origin whose increments are
+     * reverted. */
+    gs_origin id;
     bool series;
     uint32_t count;
     uint32_t capacity;
     struct gs_step *steps; /* owned, unless the line is in an arena */
 };
 
-/* The lines of a counter, sorted with series first and then by id. Zero-initialize it. */
+/* The changes of a counter that count only once. Each gs_line holds a series of grants whose names differ only in a
+ * final number, or one origin's reverted increments. The lines are sorted with series first, and then by id.
+ * Zero-initialize this structure. */
 struct gs_once {
     struct gs_line *lines; /* owned, unless it is in an arena */
     uint32_t count;
     uint32_t capacity;
-    /* Joins maintain the result of gs_once_added, if they began with no lines. Code that edits a series in another way
-     * clears `is_summed`. */
+    /* True if `places_on` and `added` cache the number and the sum of the active grants. Merges maintain this cache if
+     * the structure began empty. Code that edits grants in any other way must clear this flag. */
     bool is_summed;
     uint64_t places_on;
     gs_wide added;
@@ -62,37 +70,45 @@ void gs_once_close(struct gs_once *once, struct gs_memory *memory);
 /* Joins `other`, which may be NULL, into `once`. Returns 0, or GS_ENOMEM after a partial join that a retry
  * completes. */
 int gs_once_join(struct gs_once *once, struct gs_memory *memory, const struct gs_once *other);
-/* Like gs_once_join, for one line. */
+/* Merges one series of grants, or one origin's reverted increments, into `once`. Returns 0, or GS_ENOMEM after a
+ * partial merge that a retry completes. */
 int gs_once_join_line(struct gs_once *once, struct gs_memory *memory, const struct gs_line *line);
-/* A copy that lives in the arena, or NULL. */
+/* Returns a deep copy of `once` in `arena`, or NULL when out of memory. */
 const struct gs_once *gs_once_copy(const struct gs_once *once, struct gs_arena *arena);
 
-/* The index of the first line that does not come before the given one. */
+/* Returns the index of the first element of once->lines that does not sort before the key (`series`, `id`). */
 uint32_t gs_once_lower_bound(const struct gs_once *once, bool series, const gs_origin *id);
-/* The line, or NULL; `once` may be NULL. */
+/* Returns the element of once->lines with the given `series` flag and `id`, or NULL if there is none. `once` may be
+ * NULL. */
 const struct gs_line *gs_once_find(const struct gs_once *once, bool series, const gs_origin *id);
-/* The step that `at` is in, or NULL; `line` may be NULL. */
+/* Returns the element of line->steps whose range contains the position `at`, or NULL if there is none. `line` may be
+ * NULL. */
 const struct gs_step *gs_line_step(const struct gs_line *line, gs_point at);
 
-/* Returns the sum of all series, and sets `*ret_on` if any position is used. Takes O(1) if `once->is_summed`. */
+/* Returns the sum of all grants that currently count, and sets `*ret_on` to whether there are any. Takes O(1) if
+ * `once->is_summed`. */
 gs_wide gs_once_added(const struct gs_once *once, bool *ret_on);
-/* Returns the amount that an origin's line reverts of the increments from `reset` to `last`. `line` may be NULL. */
+/* Returns the sum of one origin's increments, after `reset` and through `last`, that rollbacks have reverted. `line`
+ * records that origin's reverted increments, and may be NULL. */
 gs_wide gs_line_taken(const struct gs_line *line, const struct gs_mark *reset, const struct gs_mark *last);
-/* Returns the amount that a change with these lines adds, assuming that it raises each causal length by one. */
+/* Returns the amount that a change adds to a counter through the grants and reverted increments in `once`. Assumes that
+ * none of them has been applied yet, so that each one toggles between used and unused. */
 gs_wide gs_once_effect(const struct gs_once *once);
-/* Returns the lines for an unset, in the arena: all used positions of all series, each with its next causal length.
- * Returns NULL if there are none (`*ret_error` is 0) or when out of memory. */
+/* Returns the change, allocated in `arena`, with which an `unset` removes all grants that currently count in `once`.
+ * Returns NULL if there are no such grants (`*ret_error` is then 0) or when out of memory. */
 const struct gs_once *gs_once_collect(const struct gs_once *once, struct gs_arena *arena, int *ret_error);
 
-/* The series and position for a client's `once` name, which has 1 to 256 bytes. */
+/* A parsed `once` name, such as "daily-7". `series` is a hash of the name without its final number, and `place` is that
+ * number plus 1. The original name has 1 to 256 bytes. */
 struct gs_once_name {
     gs_origin series;
     uint64_t place;
 };
 struct gs_once_name gs_once_name_read(struct gs_slice name);
-/* A reserved series for the amounts that a rollback restores after an unset canceled them. */
+/* The reserved id under which a rollback grants a counter the amounts that an `unset` had canceled. */
 extern const gs_origin gs_once_restored;
-/* Creates a gs_once, in the arena, with one position whose causal length is `turn`. Returns 0 or GS_ENOMEM. */
+/* Creates a gs_once in `arena` that holds only `name`, with `amount`. `turn` is the name's causal length: a change
+ * count that is odd while the name is used. Returns 0 or GS_ENOMEM. */
 int gs_once_make(const struct gs_once_name *name, uint32_t turn, int64_t amount, struct gs_arena *arena,
                  const struct gs_once **ret_once);
 
@@ -100,22 +116,26 @@ static inline bool gs_step_is_used(const struct gs_step *step) {
     return step && step->turn % 2 == 1;
 }
 
-/* Appends a step, or extends the last step if it has the same state. Returns 0 or GS_ENOMEM. */
+/* Appends a range of positions to the run-length encoded `line`, or extends the last range if it has the same state.
+ * Returns 0 or GS_ENOMEM. */
 int gs_line_push(struct gs_line *line, struct gs_memory *memory, const struct gs_step *step);
 void gs_line_close(struct gs_line *line, struct gs_memory *memory);
 /* Removes trailing positions that were never used, because they carry no information. */
 void gs_line_trim(struct gs_line *line);
-/* Returns the next causal length, saturating at GS_TURN_MAX. */
+/* Returns `turn` + 1, saturating at GS_TURN_MAX. This toggles a grant between used (odd) and unused (even). */
 static inline uint32_t gs_turn_next(uint32_t turn) {
     return turn < GS_TURN_MAX ? turn + 1 : turn;
 }
 
-/* Encodes the steps (crdt/FORMAT.md). The caller first writes the id: a bin for a series, or a number for an origin. */
+/* Appends the encoding of line->steps to `out` (crdt/FORMAT.md). The caller writes line->id first: as binary data for a
+ * series of grants, or as a number for an origin. */
 void gs_line_write_steps(const struct gs_line *line, struct gs_buffer *out);
-/* These read the number of steps, and then `line->count` steps into `line->steps`. The reader records errors. */
+/* These decode the output of gs_line_write_steps. gs_line_read_count returns the number of steps, and
+ * gs_line_read_steps then reads line->count of them into line->steps. `reader` records any error. */
 uint32_t gs_line_read_count(struct gs_reader *reader, bool series);
 void gs_line_read_steps(struct gs_reader *reader, struct gs_line *line);
-/* Reads the count and the steps into memory that the line owns. Call gs_line_close even after an error. */
+/* Decodes the output of gs_line_write_steps into a new array line->steps, which `line` owns. Call gs_line_close even
+ * after an error. */
 void gs_line_read(struct gs_reader *reader, struct gs_memory *memory, struct gs_line *line);
 
 #endif

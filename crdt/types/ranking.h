@@ -30,7 +30,7 @@ struct gs_ranking;
 
 /* Builds a ranking from sorted entries. Returns NULL when out of memory. */
 struct gs_ranking *gs_ranking_new(struct gs_memory *memory, const struct gs_ranked *entries, uint32_t count);
-/* NULL is allowed. */
+/* Frees the rank index. `ranking` may be NULL. */
 void gs_ranking_free(struct gs_ranking *ranking, struct gs_memory *memory);
 
 /* Returns <0, 0 or >0 if `a` ranks before, equal to or after `member`. */

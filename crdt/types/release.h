@@ -23,60 +23,73 @@
 
 struct gs_dot_map;
 
-/* The names of the counter, or of the bounded counter, at one path. Both pointers are borrowed and may be NULL. */
+/* The state of the `once` names of one counter or bounded counter. `uses` holds the grants, and `markers` records the
+ * names that were made used or unused without a grant, as by a rollback. Both pointers are borrowed and may be NULL. */
 struct gs_names {
     bool bounded;
     const struct gs_once *uses;
     const struct gs_once *markers;
 };
 
-/* The names of the field in `parent` (may be NULL), whether the field is visible or not. */
+/* Returns the state of the `once` names of the counter called `field` in the map `parent`, even if the counter is not
+ * visible. `bounded` selects a bounded counter. `parent` may be NULL. */
 struct gs_names gs_names_find(const struct gs_dot_map *parent, struct gs_slice field, bool bounded);
 
-/* True if an increment under the name does not count. `ret_uses`: how often the name has counted. */
+/* Returns true if the `once` name is already used, so that another increment with it would be ignored. Sets `*ret_uses`
+ * to the number of times that the name has counted. */
 bool gs_name_is_used(const struct gs_names *names, const struct gs_once_name *name, uint32_t *ret_uses);
 
-/* The place of a bounded counter's grant under a name that has counted `uses` times before. */
+/* Returns the key under which a bounded counter stores the next grant of a `once` name that has already counted `uses`
+ * times. A rollback can make a name usable again, and each use needs its own key. */
 struct gs_once_name gs_name_generation(const struct gs_once_name *name, uint32_t uses);
 
-/* True if two ids belong to the same names: each is their series, or one of its generations or markers. */
+/* Returns true if both ids derive from the same series of `once` names, such as "daily-1" to "daily-9". A series has
+ * separate ids, with a common prefix, for its grants, its repeated grants and its rollback markers. */
 bool gs_series_are_related(const gs_origin *a, const gs_origin *b);
 
-/* True if a whole change has used the name. `markers` may be NULL. */
+/* Returns true if a named change has used this `once` name, according to `markers`, which may be NULL. */
 bool gs_change_name_is_used(const struct gs_once *markers, const struct gs_once_name *name);
-/* Creates the marker, in the arena, that marks the unused name of a change as used. Returns 0 or GS_ENOMEM. */
+/* Creates the marker, in `arena`, which records that a named change has used the `once` name. The name must be unused
+ * in `markers`. Returns 0 or GS_ENOMEM. */
 int gs_change_name_use(const struct gs_once *markers, const struct gs_once_name *name, struct gs_arena *arena,
                        const struct gs_once **ret_marker);
 
-/* True if the lines are nothing but markers; and if they are nothing but releases, which include the markers of whole
- * changes. `once` may be NULL. */
+/* gs_once_is_markers returns true if `once` holds only markers, which make `once` names used or unused without adding
+ * an amount. gs_once_is_releases also requires that each marker makes a grant's name usable again or belongs to a named
+ * change. Both return false if `once` is NULL or empty. */
 bool gs_once_is_markers(const struct gs_once *once);
 bool gs_once_is_releases(const struct gs_once *once);
 
-/* What a rollback writes for the names of one field. Zero-initialise; the lines are owned, in libc's memory. */
+/* The changes that a rollback makes to the `once` names of one field. Zero-initialize this structure. It owns its
+ * members' data, which is allocated with malloc. */
 struct gs_names_change {
     struct gs_once releases;
     struct gs_once reservations;
-    struct gs_once grants; /* bounded counter: names that become used again with an amount */
-    int64_t budget;        /* in: how much the rollback adds to a bounded counter; out: what `grants` leave of it */
+    struct gs_once grants; /* For a bounded counter, the names that become used again, with their amounts. */
+    /* On input, the amount that the rollback adds to a bounded counter. On output, that amount minus the sum of
+     * `grants`. */
+    int64_t budget;
 };
 
-/* Computes the change that restores each name in `now` to its used or unused state in `past`. It skips names that count
- * in a plain counter in `past`, because the counter's inverse restores them. Returns 0 or GS_ENOMEM; close `change` in
- * both cases. */
+/* Computes, for a rollback, the change that returns each `once` name in `now` to its used or unused state in `past`. It
+ * skips the grants that an unbounded counter included in `past`, because rolling back the counter's value restores
+ * them. Returns 0 or GS_ENOMEM; close `change` in both cases. */
 int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change);
 void gs_names_change_close(struct gs_names_change *change);
 
-enum { GS_SERIES_PREFIX_SIZE = 10 }; /* the bytes that related ids share */
+/* The length of the prefix shared by all ids that derive from one series of `once` names. */
+enum { GS_SERIES_PREFIX_SIZE = 10 };
 
-/* A *name set* is a gs_once allocated with malloc. Its ids have zeros after the prefix, and its names have causal
- * length 1. */
+/* A *name set* is a gs_once, allocated with malloc, that only lists `once` names. Its ids are zero after the first
+ * GS_SERIES_PREFIX_SIZE bytes, and each listed name has a gs_step.turn of 1. */
 
-/* Adds the used names of grants to a name set; or, with `of_changes`, those of whole changes. 0 or GS_ENOMEM. */
+/* Adds the used `once` names in `names` to `set`, which is allocated with malloc. It adds the names of named changes if
+ * `of_changes` is true, and otherwise those of grants. Returns 0 or GS_ENOMEM. */
 int gs_names_collect(const struct gs_names *names, bool of_changes, struct gs_once *set);
-/* Adds to `markers` (in libc's memory) what makes the names from `first` up to the place `last` used in a plain
- * counter. `first->series` is an id of a name set. Calls for one series must be in ascending order of places and must
- * not overlap. 0 or GS_ENOMEM. */
+/* Marks a range of numbered `once` names of an unbounded counter as used, without granting an amount. The range is from
+ * first->place through `last`, and first->series is an id from gs_names_collect. Adds the necessary records to
+ * `markers`, which is allocated with malloc. Calls with the same id must have ascending, disjoint ranges. Returns 0 or
+ * GS_ENOMEM. */
 int gs_names_reserve(const struct gs_names *plain, bool of_changes, const struct gs_once_name *first, uint64_t last,
                      struct gs_once *markers);
 

@@ -1,4 +1,5 @@
-/* A bounded counter's totals for pairs of origins. Only `from` writes a cell, and the total only grows, so a join takes
+/* A sparse matrix of a bounded counter's running totals, such as the rights that one origin has transferred to another.
+ * A *cell* is the total for one pair of origins (from, to). Only `from` writes it, and it only grows, so a merge takes
  * the maximum of each cell. */
 #ifndef GS_CRDT_RIGHTS_CELLS_H
 #define GS_CRDT_RIGHTS_CELLS_H
@@ -15,18 +16,20 @@ struct gs_rights_cell {
     int64_t total; /* The total is positive, because cells at 0 are not stored. */
 };
 
-/* Zero-initialise. Sorted by (from, to). */
+/* A bounded counter's running totals for pairs of origins, sorted by (from, to). Zero-initialize this structure. */
 struct gs_rights_cells {
     struct gs_rights_cell *list; /* owned */
     uint32_t count;
     uint32_t capacity;
 };
 
-/* The cell's total. */
+/* Returns the total for the pair of origins (`from`, `to`), or 0 if none is stored. */
 int64_t gs_rights_cells_find(const struct gs_rights_cells *cells, const gs_origin *from, const gs_origin *to);
-/* Raises the cell to at least `cell->total`. 0 or GS_ENOMEM (then unchanged). */
+/* Raises the stored total for the origins (cell->from, cell->to) to at least cell->total. Returns 0, or GS_ENOMEM with
+ * `cells` unchanged. */
 int gs_rights_cells_raise(struct gs_rights_cells *cells, struct gs_memory *memory, const struct gs_rights_cell *cell);
-/* Returns 0, or GS_ENOMEM after a partial join. */
+/* Merges `other` into `cells`, taking the greater total for each pair of origins. Returns 0, or GS_ENOMEM after a
+ * partial merge. */
 int gs_rights_cells_join(struct gs_rights_cells *cells, const struct gs_rights_cells *other, struct gs_memory *memory);
 void gs_rights_cells_close(struct gs_rights_cells *cells, struct gs_memory *memory);
 

@@ -50,7 +50,7 @@ const char *gs_client_strerror(int error);
 struct gs_client_options {
     const char *const *regions; /* The URLs, nearest first and ending with NULL. They are copied. */
     const char *token;          /* The bearer token, which is copied, or NULL. */
-    /* The timeout for a call with all retries; 0 means 30,000. Any wait that the call requests is added. */
+    /* The timeout for a call with all retries; 0 means 30,000. If a call asks the node to wait, that time is added. */
     uint32_t timeout_ms;
 };
 
@@ -68,9 +68,9 @@ enum { GS_CLIENT_SHARDS_MAX = 64 };
  * client sends each call to the shard of the aggregate that the call names, and rejects other calls with the code
  * "shard_required". Also returns NULL for more than GS_CLIENT_SHARDS_MAX shards. */
 struct gs_client *gs_client_new_sharded(const struct gs_client_options *options, uint32_t shards);
-/* Returns the client that sends all calls to one shard, such as lists, schemas and the feed, or NULL if there is no
- * such shard. It is part of `client`, and shares its thread, token and lifetime; gs_client_free ignores it. Without
- * shards, shard 0 is `client` itself. */
+/* Returns a client that sends all calls to `shard`, or NULL if there is no such shard. Use it for calls that name no
+ * aggregate, such as lists, schemas and the feed. It shares the thread, token and lifetime of `client`, and
+ * gs_client_free ignores it. Without shards, shard 0 is `client` itself. */
 struct gs_client *gs_client_shard(struct gs_client *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_client_shard_of(const struct gs_client *client, const char *id);
@@ -96,21 +96,21 @@ int gs_client_put_state(struct gs_client *client, const char *type, const char *
 int gs_client_delete_state(struct gs_client *client, const char *type, const char *id, struct gs_reply *ret_reply);
 /* Sends POST /events. The body is a batch, or one event for one or more aggregates. */
 int gs_client_post_events(struct gs_client *client, const char *events, struct gs_reply *ret_reply);
-/* GET /me: the token's `subject`, and its `playerId` if it is a player token. */
+/* Sends GET /me. The response has the bearer token's `subject`, and its `playerId` if it is a player token. */
 int gs_client_get_me(struct gs_client *client, struct gs_reply *ret_reply);
 
 enum { GS_CLIENT_PLAYER_ID_SIZE = 36 }; /* including the NUL */
 /* Computes the player id for the `sub` claim of a player token, given in UTF-8. Errors: GS_EINVAL, GS_ENOMEM. */
 int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZE]);
 
-/* Any request of the API. All members are borrowed until the call returns. `key` is the only string of the previous
- * reply that may be passed in. */
+/* Describes any request of the HTTP API. All members are borrowed until the call returns. They must not point into the
+ * client's previous gs_reply, except that `key` may be that reply's `key`. */
 struct gs_request {
     const char *method; /* The HTTP method, such as "GET". */
-    const char *path;   /* "/state/player?limit=100", percent-encoded where it has to be */
-    const char *body;   /* JSON; NULL: none */
-    /* NULL generates a key for PUT, PATCH, DELETE, POST /events and POST /state/TYPE. "" sends none; a PATCH or POST
-     * whose response is lost is then not retried. */
+    const char *path;   /* The percent-encoded path and query, such as "/state/player?limit=100". */
+    const char *body;   /* The JSON body, or NULL for none. */
+    /* The Idempotency-Key. If it is NULL, the client generates one for PUT, PATCH, DELETE, POST /events and POST
+     * /state/TYPE. If it is "", the client sends none, and does not retry a PATCH or POST whose response is lost. */
     const char *key;
     const char *const *headers; /* Additional headers such as "Stored-In: 2", ending with NULL. May be NULL. */
 };
@@ -121,8 +121,8 @@ int gs_client_send(struct gs_client *client, const struct gs_request *request, s
  * lists a token for each shard that the client has used. */
 const char *gs_client_causal_token(const struct gs_client *client);
 /* Sets the causal token to a copy of `token`. NULL clears it, which is needed after a region was lost with unreplicated
- * events. With shards, the list replaces the tokens of the shards that it names, and any other text returns
- * GS_EINVAL. */
+ * events. With shards, `token` must be a list from gs_client_causal_token, or the result is GS_EINVAL. Only the tokens
+ * of the listed shards are replaced. */
 int gs_client_set_causal_token(struct gs_client *client, const char *token);
 
 /* --- Live changes ---

@@ -18,12 +18,14 @@ extern "C" {
 
 struct gs_async;
 
-/* Starting a task returns GS_EBUSY while GS_ASYNC_TASKS_MAX are in progress, and GS_ETOOBIG for a larger body. */
+/* Starting a task returns GS_EBUSY while GS_ASYNC_TASKS_MAX tasks are in progress, and GS_ETOOBIG if the request body
+ * exceeds GS_ASYNC_BODY_MAX bytes. */
 enum { GS_ASYNC_TASKS_MAX = 4096, GS_ASYNC_BODY_MAX = 16 << 20 };
 
-/* `error` is 0 for success, GS_ENOANSWER if no region applied the request, GS_EUNCERTAIN if a region may have applied
- * it (resend it with reply->key), or GS_ECANCELED. For a rejection, `error` names the problem as in client.h, and
- * reply->status is at least 400. `reply` and its members are never NULL. */
+/* Receives the result of a task. `error` is 0 for success, GS_ENOANSWER if no region applied the request, GS_EUNCERTAIN
+ * if a region may have applied it (resend it with reply->key), or GS_ECANCELED. For a rejection, `error` is the
+ * matching code of error.h or else GS_EREFUSED, and reply->status is at least 400. `reply` and its members are never
+ * NULL. */
 typedef void gs_done_callback(void *context, int error, const struct gs_reply *reply);
 
 /* Zero-initialize this structure. Only `regions` is required. */
@@ -44,8 +46,8 @@ struct gs_async_options {
     const char *ca_file;     /* a PEM file of trusted certificates, instead of the system's; may be NULL */
 };
 
-/* Returns NULL without a region, for a token or URL with control characters, for more than GS_CLIENT_SHARDS_MAX shards,
- * or when resources run out. */
+/* Creates a client. Returns NULL if `options` has no region, a token or URL with control characters, or more than
+ * GS_CLIENT_SHARDS_MAX shards, or if resources run out. */
 struct gs_async *gs_async_new(const struct gs_async_options *options);
 /* Drops all tasks without calling their callbacks. Blocks until the private thread has closed all connections and
  * exited, but does not wait for the network. NULL is allowed. */
@@ -54,8 +56,8 @@ void gs_async_free(struct gs_async *client);
  * gs_async_free and this function: call it again in the next frame. */
 bool gs_async_try_free(struct gs_async *client);
 
-/* Handles responses and timers, and runs callbacks. Call it once per frame; retries need it too. Returns true if the
- * budget ended before all work was done. */
+/* Handles responses and timers, and runs callbacks. Call it once per frame; requests are retried only during this call.
+ * Returns true if its time budget (the option poll_budget_us) ran out before all work was done. */
 bool gs_async_poll(struct gs_async *client);
 /* For programs without a frame loop: blocks until gs_async_poll has work, or for at most `timeout_ms`. */
 void gs_async_wait(struct gs_async *client, uint32_t timeout_ms);
@@ -76,9 +78,10 @@ int gs_async_add_causal_token(struct gs_async *client, const char *token);
 /* --- Shards (clients/SPECIFICATION.md, section 10). With the option `shards`, the client sends each task to the shard
  * of the aggregates that the task names. Other tasks end with the code "shard_required". --- */
 
-/* Returns the client that sends all tasks to one shard, such as lists, workers and live queries of a whole type, or
- * NULL if there is no such shard. It is part of `client`, and shares its thread, token, task ids, poll and lifetime;
- * gs_async_free and gs_async_try_free ignore it. Without shards, shard 0 is `client` itself. */
+/* Returns a client that sends all tasks to `shard`, or NULL if there is no such shard. Use it for tasks that name no
+ * aggregate, such as lists, workers and live queries of a whole type. It shares the thread, token, task ids, polling
+ * and lifetime of `client`, and gs_async_free and gs_async_try_free ignore it. Without shards, shard 0 is `client`
+ * itself. */
 struct gs_async *gs_async_shard(struct gs_async *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_async_shard_of(const struct gs_async *client, const char *id);
@@ -94,13 +97,14 @@ int64_t gs_async_patch_state(struct gs_async *client, const char *type, const ch
                              gs_done_callback *done, void *context);
 int64_t gs_async_put_state(struct gs_async *client, const char *type, const char *id, const char *state,
                            gs_done_callback *done, void *context);
-/* The node chooses the id, and returns it as "/aggregateId". */
+/* Creates an aggregate whose id the node chooses. The response has the id at "/aggregateId". */
 int64_t gs_async_create_state(struct gs_async *client, const char *type, const char *state, gs_done_callback *done,
                               void *context);
 int64_t gs_async_delete_state(struct gs_async *client, const char *type, const char *id, gs_done_callback *done,
                               void *context);
 int64_t gs_async_post_events(struct gs_async *client, const char *events, gs_done_callback *done, void *context);
-/* GET /me: the token's `subject`, and its `playerId` if it is a player token. See also gs_client_player_id. */
+/* Sends GET /me. The response has the bearer token's `subject`, and its `playerId` if it is a player token. See also
+ * gs_client_player_id. */
 int64_t gs_async_get_me(struct gs_async *client, gs_done_callback *done, void *context);
 
 /* --- Live queries --- */
@@ -129,10 +133,11 @@ struct gs_update {
 struct gs_watch_options {
     const struct gs_selector *aggregates;
     size_t aggregate_count;
-    const char *content;                                           /* NULL means "state" */
-    const char *const *fields;                                     /* NULL, or paths ending with NULL */
-    const char *const *show;                                       /* NULL, or paths ending with NULL */
-    const char *since;                                             /* NULL starts with the current states */
+    const char *content; /* Selects the payload of each change; NULL means "state". */
+    /* If not NULL, only changes that touch these paths are sent. The array ends with NULL. */
+    const char *const *fields;
+    const char *const *show; /* If not NULL, each state includes only these paths. The array ends with NULL. */
+    const char *since;       /* The cursor to resume after, or NULL to start with the current states. */
     void (*update)(void *context, const struct gs_update *update); /* may be NULL */
 };
 
@@ -140,10 +145,12 @@ struct gs_watch_options {
  * selected aggregate, and ends the query with GS_ETOOBIG beyond 1,000,000. */
 int64_t gs_async_watch(struct gs_async *client, const struct gs_watch_options *options, gs_done_callback *done,
                        void *context);
-/* Returns the latest snapshot item or change of an aggregate, or NULL if the query has none or the aggregate is
- * deleted. With the content "state", "/state" is its current state. The text is valid until the next gs_async_poll. */
+/* Returns the JSON that a live query last received for an aggregate, in a snapshot or a change. Returns NULL if there
+ * is none or the aggregate is deleted. If the query's `content` option is "state", the current state is at "/state".
+ * The text is valid until the next gs_async_poll. */
 const char *gs_async_state(const struct gs_async *client, int64_t query, const char *type, const char *id);
-/* Calls `visit` immediately for each such text, in no particular order. `visit` must not call gs_async_poll. */
+/* Calls `visit` with the JSON that a live query last received for each existing aggregate. The calls are synchronous
+ * and in no particular order. `visit` must not call gs_async_poll. */
 void gs_async_each_state(const struct gs_async *client, int64_t query, void (*visit)(void *context, const char *json),
                          void *context);
 
@@ -153,8 +160,8 @@ void gs_async_each_state(const struct gs_async *client, int64_t query, void (*vi
  * of the type's ttlSeconds. Canceling the task deletes the aggregate before `done` runs. A rejection ends the task. */
 int64_t gs_async_presence(struct gs_async *client, const char *type, const char *id, const char *state,
                           uint32_t interval_ms, gs_done_callback *done, void *context);
-/* Replaces the state. While a write is in progress, only the latest state is kept for the next write.
- * Errors: GS_ENOTFOUND, GS_EINVAL, GS_ETOOBIG, GS_ENOMEM. */
+/* Replaces the state that a gs_async_presence task writes periodically, and schedules a write. While a write is in
+ * progress, only the latest state is kept for the next one. Errors: GS_ENOTFOUND, GS_EINVAL, GS_ETOOBIG, GS_ENOMEM. */
 int gs_async_set_presence(struct gs_async *client, int64_t presence, const char *state);
 
 /* --- Workers --- */

@@ -64,18 +64,22 @@ void gs_patch_disable(struct gs_patch *patch, const char *path);
 void gs_patch_score(struct gs_patch *patch, const char *path, const char *member, enum gs_score_kind kind,
                     int64_t score);
 void gs_patch_reset(struct gs_patch *patch, const char *path, uint32_t season);
-/* Removes a member from an ended season. To restrict a score to one season, give it the option "season". */
+/* Adds an operation that removes a member from a leaderboard's ended season. To restrict a score operation to one
+ * season, set its "season" with gs_patch_option. */
 void gs_patch_strike(struct gs_patch *patch, const char *path, const char *member, uint32_t season);
-/* If `keep` is not 0, the log retains only its last `keep` entries. */
+/* Adds an operation that appends `value` to a log field. If `keep` is not 0, the log retains only its last `keep`
+ * entries. */
 void gs_patch_append(struct gs_patch *patch, const char *path, struct gs_operand value, uint32_t keep);
 void gs_patch_insert(struct gs_patch *patch, const char *path, int64_t index, struct gs_operand value);
 void gs_patch_delete(struct gs_patch *patch, const char *path, int64_t index, uint32_t count);
-/* `id` is that of an entry. If the entry does not exist, the write fails with "guard_failed". */
+/* These add an operation that updates or deletes the entry with this `id` in the field at `path`. If the entry does not
+ * exist, the write fails with "guard_failed". */
 void gs_patch_update_entry(struct gs_patch *patch, const char *path, const char *id, struct gs_operand value);
 void gs_patch_delete_entry(struct gs_patch *patch, const char *path, const char *id);
 void gs_patch_create(struct gs_patch *patch, const char *path, const char *field_type);
 void gs_patch_transfer(struct gs_patch *patch, const char *path, const char *region, int64_t rights);
-/* `reason` may be NULL. Otherwise the problem document of a failed requirement repeats it as "/reason". */
+/* Adds a condition that the value at `path` must meet for the write to succeed. If the condition fails, the error
+ * response has `reason` at "/reason". `reason` may be NULL. */
 void gs_patch_require(struct gs_patch *patch, const char *path, enum gs_requirement requirement,
                       struct gs_operand value, const char *reason);
 void gs_patch_expire(struct gs_patch *patch, int64_t in_seconds);

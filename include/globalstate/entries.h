@@ -21,7 +21,8 @@ enum { GS_ENTRIES_MAX = 1000 };
 
 /* The sort order of a leaderboard, list or log. Members with equal scores have the same order in both directions. */
 enum gs_entries_order {
-    GS_ORDER_DEFAULT, /* that of the cursor, if there is one; else descending for a leaderboard, ascending otherwise */
+    /* Uses the cursor's order if there is a cursor. Otherwise leaderboards descend, and other collections ascend. */
+    GS_ORDER_DEFAULT,
     GS_ORDER_DESCENDING,
     GS_ORDER_ASCENDING
 };
@@ -39,20 +40,22 @@ struct gs_entries_wanted {
     const struct gs_slice *members;
     uint32_t member_count; /* GS_ENTRIES_MAX at most */
     enum gs_entries_order order;
-    bool is_last;           /* the last `limit` entries of a list, a log or an array; `from` does not matter */
+    bool is_last;           /* Selects the last `limit` entries of a list, log or array. `from` is then ignored. */
     struct gs_slice cursor; /* If its bytes are not NULL, the previous page's `cursor`, which overrides `from`. */
-    /* The leaderboard at the path, even if it is hidden; it has no entries unless it is in `season` (seasons.h). */
+    /* If true, the page has entries only if the leaderboard at the path is in `season` (seasons.h). The leaderboard is
+     * then read even if documents do not show it. */
     bool has_season;
     uint32_t season;
-    bool stays_open; /* the caller appends further members, and ends the object */
-    /* If its bytes are not NULL, selects the log entries added or updated after the page with this `since`. "0" selects
-     * all. */
+    /* If true, the page's JSON object is left open, so that the caller can add members and close it. */
+    bool stays_open;
+    /* The "since" token of an earlier page of a log, which selects the entries added or updated after that page was
+     * read. "0" selects all entries. It is ignored if its bytes are NULL. */
     struct gs_slice since;
 };
 
-/* Appends the page as a JSON object. Members are identified by text; in a set, `5` matches the string or else the
- * number. `path` may use an alias of `schema`, which may be NULL. The empty path selects the aggregate's root map. A
- * missing field has no entries.
+/* Appends one page of the collection at `path` to `out`, as a JSON object. `wanted` names members by text; in a set,
+ * `5` matches the string "5" or else the number. `path` may use any name of a field that `schema` renames, and `schema`
+ * may be NULL. The empty path selects the aggregate's root map. A missing field has no entries.
  *
  * Returns GS_ETYPE, with a `problem` for "path", if the field is not a collection or cannot be selected by member or
  * score; GS_EINVAL if the cursor belongs to another collection or order; or GS_ENOMEM. */
@@ -62,9 +65,9 @@ int gs_aggregate_write_entries(const struct gs_aggregate *aggregate, const struc
 
 /* True if the delta has changes that store the ids of log entries, which version 0.3 cannot read. */
 bool gs_delta_has_entry_ids(const struct gs_delta *delta);
-/* Replaces the changes that store entry ids with changes, in `arena`, that give `aggregate` the same values. The
- * affected entries, and others with the same clock, get new ids. The delta must have been prepared against `aggregate`.
- * Returns 0, GS_ETOOBIG or GS_ENOMEM. */
+/* Rewrites the changes that store ids of log entries, which release 0.3 cannot read. The new changes are allocated in
+ * `arena`, and give `aggregate` the same values. The affected entries, and others with the same timestamp, get new ids.
+ * The delta must have been prepared against `aggregate`. Returns 0, GS_ETOOBIG or GS_ENOMEM. */
 int gs_delta_drop_entry_ids(struct gs_delta *delta, const struct gs_aggregate *aggregate, struct gs_arena *arena);
 
 #endif

@@ -14,7 +14,7 @@
 
 struct gs_expiry {
     uint64_t at_ms; /* The expiry time, in milliseconds since 1970. */
-    gs_dot set;     /* the change that has set it */
+    gs_dot set;     /* The id of the change that set the expiry time. */
     bool is_left;   /* The aggregate no longer exists. Only its expiry time remains, and should be removed. */
 };
 

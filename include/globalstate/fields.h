@@ -12,22 +12,23 @@ int gs_aggregate_field(const struct gs_aggregate *aggregate, const struct gs_pat
 int gs_aggregate_field_recent(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
                               struct gs_buffer *out);
 
-/* The number of entries of the map, set, list or leaderboard at `path`; 0 for anything else. A map is counted once and
- * remembers the result, so this must not run beside another call with the same aggregate. */
+/* Returns the number of entries in the collection at `path`, or 0 if no collection is there. It caches a map's count in
+ * the map, so it must not run concurrently with another call on the same aggregate. */
 uint32_t gs_aggregate_count_entries(const struct gs_aggregate *aggregate, const struct gs_path *path);
 
-/* The texts of a field are the keys of a map, the strings in a set, and the string or the strings in the array that a
- * register holds. Other fields have none. Appends them as canonical values, one after the other. */
+/* Appends the strings of the field at `path` to `out`, as consecutive canonical values. These are a map's keys, a set's
+ * strings, or a register's string or the strings in its array. Other fields have none. */
 void gs_aggregate_texts(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
-/* True if gs_aggregate_texts would include `text`, a canonical string. Does not scan a set or map. Returns false when
- * out of memory. */
+/* Returns true if the field at `path` contains `text`, a canonically encoded string: as a map key, a set element, or a
+ * register's value or array element. Does not scan a set or map. Returns false when out of memory. */
 bool gs_aggregate_holds_text(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice text);
 
 /* Returns the element at `index`, in display order, of the add-wins set that must be at `path`. `index` must be in
  * range. The result is borrowed until the next change. */
 struct gs_slice gs_aggregate_set_element(const struct gs_aggregate *aggregate, const struct gs_path *path,
                                          uint32_t index);
-/* True if `value` is among the first `limit` elements of the add-wins set that must be at `path`. 1 equals 1.0. */
+/* Returns true if `value` is among the first `limit` elements of the set at `path`, which must be an add-wins set.
+ * Numbers are compared by value, so 1 equals 1.0. */
 bool gs_aggregate_set_begins_with(const struct gs_aggregate *aggregate, const struct gs_path *path, uint32_t limit,
                                   struct gs_slice value);
 
@@ -37,8 +38,8 @@ typedef int (*gs_field_fn)(void *context, const struct gs_path *path, int type);
 int gs_aggregate_visit_fields(const struct gs_aggregate *aggregate, const struct gs_path *path, gs_field_fn visit,
                               void *context);
 
-/* Appends the names in the map at `path`, the aggregate itself for the empty path, as a canonical array of str, sorted;
- * an empty one if no map is there. */
+/* Appends the sorted keys of the map at `path` to `out`, as a canonically encoded array of strings. The empty path
+ * selects the aggregate's top level. The array is empty if no map is at `path`. */
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);
 
 /* Returns a read-only view, in `arena`, of only the fields at and below `paths`, or NULL when out of memory. The view
@@ -51,14 +52,17 @@ const struct gs_aggregate *gs_aggregate_pick(const struct gs_aggregate *aggregat
  * the delta. Reading the value or names of a changed collection copies the top-level field that contains it. */
 struct gs_preview;
 
-/* Borrows both arguments. Returns NULL when out of memory. */
+/* Creates a view of `aggregate` as it will be after `delta`, and borrows both. Returns NULL when out of memory. */
 struct gs_preview *gs_preview_new(const struct gs_aggregate *aggregate, const struct gs_delta *delta);
 void gs_preview_free(struct gs_preview *preview);
-/* Like gs_aggregate_field, but may return GS_ENOMEM. */
+/* Returns the type that the field at `path` will have after the previewed delta, 0 if there is no field, or GS_ENOMEM.
+ * Appends the field's canonical value to `out`, which may be NULL. */
 int gs_preview_field(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out);
-/* As gs_aggregate_count_entries. 0 or GS_ENOMEM. */
+/* Counts the entries that the collection at `path` will have after the previewed delta. The count is 0 if no collection
+ * is there. Returns 0 or GS_ENOMEM. */
 int gs_preview_count_entries(struct gs_preview *preview, const struct gs_path *path, uint32_t *ret_count);
-/* Like gs_aggregate_names, but may return GS_ENOMEM. The empty path copies the whole aggregate, once. */
+/* Appends the keys that the map at `path` will have after the previewed delta, in the format of gs_aggregate_names. The
+ * first call with the empty path copies the whole aggregate. May return GS_ENOMEM. */
 int gs_preview_names(struct gs_preview *preview, const struct gs_path *path, struct gs_buffer *out);
 
 #endif

@@ -6,19 +6,20 @@
 #include <globalstate/aggregate.h>
 
 struct gs_growth {
-    size_t added;      /* an upper bound of what the delta adds; 0 if it cannot enlarge the state */
-    size_t values;     /* the number of fields and elements that it adds or enlarges */
-    bool removes;      /* it may also remove or replace something */
-    bool is_permanent; /* it stores a value in a remove-wins set, where a removal frees nothing */
+    size_t added;      /* An upper bound on the bytes that the delta adds; 0 if it cannot enlarge the state. */
+    size_t values;     /* The number of fields and elements that the delta adds or enlarges. */
+    bool removes;      /* The delta may also remove or replace data. */
+    bool is_permanent; /* The delta stores a value in a remove-wins set, where a removal frees nothing. */
 };
 
-/* Estimates the growth, in time proportional to the delta and the registers that it replaces. */
+/* Estimates how much `delta` would enlarge the aggregate's JSON. The time is proportional to the size of the delta and
+ * of the registers that it replaces. */
 int gs_growth_estimate(const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                        struct gs_growth *ret_growth);
-/* The difference in size, which may be negative. Costs a copy of the changed collections, or for a delta with many
- * changes, of the aggregate. */
+/* Sets `*ret_bytes` to the number of bytes by which `delta` would enlarge the aggregate's JSON, which may be negative.
+ * It copies the changed collections, or the whole aggregate if the delta has many changes. */
 int gs_growth_measure(const struct gs_aggregate *aggregate, const struct gs_delta *delta, int64_t *ret_bytes);
-/* The size of the whole state, at the cost of rendering it. */
+/* Sets `*ret_bytes` to the size of the aggregate's state as compact JSON. It renders the whole state to do so. */
 int gs_growth_measure_state(const struct gs_aggregate *aggregate, size_t *ret_bytes);
 
 #endif

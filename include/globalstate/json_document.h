@@ -37,7 +37,7 @@ void gs_json_uint(struct gs_buffer *out, const char *name, uint64_t value);
 /* Writes exactly `decimals` digits after the point. A non-finite value fails the buffer with GS_EINVAL. */
 void gs_json_decimal(struct gs_buffer *out, const char *name, double value, int decimals);
 
-/* Strings. UTF-8, escaped where JSON needs it; NULL is written as null, an empty slice as "". */
+/* These write UTF-8 text as an escaped JSON string. A NULL `text` is written as null, and an empty slice as "". */
 void gs_json_text(struct gs_buffer *out, const char *name, const char *text);
 void gs_json_slice(struct gs_buffer *out, const char *name, struct gs_slice text);
 /* Writes a formatted string of at most 255 bytes. A longer one fails the buffer with GS_EINVAL. */
@@ -48,7 +48,7 @@ void gs_json_hex(struct gs_buffer *out, const char *name, const void *bytes, siz
 void gs_json_time(struct gs_buffer *out, const char *name, uint64_t ms);
 void gs_json_clock(struct gs_buffer *out, const char *name, gs_hlc clock);
 
-/* A canonical value (codec.h); the empty slice is null. */
+/* Writes a value that is in the canonical binary encoding (codec.h) as JSON. An empty slice is written as null. */
 void gs_json_value(struct gs_buffer *out, const char *name, struct gs_slice value);
 /* Copies existing JSON text unchanged. The empty slice is written as null. */
 void gs_json_raw(struct gs_buffer *out, const char *name, struct gs_slice json);
@@ -57,7 +57,8 @@ void gs_json_raw(struct gs_buffer *out, const char *name, struct gs_slice json);
 void gs_json_name(struct gs_buffer *out, const char *name);
 /* Writes an escaped member name. Write its value next, with NULL as the name. */
 void gs_json_key(struct gs_buffer *out, struct gs_slice key);
-/* A string that other functions write in pieces between the two calls; the pieces need no escapes. */
+/* These begin and end a JSON string. Between the two calls, the caller appends the content to `out`. The content must
+ * not need escaping. */
 void gs_json_open_text(struct gs_buffer *out, const char *name);
 void gs_json_close_text(struct gs_buffer *out);
 /* Like gs_json_close_text, but ends a member name. Write its value next, with NULL as the name. */

@@ -14,19 +14,22 @@ bool gs_aggregate_has_applied(const struct gs_aggregate *aggregate, struct gs_sl
 /* The name of the change that the delta contains, borrowed from the delta; empty if the change has no name. */
 struct gs_slice gs_delta_name(const struct gs_delta *delta);
 
-/* True if the change only makes names used or unused, and so touches no field. */
+/* Returns true if the change only marks `once` names as used or unused, and so changes no field's value. */
 bool gs_change_is_marker(const struct gs_change *change);
 
-/* A hash that concurrent grants under one name share, whatever their amounts and paths; 0 for a change that always
- * counts. A name that is used again after a rollback has another hash. */
+/* Returns a hash that identifies duplicates of a grant: concurrent grants with the same `once` name have the same hash,
+ * whatever their amounts and paths. Returns 0 if the change is not a grant. A name that is used again after a rollback
+ * has a different hash. */
 uint64_t gs_change_claim(const struct gs_change *change);
 
-/* Appends the used names of changes and grants as a JSON array (crdt/FORMAT.md, "Used names"). A field that `schema`
- * (may be NULL) renames is listed under all of its names. 0 or GS_ENOMEM. */
+/* Appends the `once` names that the aggregate's named changes and grants have used to `out`, as a JSON array
+ * (crdt/FORMAT.md, "Used names"). A field that `schema` renames is listed under its old and new field names. `schema`
+ * may be NULL. Returns 0 or GS_ENOMEM. */
 int gs_aggregate_write_used_names(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                   struct gs_buffer *out);
-/* Replaces `*ops` with a copy in the arena, followed by the ops that make the listed names used. `list` is such an
- * array as a canonical value. GS_EINVAL if it is malformed; GS_ENOMEM. */
+/* Extends `*ops` with operations that mark the `once` names in `list` as used. The extended array is a copy in `arena`.
+ * `list` is the output of gs_aggregate_write_used_names, converted to the canonical encoding. Returns 0, GS_EINVAL if
+ * `list` is malformed, or GS_ENOMEM. */
 int gs_aggregate_use_names(const struct gs_aggregate *aggregate, struct gs_slice list, struct gs_arena *arena,
                            const struct gs_op **ops, uint32_t *count);
 

@@ -15,23 +15,25 @@
 
 #include <globalstate/aggregate.h>
 
-/* The queue of aggregates that are worth packing. Zero-initialize it. It must outlive its aggregates, which leave it
- * when they are freed. */
+/* The queue of aggregates that wait to be packed, which stores their idle fields as bytes to save memory.
+ * Zero-initialize it. It must outlive its aggregates, which leave it when they are freed. */
 struct gs_packer {
     struct gs_packing *oldest, *newest;
     uint32_t count; /* The length of the queue. */
-    /* Not 0: a field could not be unpacked. The aggregates may only be freed, and recent results are invalid. */
+    /* Nonzero if a packed field could not be decoded. The packer's aggregates may then only be freed, and recent
+     * results from them are invalid. */
     int error;
     bool is_eager; /* for tests: pack aggregates and maps of any size, after every use */
 };
 
-/* To be called after each change of the aggregate. Queues it if it has grown enough since it was last packed; reads do
- * the same from then on. `owner` is not NULL, and is only handed back. Without memory, the aggregate stays unpacked. */
+/* Queues the aggregate for packing if its memory use has grown enough since it was last packed. Call it after each
+ * change of the aggregate. Later reads that unpack fields can queue the aggregate too. `owner` is an opaque, non-NULL
+ * pointer that gs_packer_pack_oldest returns. If memory runs out, the aggregate stays unpacked. */
 void gs_packer_add(struct gs_packer *packer, struct gs_aggregate *aggregate, void *owner);
 
-/* Packs the aggregate that has waited longest, and returns its owner, or NULL if the queue is empty. Invalidates
- * everything that was borrowed from that aggregate. Adds the size of the processed memory, at most a few MiB, to
- * `*spent`. Without memory, it packs less. */
+/* Packs the aggregate that has been queued longest: stores its idle fields as bytes. Returns the `owner` passed to
+ * gs_packer_add, or NULL if the queue is empty. Invalidates everything borrowed from that aggregate. Adds the size of
+ * the processed memory, at most a few MiB, to `*spent`. If memory runs out, it packs fewer fields. */
 void *gs_packer_pack_oldest(struct gs_packer *packer, size_t *spent);
 
 /* An estimate of what gs_aggregate_bytes would return if no field were packed. */

@@ -14,7 +14,7 @@
 
 enum {
     GS_PARTS_ENTRIES = 4096,
-    /* An aggregate with less memory (gs_aggregate_bytes) has fewer than GS_PARTS_ENTRIES entries. */
+    /* An aggregate whose gs_aggregate_bytes is below this value has fewer than GS_PARTS_ENTRIES entries. */
     GS_PARTS_BYTES_MIN = 32 * GS_PARTS_ENTRIES
 };
 
@@ -23,25 +23,29 @@ enum {
 bool gs_aggregate_has_fingerprint(const struct gs_aggregate *aggregate);
 bool gs_aggregate_has_parts(const struct gs_aggregate *aggregate);
 
-/* Updates the parts of an aggregate that has a fingerprint. Adds the encoded bytes to `*spent`, and stops when that
- * reaches `most`. Returns 0 when done, GS_EBUSY if work remains, or GS_ENOMEM. */
+/* Updates the cached encodings and hashes (the *parts*) of an aggregate with more than GS_PARTS_ENTRIES entries. Adds
+ * the number of encoded bytes to `*spent`, and stops when that reaches `most`. Returns 0 when done, GS_EBUSY if work
+ * remains, or GS_ENOMEM. */
 int gs_aggregate_refresh(struct gs_aggregate *aggregate, size_t most, size_t *spent);
 
-/* Appends the fingerprint, or the canonical form if the aggregate has none. Equal bytes imply equal states. Scans all
- * entries unless the parts are up to date. Returns 0 or GS_ENOMEM. */
+/* Appends bytes that identify the aggregate's state to `out`: a short, hash-based fingerprint if it has more than
+ * GS_PARTS_ENTRIES entries, and otherwise its canonical encoding. Equal bytes imply equal states. Scans all entries
+ * unless gs_aggregate_refresh has brought the cached hashes up to date. Returns 0 or GS_ENOMEM. */
 int gs_aggregate_fingerprint(const struct gs_aggregate *aggregate, struct gs_buffer *out);
 
-/* Appends an encoding for gs_aggregate_decode: the parts' bytes if they are up to date, otherwise GS_ENCODE_FULL. Equal
- * states may give different bytes, but data that is unchanged between two calls gives the same bytes. Returns 0 or
- * GS_ENOMEM. */
+/* Encodes the aggregate into `out`, for gs_aggregate_decode. Uses the bytes cached by gs_aggregate_refresh if they are
+ * up to date, and otherwise encodes as GS_ENCODE_FULL. Equal states may give different bytes, but data that is
+ * unchanged between two calls gives the same bytes. Returns 0 or GS_ENOMEM. */
 int gs_aggregate_encode_parts(const struct gs_aggregate *aggregate, struct gs_buffer *out);
 
-/* Like gs_aggregate_compact, but processes only the changed parts and retains retired origins. All applied events must
- * be stable. `most`, `spent` and the result are as for gs_aggregate_refresh. An aggregate without parts is compacted in
- * one call. */
+/* Removes obsolete metadata like gs_aggregate_compact, but only from the changed parts of a large aggregate, and
+ * retains retired origins. All applied events must be stable. `keep_places` retains the tombstones of list elements.
+ * Adds the processed bytes to `*spent`, and stops when that reaches `most`. Returns 0, GS_EBUSY if work remains, or
+ * GS_ENOMEM. An aggregate that is not divided into parts is compacted in one call. */
 int gs_aggregate_compact_parts(struct gs_aggregate *aggregate, bool keep_places, size_t most, size_t *spent);
 
-/* Marks the next `count` parts as stale, round-robin, so that the cache cannot hide memory corruption. */
+/* Marks `count` parts of the aggregate's cached encoding as stale, round-robin, so that they are rebuilt. Otherwise the
+ * cache could hide memory corruption in the aggregate. */
 void gs_aggregate_doubt(struct gs_aggregate *aggregate, uint32_t count);
 
 #endif

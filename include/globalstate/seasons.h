@@ -8,18 +8,20 @@
 
 #include <globalstate/aggregate.h>
 
-/* One season of the leaderboard at `path`, which may use any name that `schema` (NULL: none) gives to the field. */
+/* Identifies one season of the leaderboard at `path`. If `schema` has renamed the field, the path may use any of its
+ * names. `schema` may be NULL. */
 struct gs_season {
     const struct gs_schema *schema;
     struct gs_path path;
     uint32_t number;
 };
 
-/* True if the aggregate's leaderboard is in a later season, whether it is visible or not. */
+/* True if the aggregate's leaderboard has advanced past `season`, even if reads do not show the leaderboard. */
 bool gs_season_is_over(const struct gs_season *season, const struct gs_aggregate *aggregate);
 
-/* As gs_aggregate_apply, without the changes to later seasons of the leaderboard. `*ret_is_later` is true if the delta
- * has such a change. The result is only for reading: it must not be joined with other states. */
+/* Applies the delta like gs_aggregate_apply, but skips its changes to the leaderboard's seasons after `season`.
+ * `*ret_is_later` reports whether it skipped any. The resulting aggregate is only for reading, and must not be merged
+ * with other states. */
 int gs_season_apply(const struct gs_season *season, struct gs_aggregate *aggregate, const struct gs_delta *delta,
                     bool *ret_is_later);
 

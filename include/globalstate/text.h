@@ -12,11 +12,11 @@
  * "UTF-32BE", in static storage, with the mark's length in `*ret_length`. NULL if there is no mark. */
 const char *gs_text_mark(struct gs_slice text, size_t *ret_length);
 
-/* The name of the UTF-16 or UTF-32 encoding of `text`, or NULL. Without a mark, it is recognised by the zero bytes of
- * leading ASCII characters (RFC 4627 section 3). */
+/* Returns the name of the encoding if `text` is UTF-16 or UTF-32, and otherwise NULL. Without a byte-order mark, the
+ * encoding is recognized by the zero bytes of leading ASCII characters (RFC 4627 section 3). */
 const char *gs_text_wide_encoding(struct gs_slice text);
 
-/* `text` without a leading UTF-8 byte-order mark. */
+/* Returns `text` without a leading UTF-8 byte-order mark. */
 struct gs_slice gs_text_skip_mark(struct gs_slice text);
 
 /* Returns 0, or GS_EUTF8 if `text` is UTF-16 or UTF-32. The problem's detail names the encoding and begins with
@@ -27,8 +27,8 @@ int gs_text_refuse_wide(struct gs_slice text, const char *subject, struct gs_pro
  * problem's detail. `problem` may be NULL. */
 void gs_text_explain(struct gs_slice text, struct gs_problem *problem);
 
-/* gs_json_parse (json.h) for such text. It skips a UTF-8 byte-order mark (RFC 8259 section 8.1), and its errors name
- * other encodings. Byte offsets count from the end of the mark. */
+/* Parses user-supplied JSON like gs_json_parse (json.h), but skips a UTF-8 byte-order mark (RFC 8259 section 8.1). If
+ * the text is not UTF-8, the error names its encoding. Byte offsets in errors count from the end of the mark. */
 int gs_text_parse_json(struct gs_slice text, int depth_max, struct gs_buffer *out, struct gs_problem *problem);
 
 #endif

@@ -7,13 +7,15 @@
 
 #include <globalstate/memory.h>
 
-/* Appends the canonical value of `json` to `out`. If the strict parser rejects an object for another reason than its
- * syntax, the result has only the claims that the node reads. One whose value cannot be parsed becomes an empty map,
- * which grants nothing, and one that is repeated is an error. Returns 0 or an error of gs_json_parse; `out` may then
- * hold part of a value. */
+/* Converts a token's claims from JSON to canonical MessagePack, and appends them to `out`.
+ *
+ * If the JSON is well-formed but the strict parser rejects it, only the claims that the node uses are converted. In
+ * that case, a claim whose value cannot be parsed becomes an empty map, which grants nothing, and a repeated claim is
+ * an error. Returns 0 or an error of gs_json_parse, after which `out` may hold part of a value. */
 int gs_claims_parse(struct gs_slice json, struct gs_buffer *out);
 
-/* The value of a claim, borrowed from the canonical map `claims`; {NULL, 0} if it is absent or null. */
+/* Returns a claim's value, borrowed from `claims` (the output of gs_claims_parse), or {NULL, 0} if the claim is absent
+ * or null. */
 struct gs_slice gs_claims_get(struct gs_slice claims, const char *name);
 
 #endif

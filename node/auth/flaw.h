@@ -1,6 +1,7 @@
 /* The reasons for which a token is rejected.
  *
- * A client may learn the reason only if the token's signature is valid. Those texts name exactly one claim. */
+ * A client may learn the reason only if the token's signature is valid. The message for the client then names exactly
+ * one claim. */
 #ifndef GS_NODE_AUTH_FLAW_H
 #define GS_NODE_AUTH_FLAW_H
 
@@ -12,7 +13,7 @@ enum gs_token_flaw {
     GS_FLAW_ALGORITHM,
     GS_FLAW_KEY,
     GS_FLAW_SIGNATURE,
-    /* From here on, the signature is valid. */
+    /* The reasons below apply to tokens whose signature is valid. */
     GS_FLAW_CLAIMS,
     GS_FLAW_EXP,
     GS_FLAW_EXPIRED,
@@ -29,11 +30,12 @@ enum gs_token_flaw {
     GS_FLAW_COUNT
 };
 
-/* One word for metrics, and one sentence for people. Both are in static storage. */
+/* These describe why a token was rejected: the name is one word for metrics, and the text is a sentence for people.
+ * Both strings are static. */
 const char *gs_token_flaw_name(enum gs_token_flaw flaw);
 const char *gs_token_flaw_text(enum gs_token_flaw flaw);
 
-/* Returns whether the client may learn this reason. */
+/* Returns whether a client may learn that its token was rejected for this reason. */
 static inline bool gs_token_flaw_is_public(enum gs_token_flaw flaw) {
     return flaw >= GS_FLAW_CLAIMS;
 }

@@ -10,7 +10,7 @@
 
 enum {
     GS_JWKS_BYTES_MAX = 256 * 1024,
-    GS_JWKS_KEYS_MAX = 100, /* skipped keys count toward this limit */
+    GS_JWKS_KEYS_MAX = 100, /* the most keys in a set, including those that are skipped as unusable */
     GS_JWK_FINGERPRINT_SIZE = 32
 };
 
@@ -22,17 +22,18 @@ struct gs_jwk {
 };
 
 struct gs_jwks {
-    struct gs_buffer document; /* holds the ids */
-    uint32_t count;            /* may be 0 */
+    struct gs_buffer document; /* the parsed key set, into which each key's `kid` points */
+    uint32_t count;            /* the number of usable keys, which may be 0 */
     struct gs_jwk keys[GS_JWKS_KEYS_MAX];
     uint32_t skipped;
     uint32_t first_skipped;  /* the position of the first skipped key in the document */
-    const char *skip_reason; /* why that key was skipped, in static storage; NULL if none was */
+    const char *skip_reason; /* why the first unusable key was skipped (a static string), or NULL */
 };
 
-/* Returns 0 and a set that the caller owns, or GS_EINVAL, GS_ETOOBIG or GS_ENOMEM with a line in `problem`. */
+/* Parses a JSON Web Key Set, which the caller then owns. Returns 0, or GS_EINVAL, GS_ETOOBIG or GS_ENOMEM with a
+ * one-line message in `problem`. */
 int gs_jwks_parse(struct gs_slice text, struct gs_jwks **ret_set, struct gs_problem *problem);
-/* NULL is allowed. */
+/* Frees the key set, which may be NULL. */
 void gs_jwks_free(struct gs_jwks *set);
 
 /* Returns whether `set` has every key of `other`. NULL is an empty set. */

@@ -15,16 +15,17 @@ struct gs_signature_digest {
     uint64_t words[2];
 };
 
-/* `secret` must be random. NULL: out of memory. */
+/* Creates an empty cache. `secret` is the key of its hash function, and must be random. Returns NULL when out of
+ * memory. */
 struct gs_signature_cache *gs_signature_cache_new(const uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE]);
-/* NULL is allowed. */
+/* Frees the cache, which may be NULL. */
 void gs_signature_cache_free(struct gs_signature_cache *cache);
 
 struct gs_signature_digest gs_signature_cache_digest(const struct gs_signature_cache *cache, const struct gs_jwk *key,
                                                      struct gs_slice token);
 bool gs_signature_cache_has(const struct gs_signature_cache *cache, struct gs_signature_digest digest);
 void gs_signature_cache_add(struct gs_signature_cache *cache, struct gs_signature_digest digest);
-/* The number of calls of gs_signature_cache_add. */
+/* Returns how often gs_signature_cache_add has been called. */
 uint64_t gs_signature_cache_added(const struct gs_signature_cache *cache);
 
 #endif

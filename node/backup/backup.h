@@ -39,21 +39,21 @@
 
 #include <stdbool.h>
 
-enum { GS_BACKUP_NAMED_MAX = 100 /* Further findings are counted, but not listed. */ };
+enum { GS_BACKUP_NAMED_MAX = 100 /* The most defects that a report lists. Further ones are only counted. */ };
 
 /* The location of a region's data. The strings are borrowed. */
 struct gs_backup_location {
     const char *store;    /* The value of DATABASE_URL. */
-    const char *data_dir; /* GS_DATA_DIR */
-    bool has_standbys;    /* GS_STANDBY */
+    const char *data_dir; /* The value of GS_DATA_DIR. */
+    bool has_standbys;    /* The setting GS_STANDBY is on. */
 };
 
 struct gs_backup {
     uint64_t records;       /* The number of log records. */
     uint64_t bytes;         /* The total size of all files. */
-    char engine[16];        /* "sqlite", "postgres" */
+    char engine[16];        /* The store's engine: "sqlite" or "postgres". */
     char region[72];        /* The region's name, or "" if none was given. */
-    char made_at[32];       /* RFC 3339 */
+    char made_at[32];       /* When the backup was created, in RFC 3339 format. */
     char timeline[40];      /* The timeline's name, or "" for the original timeline. */
     uint64_t findings;      /* The number of defects found. */
     struct gs_buffer named; /* One line of text for each listed defect. */
@@ -66,12 +66,13 @@ void gs_backup_close(struct gs_backup *backup);
 int gs_backup_make(const struct gs_backup_location *from, const char *path, const char *region,
                    const struct gs_trust *trust, struct gs_backup *ret_backup, struct gs_problem *problem);
 
-/* Compares all files with the manifest. Then verifies the log and the checkpoint of an embedded store, or checks that
- * this machine can load the dump of a server. Returns 0 if the check could run; the findings are in `ret_backup`. */
+/* Verifies the backup at `path` by comparing all its files with its manifest. For SQLite, it also verifies the log and
+ * the checkpoint. For PostgreSQL, it checks that this machine can load the dump. Returns 0 if the check could run;
+ * `ret_backup` lists the defects found. */
 int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem);
 
 struct gs_restore_options {
-    const char *region; /* The region to restore. If it is "", no notes are restored. */
+    const char *region; /* The region to restore. If it is "", the node's metadata files (notes) are not restored. */
     bool has_at;
     uint64_t at_ms;
     const char *timeline; /* With `has_at`, the timeline to join, or NULL to start a new one. */

@@ -21,7 +21,7 @@ static inline uint64_t gs_mono_ms(void) {
     return gs_mono_us() / 1000;
 }
 
-/* Processor time that the calling thread has used. */
+/* Returns the processor time that the calling thread has used, in microseconds. */
 static inline uint64_t gs_busy_us(void) {
     struct timespec used;
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);

@@ -26,26 +26,27 @@ struct gs_evict_queue {
 
 struct gs_evict {
     struct gs_evict_queue small, main;
-    uint64_t *left; /* The ghost table, with the hashes and eviction times of keys; owned. */
+    uint64_t *left; /* The hashes and eviction times of recently evicted keys (the ghost table); owned. */
     size_t left_size;
     uint32_t evictions;
 };
 
 void gs_evict_close(struct gs_evict *recent);
-/* Adds an entry. `hash` is a well-distributed hash of its key. If the ghost table cannot be allocated, evictions are
- * not recorded. */
+/* Adds an entry to the eviction queues. `hash` is a well-distributed hash of its key. The call cannot fail: if the
+ * table of recently evicted keys cannot be allocated, evictions are not recorded. */
 void gs_evict_add(struct gs_evict *recent, struct gs_evict_entry *entry, uint64_t hash, size_t bytes);
 static inline void gs_evict_use(struct gs_evict_entry *entry) {
     entry->uses = entry->uses < 3 ? (uint8_t)(entry->uses + 1) : entry->uses;
 }
 /* Updates an entry's size. Does nothing if the entry is in no queue. */
 void gs_evict_resize(struct gs_evict *recent, struct gs_evict_entry *entry, size_t bytes);
-/* Returns the next entry to evict from a cache of `capacity` bytes, or NULL if there is none. It requeues the used
- * entries that it passes. */
+/* Returns the next entry to evict from a cache of `capacity` bytes, or NULL if there is none. Recently used entries are
+ * skipped and queued again. */
 struct gs_evict_entry *gs_evict_next(struct gs_evict *recent, size_t capacity);
 /* Moves an entry that cannot be evicted now to the back of its queue. */
 void gs_evict_spare(struct gs_evict *recent, struct gs_evict_entry *entry);
-/* Removes an entry if it is queued. A nonzero `hash` is recorded in the ghost table; pass 0 for a permanent removal. */
+/* Removes an entry from its eviction queue, if it is in one. A nonzero `hash` records the key as recently evicted, so
+ * that it is favored if it is added again. Pass 0 for a permanent removal. */
 void gs_evict_remove(struct gs_evict *recent, struct gs_evict_entry *entry, uint64_t hash);
 
 #endif

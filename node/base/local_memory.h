@@ -19,7 +19,8 @@ struct gs_local_memory {
     size_t newest; /* the offset of the newest allocation, which can grow and be freed in place */
 };
 
-/* Borrows `block`, which must be aligned for any type. `local` must not be moved afterward. */
+/* Initializes an allocator that borrows `block`, which must be aligned for any type. `local` must not be moved
+ * afterward. */
 void gs_local_memory_init(struct gs_local_memory *local, void *block, size_t size);
 
 /* Declares and initializes an allocator with a block on the stack. */

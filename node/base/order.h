@@ -13,7 +13,7 @@ enum { GS_ORDER_BLOCK = 256 };
 struct gs_order_block;
 
 struct gs_order {
-    struct gs_order_block **blocks; /* owned, none of them empty */
+    struct gs_order_block **blocks; /* the blocks of entries in key order; owned, and none is empty */
     uint32_t block_count, block_capacity;
     size_t count;
 };
@@ -26,25 +26,29 @@ struct gs_order_place {
 
 /* Frees the index, but not the entries, which it only borrows. */
 void gs_order_close(struct gs_order *order);
-/* Adds an entry, which is borrowed as long as it is in the order. Nothing happens if its key is there already.
- * 0 or GS_ENOMEM. */
+/* Adds an entry to the sorted index, which borrows it until it is removed. Does nothing if the key is already present.
+ * Returns 0 or GS_ENOMEM. */
 int gs_order_insert(struct gs_order *order, struct gs_table_entry *entry);
-/* Takes the entry with this key out, if there is one. */
+/* Removes the entry with this key from the index, if there is one. */
 void gs_order_remove(struct gs_order *order, struct gs_slice key);
-/* The first entry whose key is greater than `key`, or NULL; then the one after it, and so on. */
+/* Returns the first entry whose key is greater than `key`, or NULL. gs_order_next continues from `ret_place` in
+ * ascending order. */
 struct gs_table_entry *gs_order_after(const struct gs_order *order, struct gs_slice key,
                                       struct gs_order_place *ret_place);
 struct gs_table_entry *gs_order_next(const struct gs_order *order, struct gs_order_place *place);
 /* Returns the first entry whose key is not less than `key`, or NULL. */
 struct gs_table_entry *gs_order_from(const struct gs_order *order, struct gs_slice key,
                                      struct gs_order_place *ret_place);
-/* Backwards: the last entry whose key is not greater than `key`, or NULL; then the one before it, and so on. */
+/* Returns the last entry whose key is not greater than `key`, or NULL. gs_order_previous continues from `ret_place` in
+ * descending order. */
 struct gs_table_entry *gs_order_until(const struct gs_order *order, struct gs_slice key,
                                       struct gs_order_place *ret_place);
 struct gs_table_entry *gs_order_previous(const struct gs_order *order, struct gs_order_place *place);
-/* How many keys are greater than `after` and not greater than `last`; O(blocks between them). */
+/* Counts the keys that are greater than `after` and not greater than `last`. The time is proportional to the number of
+ * index blocks in that range. */
 size_t gs_order_count(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
-/* Estimates gs_order_count in O(log n), for comparing costs. Small counts are exact. */
+/* Estimates the number of keys in the range (`after`, `last`] in O(log n), for comparing costs. Small counts are
+ * exact. */
 size_t gs_order_estimate(const struct gs_order *order, struct gs_slice after, struct gs_slice last);
 
 #endif

@@ -15,20 +15,22 @@
 
 enum { GS_PLAYER_ID_LENGTH = 35 };
 
-/* The names that denote one player. The struct may be copied. */
+/* The two names of one player: the token's `sub` claim, and the player id derived from it. The struct may be copied. */
 struct gs_player_names {
-    struct gs_slice sub; /* borrowed; empty if it is unknown or has the form of a player id */
+    struct gs_slice sub; /* the token's subject; borrowed; empty if it is unknown or looks like a player id */
     char id[GS_PLAYER_ID_LENGTH + 1];
 };
 
 bool gs_is_player_id(struct gs_slice text);
 
-/* The player whose token has this `sub`. Computes a hash, so keep the result if it is needed often. */
+/* Returns the names of the player whose token has this `sub`. It computes a hash, so keep the result if it is needed
+ * often. */
 struct gs_player_names gs_player_from_sub(struct gs_slice sub);
-/* The player whom a name denotes. */
+/* Returns the player that `name` identifies. `name` is read as a player id if it has that format, and otherwise as a
+ * token's `sub`. */
 struct gs_player_names gs_player_from_name(struct gs_slice name);
 
-/* Borrows from `player`. */
+/* Returns the player id as a slice that points into `player`. */
 static inline struct gs_slice gs_player_id(const struct gs_player_names *player) {
     return gs_slice_make(player->id, GS_PLAYER_ID_LENGTH);
 }

@@ -13,7 +13,8 @@
 
 enum { GS_SHARDS_MAX = 64, GS_SHARD_TEXT_SIZE = sizeof "63/64" };
 
-/* Shard `index` of `count`. A zeroed struct means that the deployment has no shards, which differs from 0/1. */
+/* Identifies shard number `index` among `count` shards. A zeroed struct means an unsharded deployment, which differs
+ * from a deployment with one shard (index 0, count 1). */
 struct gs_shard {
     uint32_t index;
     uint32_t count;
@@ -23,19 +24,19 @@ static inline bool gs_shard_equal(struct gs_shard a, struct gs_shard b) {
     return a.index == b.index && a.count == b.count;
 }
 
-/* The tag of an id, as a part of `id`. It is shorter than `id` if and only if the id contains "::". */
+/* Returns the id's tag, which points into `id`. It is shorter than `id` if and only if the id contains "::". */
 struct gs_slice gs_shard_tag(struct gs_slice id);
 
-/* The number of the shard that owns the id. It is 0 if `count` is 0. */
+/* Returns which of `count` shards owns the aggregate id, or 0 if `count` is 0. */
 uint32_t gs_shard_of(struct gs_slice id, uint32_t count);
 
 /* Parses "I/N": decimal numbers without signs, spaces or leading zeros, with I < N <= GS_SHARDS_MAX. */
 bool gs_shard_parse(struct gs_slice text, struct gs_shard *ret_shard);
 
-/* Parses a shard number "I", in the same notation, with I < GS_SHARDS_MAX. */
+/* Parses a shard number below GS_SHARDS_MAX. It must be decimal, without a sign, spaces or leading zeros. */
 bool gs_shard_parse_index(struct gs_slice text, uint32_t *ret_index);
 
-/* Writes "I/N", or an empty string if there are no shards. */
+/* Formats the shard as "INDEX/COUNT", or as an empty string if the deployment has no shards. */
 void gs_shard_format(struct gs_shard shard, char ret_text[GS_SHARD_TEXT_SIZE]);
 
 #endif

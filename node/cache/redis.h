@@ -29,12 +29,13 @@ struct gs_redis;
 
 struct gs_redis_config {
     uv_loop_t *loop;
-    const char *url;            /* see redis_url.h; copied */
-    gs_cluster cluster;         /* The cluster id that the core uses. */
-    const char *region;         /* copied */
-    uint32_t timeout_ms;        /* 0: GS_REDIS_TIMEOUT_MS */
-    uint32_t breaker_threshold; /* failures in a row; 0: GS_BREAKER_THRESHOLD */
-    uint32_t expiry_s;          /* An entry's time to live after its last put; 0 means unlimited. */
+    const char *url;     /* The Redis URL (redis_url.h), which is copied. */
+    gs_cluster cluster;  /* The cluster id that the core uses. */
+    const char *region;  /* The region's name, which is copied. */
+    uint32_t timeout_ms; /* The timeout of a read; 0 means GS_REDIS_TIMEOUT_MS. */
+    /* The consecutive failures that open the circuit breaker; 0 means GS_BREAKER_THRESHOLD. */
+    uint32_t breaker_threshold;
+    uint32_t expiry_s; /* An entry's time to live after its last put; 0 means unlimited. */
 };
 
 /* Starts connecting and keeps retrying, so an unavailable Redis is not an error. Errors: GS_EINVAL for an invalid URL,
@@ -49,13 +50,13 @@ enum gs_redis_outcome {
     GS_REDIS_HIT,
     GS_REDIS_MISS,        /* The entry does not exist, or `is_wanted` rejected it. */
     GS_REDIS_UNAVAILABLE, /* The request was not sent, or its response will not arrive. */
-    GS_REDIS_TIMED_OUT    /* it took longer than the time-out */
+    GS_REDIS_TIMED_OUT    /* Redis did not respond within the timeout. */
 };
 
-/* A read. The caller fills in the first part and keeps the whole in place until `done` is called; nothing is allocated
- * for it that could fail. */
+/* A request to read one cache entry. The caller sets the members from `key` to `context`, and must not move or free the
+ * struct until `done` is called. The request needs no allocation that could fail. */
 struct gs_redis_read {
-    struct gs_slice key; /* "TYPE/ID", as gs_cell's; borrowed until `done` */
+    struct gs_slice key; /* The aggregate's "TYPE/ID", borrowed until `done` is called. */
     /* Validates the bytes against a hash that the caller holds, because any Redis client could have written them. */
     bool (*is_wanted)(const struct gs_redis_read *read, struct gs_slice bytes);
     /* Receives the result, and returns `read` to the caller. `bytes` is valid during the call, and empty except on a
@@ -63,19 +64,21 @@ struct gs_redis_read {
     void (*done)(struct gs_redis_read *read, enum gs_redis_outcome outcome, struct gs_slice bytes);
     void *context;
 
-    struct gs_redis_read *next; /* private from here */
+    struct gs_redis_read *next; /* This member and the following one are private to redis.c. */
     enum gs_redis_outcome outcome;
 };
 
-/* `done` is called exactly once, never within this call, and at the latest when the time-out is over. */
+/* Starts reading a cache entry. `read->done` is called exactly once, never within this call, and at the latest when the
+ * timeout expires. */
 void gs_redis_get(struct gs_redis *redis, struct gs_redis_read *read);
 
-/* Fire and forget: `key` and `bytes` are copied. What Redis cannot take now is dropped and counted. */
+/* Stores a cache entry without waiting for the result. `key` and `bytes` are copied. If Redis cannot accept the entry
+ * now, it is dropped and counted in the statistics. */
 void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice bytes);
 
 struct gs_redis_stats {
     uint64_t hits, misses;
-    uint64_t stale;                     /* misses that found an entry which was not wanted */
+    uint64_t stale;                     /* The misses in which an entry existed, but failed the caller's validation. */
     uint64_t away, timed_out;           /* The reads that ended with GS_REDIS_UNAVAILABLE and GS_REDIS_TIMED_OUT. */
     uint64_t read_bytes;                /* The total size of all hits. */
     uint64_t puts, put_bytes;           /* The puts that Redis confirmed, and their size. */
@@ -83,7 +86,7 @@ struct gs_redis_stats {
     uint64_t refused;                   /* The puts that Redis rejected because it is full or read-only. */
     uint64_t evictions;                 /* The server's last reported evictions since its start, or 0 if unknown. */
     uint64_t memory_bytes;              /* The server's last reported memory use, or 0 if unknown. */
-    uint32_t round_trip_us;             /* a moving average; 0: not known yet */
+    uint32_t round_trip_us;             /* The moving average of the round-trip time, or 0 if unknown. */
     bool connected;                     /* Requests are currently sent to Redis. */
     struct gs_breaker breaker;          /* A copy of the circuit breaker's state. */
     char reason[GS_PROBLEM_DETAIL_MAX]; /* The reason for the last disconnect, in one line, or "". */

@@ -18,7 +18,7 @@ enum gs_redis_kind { GS_REDIS_NIL, GS_REDIS_BYTES, GS_REDIS_STATUS, GS_REDIS_ERR
 
 struct gs_redis_reply {
     enum gs_redis_kind kind;
-    struct gs_slice bytes; /* BYTES, STATUS, ERROR; borrowed for the call */
+    struct gs_slice bytes; /* the content of a BYTES, STATUS or ERROR reply; valid during the callback */
 };
 
 struct gs_redis_link;
@@ -31,16 +31,17 @@ struct gs_redis_link_events {
     /* Reports a connection failure or protocol error, with a one-line `reason`. No more events follow; close the
      * link. */
     void (*lost)(void *context, const char *reason);
-    void (*closed)(void *context); /* after gs_redis_link_close, when its memory is free */
+    void (*closed)(void *context); /* runs after gs_redis_link_close, once the link's memory is freed */
 };
 
-/* `local`: over a Unix socket. NULL: out of memory. */
+/* Creates an unconnected link to Redis. `local` selects a Unix socket instead of TCP. Returns NULL when out of
+ * memory. */
 struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struct gs_redis_link_events *events);
 
 /* Starts connecting; call it once. `attempt` selects among a host's addresses, round-robin. May return GS_EIO. */
 int gs_redis_link_connect(struct gs_redis_link *link, const struct gs_redis_url *url, uint32_t attempt);
 
-/* Appends a command of `count` words, as Redis reads it. */
+/* Encodes a command of `count` words in the Redis protocol, and appends it to `out`. */
 void gs_redis_write_command(const struct gs_slice *words, size_t count, struct gs_buffer *out);
 
 /* Sends commands on a connected link, and takes the contents of `commands` on success. The caller must limit the data

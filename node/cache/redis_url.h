@@ -13,10 +13,10 @@
 #include <stdint.h>
 
 struct gs_redis_url {
-    char host[256]; /* a name or an address; "": a Unix socket */
+    char host[256]; /* The host name or IP address, or "" for a Unix socket. */
     uint16_t port;
     char path[104]; /* The path of the Unix socket. */
-    char user[128]; /* "": Redis' default user */
+    char user[128]; /* The user name, or "" for the default user of Redis. */
     char password[512];
     uint32_t database;
 };

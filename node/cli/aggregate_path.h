@@ -1,4 +1,4 @@
-/* Paths of requests about the aggregate that a command line names. */
+/* Builds the HTTP request path for an aggregate that is named on the command line. */
 #ifndef GS_NODE_CLI_AGGREGATE_PATH_H
 #define GS_NODE_CLI_AGGREGATE_PATH_H
 
@@ -6,8 +6,8 @@
 
 enum { GS_AGGREGATE_PATH_SIZE = 320 };
 
-/* Writes "/state/TYPE/ID/CALL" for the argument "TYPE/ID". If the argument is not that, prints the usage error of
- * `call`, which is also the command's name, and returns false. */
+/* Converts the command-line argument "TYPE/ID" to the request path "/state/TYPE/ID/CALL", where CALL is `call`, the
+ * command's name. If the argument is malformed, prints a usage error and returns false. */
 bool gs_aggregate_path(const char *argument, const char *call, char ret_path[GS_AGGREGATE_PATH_SIZE]);
 
 #endif

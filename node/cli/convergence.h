@@ -33,34 +33,35 @@ struct gs_lack {
 struct gs_convergence_target {
     char id[GS_ORIGIN_ID_SIZE];
     char name[72];
-    const struct gs_region_view *source; /* the region that uses `name` */
+    const struct gs_region_view *source; /* the region that reported this origin under `name` */
     uint64_t seq;
 };
 
 struct gs_convergence {
-    struct gs_region_view *regions; /* borrowed */
+    struct gs_region_view *regions; /* the regions to query; borrowed */
     uint32_t count;
     bool peers_too;
-    struct gs_convergence_target *target; /* owned */
+    struct gs_convergence_target *target; /* for each origin, the event that all regions must reach; owned */
     uint32_t target_count, target_capacity;
-    struct gs_lack *lacks; /* owned; the results of the last poll, at most GS_LACKS_MAX */
+    struct gs_lack *lacks; /* what the regions lacked at the last poll, up to GS_LACKS_MAX entries; owned */
     uint32_t lack_count, lack_capacity;
     uint32_t parties; /* the number of regions that the check covers */
     bool converged;
 };
 
-/* Queries each of `regions`, which must be open and at least one. With `peers_too`, there is one region, which also
- * reports for its peers. A region that does not respond counts as lacking everything. Returns 0 or GS_ENOMEM. */
+/* Starts a convergence check by querying each of `regions` for the events that it has. There must be at least one
+ * region, and all must be open. With `peers_too`, pass exactly one, which also reports its peers' progress. A region
+ * that does not respond counts as lacking everything. Returns 0 or GS_ENOMEM. */
 int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_view *regions, uint32_t count,
                          bool peers_too);
-/* Waits until all regions have reached the target, no reachable region is left to wait for, or `wait_ms` has passed.
- * Returns 0 or GS_ENOMEM. */
+/* Waits until every region has all events that any region had at gs_convergence_begin. Also stops when no reachable
+ * region is left to wait for, or after `wait_ms`. Returns 0 or GS_ENOMEM. */
 int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms);
 void gs_convergence_close(struct gs_convergence *convergence);
 
-/* Prints a summary line, and one line for each entry of `lacks`. */
+/* Prints a line that says whether the regions have converged, and a line for each set of events that a region lacks. */
 void gs_convergence_print(const struct gs_convergence *convergence);
-/* Appends the JSON members "converged" and "lacking". */
+/* Appends the result of the convergence check to `out`, as the JSON members "converged" and "lacking". */
 void gs_convergence_write(const struct gs_convergence *convergence, struct gs_buffer *out);
 
 #endif

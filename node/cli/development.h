@@ -9,13 +9,16 @@
 
 #include <limits.h>
 
-/* Zero-initialize. The configuration borrows the paths. */
+/* The paths of the files that `serve --dev` creates. Zero-initialize the struct. The node's configuration points to
+ * these strings. */
 struct gs_development {
-    char temporary[PATH_MAX]; /* empty if the data directory is the user's */
+    char temporary[PATH_MAX]; /* the temporary data directory, or "" if the user has chosen a directory */
     char key_file[PATH_MAX], trust_file[PATH_MAX], secret_file[PATH_MAX];
 };
 
-/* Completes `config`. Returns 0, GS_EINVAL, GS_EIO or GS_ENOMEM; close `development` in any case. */
+/* Creates the data directory, key, trust file and token secret that `config` needs but lacks, and sets their paths in
+ * it. Turns authentication off unless it is configured or the node is exposed to the network. Returns 0, GS_EINVAL,
+ * GS_EIO or GS_ENOMEM. Close `development` even after an error. */
 int gs_development_prepare(struct gs_development *development, struct gs_serve_config *config,
                            struct gs_problem *problem);
 /* Prints the node's address and, if the node requires tokens, an administrator's token. */

@@ -13,18 +13,18 @@
 #include <stdbool.h>
 
 struct gs_export_column {
-    char *pointer;          /* owned */
+    char *pointer;          /* the JSON Pointer of the column's field; owned */
     uint32_t kinds;         /* a bit set of the kinds of values seen */
-    bool has_other_numbers; /* some number cannot be mistaken for a spreadsheet's serial date */
+    bool has_other_numbers; /* the column has a number that cannot be a spreadsheet's numeric form of a date */
     uint32_t parts;         /* for a top-level field, the number of nested members that have columns */
-    bool is_used;           /* some value has a cell here */
-    bool is_whole;          /* a map with too many members for columns */
+    bool is_used;           /* at least one row has a value in this column */
+    bool is_whole;          /* the field is a map with too many members for columns, and is written as JSON */
 };
 
 struct gs_export_columns {
-    struct gs_export_column *columns; /* owned; in the order in which they are written after gs_export_columns_settle */
+    struct gs_export_column *columns; /* owned; gs_export_columns_settle puts them in output order */
     uint32_t count, capacity;
-    const struct gs_export_style *style; /* borrowed */
+    const struct gs_export_style *style; /* the output format; borrowed */
     uint32_t hint;                       /* the likely index of the next column that is looked up */
     struct gs_slice *cells;              /* owned; the cells of the row being written */
 };
@@ -36,7 +36,8 @@ struct gs_export_style {
     bool is_for_excel;
 };
 
-/* Adds the columns that a state needs. `state` is a canonical map. Returns 0 or GS_ENOMEM. */
+/* Adds the table columns that are needed to export one aggregate's `state`, a canonical MessagePack map. Returns 0 or
+ * GS_ENOMEM. */
 int gs_export_columns_see(struct gs_export_columns *columns, const struct gs_export_style *style,
                           struct gs_slice state);
 /* Finalizes the columns after all states were added. Returns 0 or GS_ENOMEM. */

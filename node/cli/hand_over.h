@@ -9,20 +9,22 @@
 
 #include <uv.h>
 
-/* The caller sets the first six members, and zeroes the rest. Pointers are borrowed. */
+/* The state of a hand-over from the active process to a standby. The caller sets the first six members, and zeroes the
+ * rest. Pointers are borrowed. */
 struct gs_hand_over {
     struct gs_lease *lease;
     struct gs_node *node;
     struct gs_service *service;
     uint64_t grace_ms;
-    void (*finished)(void *context); /* on the loop; it must call gs_hand_over_close */
+    void (*finished)(void *context); /* runs on the event loop when the hand-over ends; must call gs_hand_over_close */
     void *context;
 
     uv_timer_t timer;
-    uint64_t begun_ms; /* 0: no hand-over is in progress */
+    uint64_t begun_ms; /* when the hand-over began (monotonic), or 0 if none is in progress */
 };
 
-/* `finished` is called as soon as it is clear that there is no standby, and otherwise after the grace period. */
+/* Starts handing the region over to a standby. `hand_over->finished` is called after the grace period, or as soon as it
+ * is clear that there is no standby. */
 void gs_hand_over_begin(struct gs_hand_over *hand_over, uv_loop_t *loop);
 /* Ends a hand-over that is in progress, without calling `finished`. The struct must outlive the loop's next
  * iteration. */

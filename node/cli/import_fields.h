@@ -32,22 +32,22 @@ struct gs_import_column_options {
 struct gs_import_field {
     struct gs_sheet_column column;
     struct gs_buffer pointer; /* the field's NUL-terminated JSON Pointer; empty if the column is omitted */
-    struct gs_buffer source;  /* the pointer that the name of the column stands for, before any mapping */
+    struct gs_buffer source;  /* the JSON Pointer derived from the column's name, before the user's mapping */
     struct gs_import_warnings warnings;
-    struct gs_buffer op;    /* the operation's JSON text that precedes its value */
+    struct gs_buffer op;    /* the start of the column's operation as JSON text, up to the cell's value */
     struct gs_buffer alike; /* a schema field with almost the same name as the JSON key; NUL-terminated */
     const char *left_out;   /* the reason why the column is omitted */
     const char *type;       /* the field's type in the schema, or NULL if it is not declared */
-    bool has_names;         /* the column is GS_IMPORT_NAMES */
+    bool has_names;         /* the column lists used `once` names (GS_IMPORT_NAMES) */
     bool takes_null;
-    bool shows_list; /* the field is an mvregister, which is read as an array but written as one value */
-    uint32_t twin;   /* the 1-based number of an earlier column with another name of this field, or 0 */
+    bool shows_list; /* the field is a multi-value register: read as an array, written as one value */
+    uint32_t twin;   /* the 1-based number of an earlier column that maps to this field under another name, or 0 */
 };
 
 struct gs_import_fields {
     struct gs_import_field *fields; /* one for each column of the sheet */
     uint32_t count;
-    const struct gs_schema *schema; /* borrowed; may be NULL */
+    const struct gs_schema *schema; /* the schema of the imported type, or NULL; borrowed */
 };
 
 /* Adds a field for each new column of the sheet. `schema` may be NULL. Returns 0, GS_ENOMEM, or GS_EINVAL with the
@@ -59,13 +59,15 @@ void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet
 /* Determines each column's type after all rows were examined. Returns GS_EINVAL if a column is ambiguous. */
 int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_import_column_options *wishes, struct gs_problem *problem);
-/* Appends the operations of a row, without brackets. `ret_count` receives their number, which is 0 if every cell is
- * empty. After GS_EINVAL, `problem` has the column and the reason. */
+/* Converts a spreadsheet row to operations, and appends them to `out` as the elements of a JSON array, without its
+ * brackets. `ret_count` receives their number, which is 0 if every cell is empty. After GS_EINVAL, `problem` has the
+ * column and the reason. */
 int gs_import_fields_write(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                            const struct gs_sheet_row *row, struct gs_buffer *out, uint32_t *ret_count,
                            struct gs_problem *problem);
-/* Appends the event member "usedNames" after a comma, if the row has names. The names of a field follow its column to
- * the field that the column is mapped to. Returns 0, GS_ENOMEM, or GS_EINVAL with the reason in `problem`. */
+/* If the row lists `once` names that were already used, appends a comma and the member "usedNames" to the event's JSON
+ * in `out`. If the user maps a column to a different field, the column's `once` names move to that field too. Returns
+ * 0, GS_ENOMEM, or GS_EINVAL with the reason in `problem`. */
 int gs_import_fields_write_names(const struct gs_import_fields *fields, const struct gs_sheet_row *row,
                                  struct gs_buffer *out, struct gs_problem *problem);
 void gs_import_fields_close(struct gs_import_fields *fields);

@@ -9,7 +9,7 @@
 
 #include <globalstate/schema.h>
 
-enum { GS_IMPORT_ASK_S = 10 }; /* the timeout of a request before the import */
+enum { GS_IMPORT_ASK_S = 10 }; /* the timeout, in seconds, of each request that prepares an import */
 
 struct gs_import_known {
     struct gs_arena arena;
@@ -20,14 +20,15 @@ struct gs_import_known {
     struct gs_schema names; /* the field names found in existing aggregates, without types */
 };
 
-/* Zero-initialize `known`, and close it even after an error. Returns GS_EIO if no node responds, GS_EINVAL if the node
- * rejects a request or the selected shards have different schemas for the type, or GS_ENOMEM. */
+/* Fetches the type's schema and samples its existing aggregates, whose id format is recorded in `ids`. Zero-initialize
+ * `known`, and close it even after an error. Returns GS_EIO if no node responds, GS_EINVAL if the node rejects a
+ * request or the selected shards have different schemas for the type, or GS_ENOMEM. */
 int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *shards, const char *type,
                          struct gs_sheet_ids *ids, struct gs_problem *problem);
 void gs_import_known_close(struct gs_import_known *known);
 
-/* Sends a GET, and appends the body of a 200 response as a canonical value. A 404 is no error; other statuses return
- * GS_EINVAL. */
+/* Sends a GET, and appends the body of a 200 response to `ret_value` as canonical MessagePack. A 404 is not an error;
+ * other statuses return GS_EINVAL. */
 int gs_import_ask(struct gs_http_client *client, const char *url, const char *path, struct gs_buffer *ret_value,
                   long *ret_status, struct gs_problem *problem);
 

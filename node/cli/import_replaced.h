@@ -10,20 +10,23 @@
 
 #include <globalstate/error.h>
 
-/* A zeroed struct is empty. Each shard needs its own, because event ids are unique only within a shard. */
+/* The state of a search for imported rows that a later import has overwritten. A zeroed struct is empty. Each shard
+ * needs its own, because event ids are unique only within a shard. */
 struct gs_import_replaced {
     struct gs_arena arena;
-    struct gs_table own;   /* ids of the events that an earlier run wrote */
-    struct gs_table later; /* "ID PATH" of the fields that other imports wrote, with the newest operation */
+    struct gs_table own;   /* the ids of the events that an earlier run of this import wrote */
+    struct gs_table later; /* maps each field that other imports wrote ("ID PATH") to its newest operation */
     int failed;
-    uint64_t count;                    /* the number of rows that were changed */
-    char first[GS_PROBLEM_DETAIL_MAX]; /* one of them, as "ID PATH" */
+    uint64_t count;                    /* the number of rows that another import has changed */
+    char first[GS_PROBLEM_DETAIL_MAX]; /* an example of a changed field, as "ID PATH" */
 };
 
-/* Records the events in a replayed response to POST /events. `json` is borrowed. This function is not thread-safe. */
+/* Records the ids of events that an earlier run of this import wrote. `json` is the response that POST /events repeated
+ * for a known Idempotency-Key, and is borrowed. This function is not thread-safe. */
 void gs_import_replaced_note(struct gs_import_replaced *replaced, struct gs_slice json);
-/* Reads the type's import events, newest first, back to the oldest remembered one, and sets `count` and `first`.
- * Returns an error, with the reason in `problem`, if the history cannot be read. */
+/* Counts the rows that another import has changed since an earlier run of this import wrote them, and sets `count` and
+ * `first` in `replaced`. It reads the type's import events from the newest back to that run's oldest. Returns an error,
+ * with the reason in `problem`, if the history cannot be read. */
 int gs_import_replaced_find(struct gs_import_replaced *replaced, const char *url, const char *token,
                             struct gs_shard shard, const char *type, const char *event_type,
                             struct gs_problem *problem);

@@ -22,7 +22,7 @@ enum { GS_IMPORT_BATCH_ROWS = 1000, GS_IMPORT_BATCH_BYTES = 768 * 1024 };
 #define GS_IMPORT_BATCH_END "]}"
 
 struct gs_import_batch {
-    struct gs_buffer body;                /* what POST /events takes: {"events":[…]} */
+    struct gs_buffer body;                /* the request body for POST /events: {"events":[…]} */
     size_t ends[GS_IMPORT_BATCH_ROWS];    /* the end offset of each event in `body` */
     uint64_t lines[GS_IMPORT_BATCH_ROWS]; /* the line number of each row */
     uint32_t count;
@@ -43,14 +43,15 @@ typedef void (*gs_import_rejected_fn)(void *context, uint64_t line, const char *
 
 struct gs_import_sender;
 
-/* `salt` is mixed into the idempotency keys, so a different salt writes the same rows again. It may be "", or NULL to
- * send no keys. `replaced[I]` receives the replayed responses of shard I. All arguments are borrowed until the sender
- * is closed. Returns NULL when out of memory or threads. */
+/* Starts the threads that send an import's batches. `salt` is mixed into the idempotency keys, so a different salt
+ * writes the same rows again. It may be "", or NULL to send no keys. `replaced[I]` records the events that an earlier
+ * run had already written to shard I. All arguments are borrowed until the sender is closed. Returns NULL when out of
+ * memory or threads. */
 struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, const char *salt,
                                                struct gs_import_replaced *replaced, gs_import_rejected_fn rejected,
                                                void *context);
-/* Takes the contents of `batch` as soon as the queue has space, and leaves it empty. The caller still owns its buffer.
- * Returns false when all shards have failed. */
+/* Moves the rows of `batch` to the send queue, and blocks while that queue is full. `batch` is left empty, and the
+ * caller still owns `batch->body`. Returns false when all shards have failed. */
 bool gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch);
 /* Waits for all responses, and frees the sender. */
 void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_results *ret_results);

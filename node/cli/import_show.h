@@ -20,7 +20,7 @@ struct gs_import_totals {
  * conversion. */
 void gs_import_show_plan(const char *file, const char *type, const struct gs_sheet *sheet,
                          const struct gs_import_fields *fields, bool has_schema, uint64_t rows, bool json);
-/* Prints one line to stderr. */
+/* Prints a rejected row's line number and the reason to stderr, as one line. */
 void gs_import_show_rejected(uint64_t line, const char *why, bool json);
 void gs_import_show_totals(const char *type, const struct gs_import_totals *totals, bool json);
 

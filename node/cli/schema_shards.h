@@ -4,11 +4,11 @@
 
 #include "node/cli/shards.h"
 
-/* `lists[I]` is shard I's response to GET /schema, as a canonical value. Prints a line on stderr for each type whose
- * schema is not the same in all selected shards, and returns the number of those types. */
+/* Prints a line on stderr for each type whose schema differs among the selected shards, and returns the number of those
+ * types. `lists[I]` is shard I's response to GET /schema, as canonical MessagePack. */
 uint32_t gs_schema_shards_report(const struct gs_shards *shards, const struct gs_buffer *lists);
 
-/* Compares two canonical schemas. An empty slice stands for a type without a schema. */
+/* True if two schemas in canonical MessagePack are equal. An empty slice stands for a type without a schema. */
 bool gs_schema_shards_equal(struct gs_slice a, struct gs_slice b);
 
 #endif

@@ -1,5 +1,5 @@
-/* Schemas as text for people: a file's layout, and the differences between two schemas. This module does no I/O.
- * Arguments are canonical values. The members that GET /schema/{type} adds to a schema are ignored. */
+/* Formats a schema, or the differences between two schemas, as readable text. This module does no I/O. Schemas are
+ * passed as canonical MessagePack. The members that GET /schema/{type} adds to a schema are ignored. */
 #ifndef GS_NODE_CLI_SCHEMA_TEXT_H
 #define GS_NODE_CLI_SCHEMA_TEXT_H
 

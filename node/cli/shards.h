@@ -29,28 +29,30 @@ struct gs_layout {
     uint32_t index;
 };
 
-/* Queries /health/live. Returns 0, GS_ENOMEM, GS_EIO if there is no response, or GS_ENOTFOUND if a proxy responds that
- * no node is available. */
+/* Queries /health/live to find out which shards are reachable through `url`. Returns 0, GS_ENOMEM, GS_EIO if there is
+ * no response, or GS_ENOTFOUND if a proxy responds that no node is available. */
 int gs_layout_read(const char *url, const char *token, uint32_t timeout_s, struct gs_layout *ret_layout,
                    struct gs_problem *problem);
 
-/* The caller sets the first four members, which are borrowed, and zeroes the others. */
+/* An iterator over the shards that a command covers. The caller sets the first four members, which are borrowed, and
+ * zeroes the others. */
 struct gs_shards {
     const char *command, *url, *token;
     const char *option; /* the value of --shard, or NULL */
 
     uint32_t count;          /* the number of shards in the deployment, or 0 without shards */
     uint32_t first, end;     /* the range of selected shards; `end` is exclusive */
-    struct gs_shard current; /* set by gs_shards_next; at first, the first selected shard */
+    struct gs_shard current; /* the shard being visited; initially the first selected shard */
     uint32_t visited;
-    uint64_t failed; /* bit I stands for shard I */
+    uint64_t failed; /* bit I is set if the command failed on shard I */
 };
 
-/* These four functions return an exit status, and print the reason if it is not 0. */
+/* The gs_shards_select_ functions return an exit status, and print the reason if it is not 0. */
 
 /* Selects the shard that --shard names, or else all shards. Without --shard, a URL of a single shard is an error. */
 int gs_shards_select_all(struct gs_shards *shards);
-/* Works like gs_shards_select_all, for a layout that the caller has read. */
+/* Selects the shard that --shard names, or else all shards. Unlike gs_shards_select_all, it uses a `layout` that the
+ * caller already has from gs_layout_read. */
 int gs_shards_select_in(struct gs_shards *shards, const struct gs_layout *layout);
 /* Selects the shard that --shard names, or else the only shard that the URL leads to. */
 int gs_shards_select_one(struct gs_shards *shards);
@@ -64,7 +66,7 @@ static inline bool gs_shards_are_several(const struct gs_shards *shards) {
 /* Advances `current` to the next selected shard, which error messages then name. After the last shard it returns false,
  * and the next call starts again. */
 bool gs_shards_next(struct gs_shards *shards);
-/* Records the exit status of the work on `current`. */
+/* Records the command's exit status for the shard being visited, `shards->current`. */
 void gs_shards_record(struct gs_shards *shards, int status);
 /* Returns the exit status. If one of several shards has failed, it prints which ones succeeded and which ones failed,
  * followed by `advice`. */

@@ -15,8 +15,8 @@ struct gs_invariant {
 
 enum gs_check { GS_CHECK_STEP, GS_CHECK_ALL };
 
-/* Returns the first invariant that does not hold, or NULL. The core must have started, and must not be about to
- * reload. */
+/* Checks the core's in-memory state, and returns the first invariant that does not hold, or NULL. The core must have
+ * finished startup, and must not be about to be reloaded from the store. */
 const struct gs_invariant *gs_core_check(const struct gs_core *core, enum gs_check depth);
 
 #endif

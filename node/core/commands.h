@@ -7,14 +7,17 @@ struct gs_core;
 struct gs_core_event;
 struct gs_update;
 
-/* Takes the command, and responds in this or a later update. All functions here return 0 or a failure of the core. */
+/* Takes ownership of the command and runs it. Its response is added to `update`, or to a later update if the command
+ * must wait. Returns 0 or an error that is fatal to the core, like all functions in this header. */
 int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Runs the command of a GS_CORE_COMMAND event. If it is a write, also runs the writes that are queued directly behind
- * it. 0 or a failure of the core. */
+ * it. Returns 0 or an error that is fatal to the core. */
 int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* GS_CORE_LOADED: installs the loaded states, then resumes the commands and batches that waited for them. */
+/* Handles GS_CORE_LOADED: puts the loaded aggregates into memory, then resumes the commands and batches that waited for
+ * them. */
 int gs_commands_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* Retries those commands and batches when the delay of gs_cold_retry_in, or that after a failed load, has passed. */
+/* Retries the commands and batches that wait for evicted aggregates, if the retry timer has expired. A failed load or
+ * gs_cold_retry_in sets that timer. */
 int gs_commands_tick(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -12,14 +12,15 @@ struct gs_update;
  * the machine's id if it has one. Both are in one note so that they are written atomically. */
 #define GS_NOTE_SELF "self"
 
-/* Adds GS_NOTE_SELF to the update if it has to be written. Returns 0 or GS_ENOMEM. */
+/* Adds to `update` a write of GS_NOTE_SELF, the metadata file that names this node's incarnation, if that file is out
+ * of date. Returns 0 or GS_ENOMEM. */
 int gs_core_note_self(struct gs_core *core, struct gs_update *update);
 
 int gs_core_recover(struct gs_core *core, struct gs_slice record);
 int gs_core_start(struct gs_core *core);
 int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes);
-/* If the replay failed at an intact batch of this region that does not fit the states before it: the origin and the
- * first sequence number of that batch. Otherwise zeros. */
+/* Returns the origin and first sequence number of the batch at which the log replay failed, if this region validly
+ * signed that batch but it contradicts the preceding state. Otherwise returns zeros. */
 struct gs_head gs_core_invalid_batch(const struct gs_core *core);
 
 #endif

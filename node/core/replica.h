@@ -2,7 +2,8 @@
  * The struct behind each pointer is defined in the private.h of its folder, and storage.h allocates it.
  *
  * An event is *applied* when memory reflects it, and *stored* when the store has confirmed it. The applied state is
- * ahead of the stored state by the open group and the commit in flight. Only stored state is returned or sent. */
+ * ahead of the stored state by the commit that is being stored and the one being collected. Only stored state is
+ * returned to clients or sent to peers. */
 #ifndef GS_NODE_CORE_REPLICA_H
 #define GS_NODE_CORE_REPLICA_H
 
@@ -15,16 +16,18 @@
 #include "node/core/state/cells.h"
 
 struct gs_core {
-    /* Shared by all modules */
+    /* All modules share these fields. */
     struct gs_core_config config;
     uint64_t now_ms, mono_ms; /* the wall clock and the monotonic clock of the current step */
     struct gs_rng rng;
     struct gs_mode mode;
     struct gs_core_stats stats;
-    struct gs_update later; /* notes that are added to the update at the end of the step */
-    uint64_t strike_commit; /* the number of the commit with the latest strike (state/strikes.h) */
+    struct gs_update later; /* writes of metadata files, which are added to the core's output at the end of the step */
+    /* The number of the latest commit with a `strike` operation, which removes a member from an ended leaderboard
+     * season (state/strikes.h). */
+    uint64_t strike_commit;
 
-    /* identity/, origins/, closing/, drain/ */
+    /* These fields track this node's identity and all origins (identity/, origins/, closing/, drain/). */
     struct gs_start *start;
     struct gs_catch_up *catch_up;
     struct gs_absent *absent;
@@ -35,7 +38,7 @@ struct gs_core {
     struct gs_unconfirmed *unconfirmed;
     struct gs_drains *drains;
 
-    /* state/, and the modules that derive from it */
+    /* These fields hold the aggregates (state/), and the data that other modules derive from them. */
     struct gs_cells cells;
     struct gs_idempotency_keys *idempotency;
     struct gs_ledger *ledger;
@@ -50,7 +53,7 @@ struct gs_core {
     struct gs_follow *follow;
     struct gs_volatile *volatiles;
 
-    /* write/, waits/, turns/, receive/ */
+    /* These fields track clients' commands and peers' batches in progress (write/, waits/, turns/, receive/). */
     struct gs_backlog *backlog;
     struct gs_spend *spend;
     struct gs_waits *waits;
@@ -59,14 +62,14 @@ struct gs_core {
     struct gs_quarantine *quarantine;
     struct gs_ack *ack;
 
-    /* log/ */
+    /* These fields track the log's commits, checkpoints and truncation (log/). */
     struct gs_groups log;
     struct gs_keeping *keep;
     struct gs_base_state *base;
     struct gs_truncating *truncation;
     struct gs_lag *lag;
 
-    /* peers/ */
+    /* These fields track the other regions and the replication with them (peers/). */
     struct gs_peers peers;
     struct gs_sync *sync;
     struct gs_members *members;
@@ -74,7 +77,7 @@ struct gs_core {
     struct gs_forms *forms;
     struct gs_keepers *keepers;
 
-    /* forks/, snapshot/, compare/, jobs/ */
+    /* These fields track the verification and repair of the replica (forks/, snapshot/, compare/, jobs/). */
     struct gs_forks *forks;
     struct gs_decisions *decisions;
     struct gs_import *import;

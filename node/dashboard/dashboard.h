@@ -16,7 +16,7 @@ struct gs_dashboard_file {
     struct gs_slice packed; /* `text`, compressed with gzip */
 };
 
-/* NULL: there is no such file. */
+/* Returns the embedded dashboard file with this name, or NULL if there is none. */
 const struct gs_dashboard_file *gs_dashboard_file(struct gs_slice name);
 
 #endif

@@ -9,11 +9,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Enables keepalive on a listening socket, from which accepted sockets inherit it. False sets errno. */
+/* Enables TCP keepalive on a listening socket, from which accepted sockets inherit it. On failure, returns false and
+ * sets errno. */
 bool gs_liveness_enable(int listener);
 
-/* Queries the kernel if `now_ms` has reached `*next_check_ms`, which begins as 0, and sets the time of the next query.
- */
+/* True if the kernel reports that the client has stopped acknowledging packets. Before `*next_check_ms`, returns false
+ * without a check. Initialize `*next_check_ms` to 0; each check advances it. */
 bool gs_liveness_is_dead(int socket, uint64_t now_ms, uint64_t *next_check_ms);
 
 #endif

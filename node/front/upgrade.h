@@ -4,7 +4,8 @@
 
 #include "node/service/request/request.h"
 
-/* All pointers are borrowed for the duration of the call that receives this struct. */
+/* A connection that has requested an upgrade to WebSocket. All pointers are borrowed for the duration of the call that
+ * receives this struct. */
 struct gs_upgrade {
     int socket;       /* non-blocking; all earlier responses have been sent */
     const char *peer; /* the client's IP address */
@@ -14,8 +15,8 @@ struct gs_upgrade {
 };
 
 struct gs_upgrade_handler {
-    /* Takes ownership of the socket and returns 0, or returns the code in `problem`. Any thread may call it, and it
-     * does not block. NULL: the node serves no WebSockets. */
+    /* Passes a connection to the WebSocket server. Takes ownership of the socket and returns 0, or sets `problem` and
+     * returns its code. Any thread may call it, and it does not block. It is NULL if the node serves no WebSockets. */
     int (*accept)(void *context, const struct gs_upgrade *upgrade, struct gs_problem *problem);
     void *context;
 };

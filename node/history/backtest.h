@@ -26,14 +26,15 @@ enum {
 /* An event that breaks rules. */
 struct gs_backtest_found {
     uint64_t position;          /* The log position of the event's record. */
-    uint32_t event;             /* The event's index in that record. */
+    uint32_t event;             /* The event's index in its log record. */
     struct gs_slice violations; /* The output of gs_render_violations, in the backtest's arena. */
 };
 
 struct gs_backtest_actor {
     struct gs_table_entry entry; /* The key is the actor, in the backtest's arena. */
     uint64_t violation_count;
-    gs_hlc clock; /* The time of the first violation, for an erasure that follows the backtest. */
+    /* The time of the actor's first violation. It decides whether a later erasure hides the actor's name. */
+    gs_hlc clock;
 };
 
 /* Zero-initialize this struct, set the inputs, and call gs_backtest_run and then gs_backtest_close. */
@@ -45,8 +46,9 @@ struct gs_backtest {
     const struct gs_script_calls *scripts; /* The runner for the schema's check, or NULL to skip the check. */
     const struct gs_origin_name *origins;  /* The region names that checks receive, as in gs_past. */
     uint32_t origin_count;
-    uint64_t since_ms, until_ms; /* The inclusive time range. 0 starts at the first retained event. */
-    uint32_t limit;              /* The maximum length of `found`. */
+    /* The inclusive time range. If `since_ms` is 0, it starts at the first retained event. */
+    uint64_t since_ms, until_ms;
+    uint32_t limit; /* The maximum length of `found`. */
 
     /* During the run, other threads may read these members and set `cancelled`. */
     atomic_bool cancelled;
@@ -61,7 +63,7 @@ struct gs_backtest {
     uint32_t found_count, found_capacity;
     struct gs_backtest_actor **actors; /* The actors, sorted by descending violations and then by name. */
     uint32_t actor_count;
-    uint64_t kept_position, kept_ms; /* After GS_EGONE, the start of the retained history. */
+    uint64_t kept_position, kept_ms; /* The start of the retained history, set if the backtest fails with GS_EGONE. */
 };
 
 /* Runs the backtest. Returns 0, GS_ESHUTDOWN (canceled), GS_EINVAL ("/schema/check" does not compile), GS_ETOOBIG
@@ -70,8 +72,8 @@ struct gs_backtest {
 int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem);
 void gs_backtest_close(struct gs_backtest *backtest);
 
-/* Finds a log position between `first` and `last` before which all events are older than `ms`. `own` is as in
- * gs_backtest. Errors are those of the reader. */
+/* Finds a log position between `first` and `last` before which all events are older than `ms`. `own` is this region's
+ * origin. Returns 0 or an error of the reader. */
 int gs_backtest_find_start(struct gs_history_reader *reader, const gs_origin *own, uint64_t ms, uint64_t first,
                            uint64_t last, uint64_t *ret_position);
 

@@ -9,14 +9,16 @@
 
 struct gs_finding_log;
 
-/* Borrows `pool` until gs_finding_end. Returns an error of gs_finder_open, or GS_EIO if the thread cannot start. */
+/* Opens the event search index in `directory`, and starts the thread that updates it. Borrows `pool` until
+ * gs_finding_end. Returns 0, GS_ENOMEM, an error of gs_finder_open, or GS_EIO if the thread cannot start. */
 int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
                      struct gs_problem *problem);
-/* NULL is allowed. */
+/* Stops the indexing thread, closes the search index and frees `finding`. NULL is allowed. */
 void gs_finding_end(struct gs_finding_log *finding);
 
-/* Ensures that the search index covers the reader's transaction, in which the caller then queries it. Returns
- * GS_EINDEXING while `*ret_left` records remain to be indexed, or an error of gs_finder_follow. */
+/* Updates the search index with the log records that `reader` sees, and returns the index in `ret_finder`. Query it in
+ * the reader's current transaction. Returns 0, GS_EINDEXING if `*ret_left` records remain to be indexed, or an error of
+ * gs_finder_follow. */
 int gs_finding_settle(struct gs_finding_log *finding, struct gs_history_reader *reader, struct gs_finder **ret_finder,
                       uint64_t *ret_left);
 

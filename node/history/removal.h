@@ -1,8 +1,9 @@
-/* Finds the records that hold values of erased aggregates, and makes their replacements (gossip/sealed.h).
+/* Finds the log records that hold values of erased aggregates, and builds replacement records without those values
+ * (gossip/sealed.h).
  *
- * The history index lists most of them. It lacks a record that retention keeps for the sake of another type, and the
- * records of a month whose partition an operator has dropped. If an aggregate's index entries have such a gap, the log
- * before the gap's end is read as well. */
+ * The history index lists most of the records. It lacks a record that is retained only for another aggregate type, and
+ * the records of a month whose partition an operator has dropped. If an aggregate's index entries have a gap, the log
+ * before the gap's end is scanned as well. */
 #ifndef GS_NODE_HISTORY_REMOVAL_H
 #define GS_NODE_HISTORY_REMOVAL_H
 
@@ -10,30 +11,34 @@
 #include "node/store/history.h"
 #include "node/store/removal.h"
 
-/* The progress of a walk. Zero-initialize it. A copy of it repeats the steps that followed. */
+/* The progress of a search for log records with erased values. Zero-initialize it. To retry steps, continue from a copy
+ * that was made before them. */
 struct gs_removal_walk {
-    uint32_t aggregate;    /* The aggregate whose index entries are being read. */
-    uint64_t version;      /* its last entry that was read */
-    uint64_t scan_until;   /* records before this position may be missing in the index */
-    uint32_t origin;       /* the number of origins whose records were scanned */
-    uint32_t origin_count; /* The number of origins in the log's base, which determines their order. */
-    uint64_t seq;          /* the last scanned event of the next origin */
+    uint32_t aggregate;  /* The aggregate whose index entries are being read. */
+    uint64_t version;    /* the version in the last index entry read for the current aggregate */
+    uint64_t scan_until; /* records before this position may be missing in the index */
+    uint32_t origin;     /* the number of origins whose records were scanned */
+    /* The number of origins at the log's truncation point. If it changes, the scan of the origins restarts. */
+    uint32_t origin_count;
+    uint64_t seq; /* the last scanned event of the origin that is being scanned */
     bool is_done;
 };
 
-/* Appends the next replacements to `rewrites` (node/store/log/rewrite.h): at most 32 records, and at most one beyond
- * 128 KiB. There may be none although the walk is not done. `removals[i]` belongs to `states[i]`. The reader's index
- * must cover the states. Errors are those of the reader. */
+/* Continues the search for log records with values of the erased aggregates in `states`, and appends copies without
+ * those values to `rewrites` (node/store/log/rewrite.h). A step ends after 32 records, or once it has reached 128 KiB.
+ * It may append nothing although the search is not done. `removals[i]` is the proof of erasure for `states[i]`. The
+ * reader's index must include the versions in `states`. Returns 0, GS_ENOMEM, GS_ECORRUPT or an error of the reader. */
 int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader *reader,
                          const struct gs_erased_state *states, const struct gs_removal *removals, uint32_t count,
                          struct gs_buffer *rewrites);
 
-/* Whether the store has removed the values of all indexed versions of an erased aggregate. Always true of a store that
- * is only in memory. Errors are those of the reader. */
+/* Sets `*ret_complete` to whether the store has removed the values of all indexed versions of an erased aggregate. It
+ * is always true for an in-memory store. Returns 0 or an error of the reader. */
 int gs_removal_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
                            bool *ret_complete);
 
-/* The aggregates of one removal, for gs_strip.find. */
+/* The erased aggregates whose values are being removed from the log. It is the context for gs_removal_list_find, which
+ * serves as the callback gs_strip.find. */
 struct gs_removal_list {
     const struct gs_removal *removals;
     uint32_t count;

@@ -1,48 +1,55 @@
-/* Bounded counters in the state that a rollback by events builds (rollback_pick.c).
+/* Adjusts bounded counters while a rollback of selected events replays an aggregate's history without them
+ * (rollback_pick.c).
  *
- * That state is never stored, so its counters change regardless of which region holds their rights. The core decides
- * whether this region may make the final change. Events that drop a counter record the amounts that its regions gave
- * up. Without the canceled events those amounts are wrong, and are corrected here. All functions return 0, GS_ENOMEM or
- * GS_EOVERFLOW. */
+ * The replayed state is never stored, so its counters change regardless of which region holds their rights. The core
+ * decides whether this region may write the resulting rollback. Events that remove a counter record the rights that
+ * each region gave up. Without the canceled events those amounts are wrong, so this module corrects them. All functions
+ * that return an int return 0, GS_ENOMEM or GS_EOVERFLOW. */
 #ifndef GS_NODE_HISTORY_ROLLBACK_BOUNDED_H
 #define GS_NODE_HISTORY_ROLLBACK_BOUNDED_H
 
 #include <globalstate/aggregate.h>
 
-/* Set `state` and `arena`, which are borrowed; zero-initialise the rest. */
+/* A replay of an aggregate's history without the events that a rollback cancels. Set `state` and `arena`, which are
+ * borrowed, and zero-initialize the rest. */
 struct gs_replay {
     struct gs_aggregate *state; /* The state without the canceled events. */
     struct gs_arena *arena;
-    uint64_t stamps;                  /* origins that have been used for corrections */
-    uint64_t removals;                /* deltas that gs_replay_supersede has applied */
-    struct gs_replayed_unset *unsets; /* The unsets since the first canceled one, oldest first; in the arena. */
+    uint64_t stamps;   /* the number of synthetic origins that gs_replay_stamp has created */
+    uint64_t removals; /* the number of removals that gs_replay_remove has applied */
+    /* The first canceled `unset` operation and all later unsets, oldest first; in the arena. */
+    struct gs_replayed_unset *unsets;
     uint32_t unset_count;
     uint32_t unset_capacity;
 };
 
-/* A stamp of an origin that is used only once, so that its first event is always next. */
+/* Returns the stamp (origin, sequence number and clock) for a synthetic event that corrects the replayed state. Each
+ * call uses a new origin, so the event has no predecessor and can always be applied. */
 struct gs_stamp gs_replay_stamp(struct gs_replay *replay, gs_hlc clock);
-/* The number of the stamp with this origin, from 1; 0 for the origin of a region. */
+/* Returns n if `origin` came from a replay's nth call of gs_replay_stamp, or 0 if it is a real region's origin. */
 uint64_t gs_replay_stamp_number(const gs_origin *origin);
 
-/* Adds to the bounded counter at `path`, which becomes visible. */
+/* Adds `by` to the bounded counter at `path` in the replayed state. If the counter was removed, it reappears. */
 int gs_replay_add(struct gs_replay *replay, const struct gs_path *path, int64_t by);
-/* Spends all rights at and below `path`, so that it can be unset. */
+/* Spends all rights of the bounded counters at and below `path` in the replayed state, so that `path` can be unset. */
 int gs_replay_drain(struct gs_replay *replay, const struct gs_path *path);
-/* Drains and unsets the bounded counters at and below `path`. */
+/* Spends all rights of the bounded counters at and below `path` in the replayed state, and unsets the counters. */
 int gs_replay_drop_counters(struct gs_replay *replay, const struct gs_path *path);
-/* Like gs_replay_drop_counters, for the unset at `index` of a delta that is not yet applied. The counters are then at
- * their bounds when the unset runs. */
+/* Prepares the replayed state for the `unset` at `delta->changes[index]`. It empties and removes the bounded counters
+ * at and below that path, and offsets the delta's earlier changes to them, so they are at their bounds when the `unset`
+ * runs. Call it before applying the delta. */
 int gs_replay_prepare_drop(struct gs_replay *replay, const struct gs_delta *delta, uint32_t index);
 
-/* Spends the other regions' shares of the counters that a canceled event drops, so that its whole effect can be
- * reverted, and records its unsets. Call it between applying and reverting the event. */
+/* Completes the removal of the bounded counters that a canceled event unsets, by spending the rights that other regions
+ * still hold. The event's whole effect can then be reverted. It also adds the event's unsets to `replay->unsets`. Call
+ * it between applying and reverting the event. */
 int gs_replay_cancel_unsets(struct gs_replay *replay, const struct gs_delta *delta);
-/* Corrects an event that stays, after it was applied: no counter that it drops ends below its bound. If it `is_spent`,
- * a gs.rights.spent event, what it gave up because of a cancelled unset is returned. */
+/* Corrects the bounded counters that an event removes, so that none ends below its bound. Call it after replaying an
+ * event that is not canceled. `is_spent` marks a gs.rights.spent event, in which a region gives up its rights of
+ * removed counters. Those rights are refunded if the counter's removal is canceled. */
 int gs_replay_correct_drops(struct gs_replay *replay, const struct gs_delta *delta, bool is_spent);
-/* Reverses the amounts of an earlier rollback of the cancelled events, after it was applied, since they have been taken
- * back already. */
+/* Reverses the changes that `delta` has just made to bounded counters in the replay. `delta` is an earlier rollback of
+ * the canceled events. The replay already excludes their amounts, which would otherwise be undone twice. */
 int gs_replay_give_back(struct gs_replay *replay, const struct gs_delta *delta);
 
 #endif

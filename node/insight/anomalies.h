@@ -46,7 +46,7 @@ struct gs_anomaly {
     enum gs_anomaly_measure measure;
     bool is_ours; /* This region wrote the event. */
     double seen, expected;
-    char type[GS_ID_BYTES_MAX + 1], id[GS_ID_BYTES_MAX + 1]; /* The aggregate on which it was detected. */
+    char type[GS_ID_BYTES_MAX + 1], id[GS_ID_BYTES_MAX + 1]; /* The aggregate in which the anomaly was detected. */
     char event_type[GS_ID_BYTES_MAX + 1];
     char actor[GS_ACTOR_BYTES_MAX + 1];
     char path[GS_ANOMALY_PATH_MAX + 1]; /* The field's path, or "" for a speed anomaly. */
@@ -54,12 +54,14 @@ struct gs_anomaly {
 
 struct gs_anomalies;
 
-/* `secret` is the key for name hashes (names.h). Returns NULL when out of memory. */
+/* Creates an anomaly detector. `secret` is the key for hashing client-chosen names (names.h). Returns NULL when out of
+ * memory. */
 struct gs_anomalies *gs_anomalies_new(struct gs_memory *memory, const uint8_t secret[GS_SECRET_SIZE]);
 void gs_anomalies_free(struct gs_anomalies *anomalies);
 
-/* Evaluates an event, and returns true if it is anomalous. Events may arrive in any order, but one that precedes the
- * subject's latest day or ten-second window is checked only for sizes. Measures are skipped when memory runs out. */
+/* Evaluates an event, and returns true if it is anomalous. Events may arrive in any order. If an event precedes its
+ * subject's latest day or ten-second window, only the sizes of its changes are evaluated, not the daily sum or the
+ * write rate. Evaluations are skipped when memory runs out. */
 bool gs_anomalies_evaluate(struct gs_anomalies *anomalies, const struct gs_event *event,
                            const struct gs_event_names *names, bool is_ours);
 

@@ -17,7 +17,7 @@
 enum {
     GS_BASELINE_COUNT_MIN = 25,    /* The number of samples that a usable baseline needs. */
     GS_BASELINE_SUBJECTS_MIN = 10, /* The number of subjects that a usable baseline needs. */
-    GS_BASELINE_COUNT_FULL = 200,  /* With fewer samples, the limit is raised proportionally. */
+    GS_BASELINE_COUNT_FULL = 200,  /* With fewer samples than this, the anomaly threshold is raised proportionally. */
     GS_BASELINE_TOP = 12,
     GS_BASELINE_SLACK = 10
 };
@@ -28,7 +28,8 @@ struct gs_few {
 };
 /* Adds a hash. Returns false if its bit was already set. */
 bool gs_few_add(struct gs_few *few, uint64_t hash);
-/* Returns an estimate that is within about 10% up to 1,500, and at most 3,000. */
+/* Estimates the number of distinct hashes added. The result is within about 10% up to 1,500, and never exceeds
+ * 3,000. */
 uint32_t gs_few_count(const struct gs_few *few);
 
 /* The hashes of a sample's actor and aggregate. */
@@ -36,7 +37,7 @@ struct gs_subject {
     uint64_t actor, aggregate;
 };
 
-/* The sorted maximums of the subjects with the highest values. */
+/* The subjects (actors or aggregates) with the highest samples, each with its maximum, in descending order. */
 struct gs_greatest {
     uint32_t count;
     struct {
@@ -45,7 +46,7 @@ struct gs_greatest {
     } items[GS_BASELINE_TOP];
 };
 
-/* Zero-initialise. */
+/* The normal range of one measured quantity, against which anomalies are detected. Zero-initialize it. */
 struct gs_baseline {
     uint32_t count;
     bool by_actor, has_subjects; /* Whether the subjects are actors, and whether there are enough subjects. */
@@ -63,9 +64,9 @@ static inline bool gs_baseline_is_known(const struct gs_baseline *baseline) {
 static inline bool gs_baseline_is_anomaly(const struct gs_baseline *baseline, double value, double leeway) {
     return gs_baseline_is_known(baseline) && value > baseline->limit * leeway;
 }
-/* Registers a subject, even if its values are not yet part of the baseline. */
+/* Counts an actor and an aggregate toward the distinct subjects that the baseline needs. It adds no sample. */
 void gs_baseline_add_subject(struct gs_baseline *baseline, const struct gs_subject *subject);
-/* Adds a positive sample of a registered subject to the baseline. */
+/* Adds a positive sample to the baseline. Call gs_baseline_add_subject for its subject first. */
 void gs_baseline_learn(struct gs_baseline *baseline, const struct gs_subject *subject, double value);
 /* Records an anomalous sample. It enters the baseline once many subjects have such samples. */
 void gs_baseline_learn_anomaly(struct gs_baseline *baseline, const struct gs_subject *subject, double value,

@@ -12,16 +12,17 @@
 
 enum { GS_COUNT_SKETCH_ROWS = 5, GS_COUNT_SKETCH_BITS = 11, GS_COUNT_SKETCH_WIDTH = 1 << GS_COUNT_SKETCH_BITS };
 
-/* Zero-initialise. The counters are signed numbers modulo 2^32, so a name may be added up to 2^31 times. */
+/* Estimates how often each name has occurred. Zero-initialize it. The counters are signed numbers modulo 2^32, so a
+ * name may be added up to 2^31 times. */
 struct gs_count_sketch {
     uint32_t counters[GS_COUNT_SKETCH_ROWS][GS_COUNT_SKETCH_WIDTH];
 };
 
 void gs_count_sketch_add(struct gs_count_sketch *sketch, uint64_t hash, uint64_t count);
 void gs_count_sketch_merge(struct gs_count_sketch *sketch, const struct gs_count_sketch *other);
-/* A negative estimate is returned as 0. */
+/* Estimates how often the name with this hash has occurred. A negative estimate is returned as 0. */
 uint64_t gs_count_sketch_estimate(const struct gs_count_sketch *sketch, uint64_t hash);
-/* The margin of every estimate: six standard deviations, measured from the counters. Reads the whole sketch. */
+/* Returns the margin of error of every estimate: six standard deviations, computed from all counters of the sketch. */
 uint64_t gs_count_sketch_error(const struct gs_count_sketch *sketch);
 
 #endif

@@ -19,7 +19,7 @@ enum {
 struct gs_forecast {
     double expected[GS_FORECAST_STEPS];
     double low[GS_FORECAST_STEPS], high[GS_FORECAST_STEPS];
-    double error; /* the mean distance between forecast and truth, one step ahead, relative to the mean */
+    double error; /* the mean absolute error of one-step forecasts, divided by the mean of the series */
 };
 
 /* Forecasts from the `count` steps in `history`, oldest first. `season` is the number of steps per day, or 0 for no

@@ -17,22 +17,22 @@
 enum {
     GS_INSIGHT_TYPES_MAX = 32,
     GS_INSIGHT_BYTES_MAX = 128 * 1024 * 1024,
-    GS_INSIGHT_HOTTEST = 10,    /* The length of a top list in a response. */
+    GS_INSIGHT_HOTTEST = 10,    /* The length of a response's rankings, such as the most changed aggregates. */
     GS_INSIGHT_ANOMALIES = 100, /* The limit on anomalies in a response. */
     GS_INSIGHT_LISTED = 100     /* The limit on event types, regions and rules in a response. */
 };
 
-/* A name is listed among the hottest if its count is at least this many margins of error. Smaller counts may be noise.
- */
+/* A response ranks a name among the most frequent only if its count is at least this many times the margin of error.
+ * Smaller counts may be noise. */
 enum { GS_INSIGHT_HOT_MARGINS = 2 };
 
 struct gs_insight;
 
-/* `secret` keys the hashes of client-chosen names. Returns NULL when out of memory. */
+/* Creates empty analytics. `secret` is the key for hashing client-chosen names. Returns NULL when out of memory. */
 struct gs_insight *gs_insight_new(const uint8_t secret[GS_SECRET_SIZE]);
 void gs_insight_free(struct gs_insight *insight);
 
-/* Where events come from. */
+/* Describes where and when a batch of events was written, for gs_insight_see. */
 struct gs_insight_source {
     const char *region; /* The region that wrote the events. */
     bool is_ours;
@@ -65,9 +65,10 @@ struct gs_insight_query {
     /* Returns true if the client may read every aggregate of the type. */
     bool (*covers)(const void *context, struct gs_slice type);
     const void *context;
-    /* NULL, or true for an aggregate that the response must not name because it is erased. */
+    /* Returns true if the aggregate is erased, so that the response must not name it. The callback may be NULL. */
     bool (*is_erased)(void *erased, struct gs_slice type, struct gs_slice id);
-    /* NULL, or the name to show for what the actor has done since that time. */
+    /* Returns the name to show for the actor's activity since `since_ms`, which is a placeholder if the actor was
+     * erased since then. The callback may be NULL. */
     struct gs_slice (*show_actor)(void *erased, struct gs_slice actor, uint64_t since_ms);
     void *erased;
     uint64_t now_ms;

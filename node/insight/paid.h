@@ -8,7 +8,7 @@
 
 #include "gossip/batch.h"
 
-enum { GS_PAID_MOVES_MAX = 32 /* An event's further gains and losses never count as transfers. */ };
+enum { GS_PAID_MOVES_MAX = 32 /* Only this many gains and losses of an event can count as transfers. */ };
 
 struct gs_paid {
     uint32_t count;
@@ -19,8 +19,9 @@ struct gs_paid {
 };
 
 void gs_paid_read(struct gs_paid *ret_paid, const struct gs_event *event);
-/* True if another aggregate loses what the aggregate with this index gains, or the reverse. Up to half of the amount
- * may be a fee. */
+/* Returns true if a gain or loss of `size` is a transfer: another aggregate of the same event has a matching loss or
+ * gain. `aggregate` is the index, in the event, of the aggregate that changed by `size`. Up to half of the amount may
+ * be a fee. */
 bool gs_paid_has_moved(const struct gs_paid *paid, uint32_t aggregate, enum gs_measure_kind kind, double size);
 /* True if the delta removes an element from a set or list. */
 bool gs_paid_gives(const struct gs_delta *delta);

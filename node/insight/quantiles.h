@@ -12,19 +12,19 @@
 
 #define GS_QUANTILES_ERROR 0.01
 
-/* Zero-initialise. */
+/* A histogram from which quantiles are estimated. Zero-initialize it. */
 struct gs_quantiles {
-    uint32_t *buckets; /* owned */
-    uint32_t first;    /* the number of buckets[0] */
+    uint32_t *buckets; /* the number of values in each allocated bucket; owned */
+    uint32_t first;    /* the index of buckets[0] among all possible buckets */
     uint32_t capacity;
     uint64_t zeros;
     uint64_t count;
     uint64_t max;
 };
 
-/* Returns 0, or GS_ENOMEM without adding the value. */
+/* Adds a sample. Returns 0, or GS_ENOMEM without adding it. */
 int gs_quantiles_add(struct gs_quantiles *quantiles, struct gs_memory *memory, uint64_t value);
-/* 0 or GS_ENOMEM (then nothing has changed). */
+/* Adds the samples of `other` to `quantiles`. Returns 0, or GS_ENOMEM without changing anything. */
 int gs_quantiles_merge(struct gs_quantiles *quantiles, struct gs_memory *memory, const struct gs_quantiles *other);
 /* Returns the quantile `part` (0 to 1), or 0 if the sketch is empty. */
 uint64_t gs_quantiles_at(const struct gs_quantiles *quantiles, double part);

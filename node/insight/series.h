@@ -14,7 +14,8 @@ struct gs_series {
 
 struct gs_type_series {
     uint64_t hash;
-    char name[GS_ID_BYTES_MAX + 1]; /* The type, or "" for the series of all overflow types. */
+    /* The aggregate type, or "" for the series that combines all types beyond GS_INSIGHT_TYPES_MAX. */
+    char name[GS_ID_BYTES_MAX + 1];
     struct gs_series series;
 };
 
@@ -24,9 +25,9 @@ struct gs_insight {
     uint64_t since_ms;
     uint64_t now_ms;
     struct gs_series events;
-    /* The series are owned. The last one combines the overflow types. */
+    /* One owned series for each aggregate type. The last one combines all types beyond GS_INSIGHT_TYPES_MAX. */
     struct gs_type_series *types[GS_INSIGHT_TYPES_MAX + 1];
-    uint32_t type_count; /* The number of types, excluding the overflow series. */
+    uint32_t type_count; /* The number of aggregate types that have a series of their own. */
     struct gs_anomalies *anomalies;
 };
 

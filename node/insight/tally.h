@@ -7,15 +7,15 @@
 #include "node/insight/hottest.h"
 #include "node/insight/quantiles.h"
 
-/* The methods of one kind of tally, for windows.h. */
+/* The methods with which a sliding window (windows.h) manages one kind of tally, the statistics of a time interval. */
 struct gs_tally_kind {
     size_t size; /* The size of the tally's struct. A zeroed struct is an empty tally. */
-    /* Returns 0, or GS_ENOMEM after a partial merge. */
+    /* Adds the statistics in `other` to `tally`. Returns 0, or GS_ENOMEM after a partial merge. */
     int (*merge)(void *tally, struct gs_memory *memory, const void *other);
     void (*close)(void *tally, struct gs_memory *memory);
 };
 
-/* Changes to aggregates of one type. */
+/* The statistics of the changes to aggregates of one type in one time interval. */
 struct gs_change_tally {
     uint64_t changes;
     struct gs_quantiles bytes;    /* The size of each change in the log. */
@@ -28,7 +28,7 @@ extern const struct gs_tally_kind gs_change_tally;
 
 enum { GS_TALLY_REGIONS_MAX = 64 };
 
-/* Events, of all types. */
+/* The statistics of the events of all types in one time interval. */
 struct gs_event_tally {
     uint64_t events;
     struct gs_hottest types;
@@ -36,9 +36,9 @@ struct gs_event_tally {
     struct gs_quantiles accepted; /* The milliseconds from accepting a local event to storing it. */
     uint32_t visible_count;
     struct gs_region_delay {
-        uint64_t region;        /* the hash of its name, as in `regions` */
-        struct gs_quantiles ms; /* The time from an event's acceptance in that region to its storage here. */
-    } * visible;                /* owned; GS_TALLY_REGIONS_MAX at most */
+        uint64_t region;        /* the hash of the region's name, as in `regions` */
+        struct gs_quantiles ms; /* The time from an event's acceptance in `region` to its storage here. */
+    } * visible;                /* the replication delays of at most GS_TALLY_REGIONS_MAX regions; owned */
     uint64_t conflicts;
     struct gs_hottest rules;                                 /* The rules that resolved the conflicts. */
     uint64_t cache_hits, cache_misses, far_hits, far_misses; /* Reads of the in-process cache and of Redis (`far_`). */

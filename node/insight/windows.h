@@ -21,11 +21,11 @@ extern const uint64_t gs_window_ms[GS_WINDOW_COUNT];
 
 struct gs_windows {
     const struct gs_tally_kind *kind;
-    struct gs_memory *memory; /* borrowed */
+    struct gs_memory *memory; /* the allocator for the statistics; borrowed */
     uint64_t now_ms;
     struct {
-        uint64_t number; /* The part's index, counted from 1970. */
-        void *tally;     /* The owned tally, or NULL if the part is empty. */
+        uint64_t number; /* The index of this time interval, counted from 1970. */
+        void *tally;     /* The interval's statistics, or NULL if it has none; owned. */
     } parts[GS_WINDOW_COUNT][GS_WINDOW_PARTS + 1];
     uint64_t lost_ms; /* Some data before this time was dropped for lack of memory. It is 0 if none was. */
 };
@@ -35,10 +35,10 @@ void gs_windows_close(struct gs_windows *windows);
 
 /* Advances the current time to `now_ms`, unless it is already later. */
 void gs_windows_advance(struct gs_windows *windows, uint64_t now_ms);
-/* Returns the tally for `at_ms`, which is borrowed until the time advances. Returns NULL if that is more than a day ago
- * or memory runs out. */
+/* Returns the tally (statistics) of the interval that contains `at_ms`. It is valid until the windows' time advances.
+ * Returns NULL if `at_ms` is more than a day ago or memory runs out. */
 void *gs_windows_at(struct gs_windows *windows, uint64_t at_ms);
-/* Adds all that a window covers to `tally`. 0 or GS_ENOMEM (then some is missing). */
+/* Merges the statistics of all intervals in `window` into `tally`. Returns 0, or GS_ENOMEM after a partial merge. */
 int gs_windows_gather(const struct gs_windows *windows, enum gs_window window, void *tally);
 /* Returns the start of the period that a window covers. */
 uint64_t gs_windows_begin(enum gs_window window, uint64_t now_ms);

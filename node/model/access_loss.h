@@ -10,12 +10,14 @@ struct gs_access_loss {
     struct gs_view *state; /* a reference to the last readable state of a volatile aggregate, or NULL */
 };
 
-/* The loss that the change describes; the caller releases its `state`, which is NULL when out of memory. A gain reveals
- * an earlier loss at an unknown point, so nothing is readable. */
+/* Returns the point at which a player lost read access, according to `change`. The caller releases the result's
+ * `state`, which is NULL when out of memory. If `change` grants access, the player must have lost it at an unknown
+ * earlier point, so the result allows no version to be read. */
 struct gs_access_loss gs_access_loss_from(const struct gs_reader_change *change);
 
-/* True if a change that was reported after the loss precedes it: the events before the loss were never committed.
- * One write reports a loss for each field that named the player. */
+/* Returns true if `loss` is obsolete: `change` was reported later but comes earlier in the aggregate's history, so the
+ * events that led to `loss` were never committed. Another loss at the same version does not count, because one write
+ * reports a loss for each field that named the player. */
 static inline bool gs_access_loss_is_outdated(const struct gs_access_loss *loss,
                                               const struct gs_reader_change *change) {
     return !change->is_volatile &&

@@ -12,11 +12,11 @@
 #include <globalstate/memory.h>
 
 #define GS_BAN_TYPE "gs.ban"
-#define GS_BAN_MEMBER "ban" /* the name of the register */
+#define GS_BAN_MEMBER "ban" /* the register of a gs.ban aggregate that holds the decision */
 
 enum {
-    GS_BAN_SUBJECT_MAX = 256, /* bytes, as in tokens */
-    GS_BAN_REASON_MAX = 1024, /* bytes */
+    GS_BAN_SUBJECT_MAX = 256, /* in bytes; equal to the limit for a token's subject */
+    GS_BAN_REASON_MAX = 1024, /* the maximum length of a ban's reason, in bytes */
     GS_BAN_ID_SIZE = GS_ID_BYTES_MAX + 1
 };
 
@@ -29,18 +29,18 @@ struct gs_ban {
     struct gs_slice by;     /* the subject that made the decision */
     uint64_t at_ms;         /* the time of the decision, in milliseconds since 1970 */
     uint64_t until_ms;      /* when the ban ends, or GS_BAN_FOR_EVER */
-    bool banned;            /* false: lifted */
+    bool banned;            /* false if the decision lifts the ban */
 };
 
-/* Writes the unique id of the subject's aggregate to `ret_id`. It is the subject itself if that is a valid id without
- * ":". Other bytes are escaped as ":" and two hexadecimal digits. If the result is too long, the id is "::" and a
- * hash. */
+/* Writes the id of the gs.ban aggregate for `subject` to `ret_id`, and returns it. The id is the subject itself if that
+ * is a valid id without ":". Other bytes are escaped as ":" and two hexadecimal digits. If the result is too long, the
+ * id is "::" and a hash. Each subject has a different id. */
 struct gs_slice gs_ban_id(struct gs_slice subject, char ret_id[GS_BAN_ID_SIZE]);
 
-/* Appends the register's value. */
+/* Encodes `ban` as the value that its gs.ban aggregate stores, and appends it to `out`. */
 void gs_ban_write(const struct gs_ban *ban, struct gs_buffer *out);
-/* Decodes the register's value, from which `ret_ban` borrows. Returns GS_EFORMAT if it is malformed, or if its subject
- * does not match `id`. */
+/* Decodes the `value` that the aggregate gs.ban/`id` stores. `ret_ban` borrows from it. Returns GS_EFORMAT if it is
+ * malformed, or if its subject does not match `id`. */
 int gs_ban_read(struct gs_slice id, struct gs_slice value, struct gs_ban *ret_ban);
 
 #endif

@@ -1,5 +1,5 @@
-/* Deduplicates grants for code that adds up the gains of deltas. Regions that accept one `once` name concurrently each
- * log a change, but the counter gains only the greatest amount. */
+/* Deduplicates grants for code that sums a counter's gains from events. Regions that accept the same `once` name
+ * concurrently each log a change, but the counter gains only the greatest amount. */
 #ifndef GS_NODE_MODEL_CLAIMS_H
 #define GS_NODE_MODEL_CLAIMS_H
 
@@ -7,18 +7,20 @@
 
 #include <globalstate/delta.h>
 
-enum { GS_CLAIMS_MAX = 400000 }; /* beyond this, the oldest grant is dropped, and its duplicate would count */
+/* The limit on tracked grants. Beyond it, the oldest is dropped, so a duplicate of that grant would count again. */
+enum { GS_CLAIMS_MAX = 400000 };
 
 struct gs_claim;
 
 /* The grants counted so far. A zeroed struct is empty. */
 struct gs_claims {
     struct gs_table table;
-    struct gs_claim *oldest, *newest; /* owned */
+    struct gs_claim *oldest, *newest; /* the ends of the linked list of grants; owned */
 };
 
-/* Records the change, and returns in `ret_gain` what it adds beyond the recorded ones. `counter` is any number that
- * distinguishes the caller's counters. The sum of the results does not depend on the order. 0 or GS_ENOMEM. */
+/* Sets `*ret_gain` to the amount that `change` adds to a counter, and records the change if it is a grant. A repeated
+ * grant adds only what exceeds its greatest earlier amount, so the total does not depend on the order of calls.
+ * `counter` is any number that distinguishes the caller's counters. Returns 0 or GS_ENOMEM. */
 int gs_claims_add(struct gs_claims *claims, uint64_t counter, const struct gs_change *change, int64_t *ret_gain);
 void gs_claims_close(struct gs_claims *claims);
 

@@ -51,25 +51,26 @@ enum gs_command_kind {
 
 struct gs_command {
     enum gs_command_kind kind;
-    bool needs_budget;     /* `meter` may reject the command before it begins */
+    bool needs_budget;     /* the command is rejected before it begins if the player's budget (`meter`) is exhausted */
     struct gs_arena arena; /* holds the request and the result */
     void *owner;           /* reserved for the code that submits the command */
 
-    /* The `sub` of a player token, or empty. The core then applies the access rules to a read or a write, and rejects
-     * it with GS_EACCESS (node/core/rules/access.h). Borrowed. */
+    /* The `sub` claim of a player token, or empty; borrowed. If it is set, the core applies the access rules to a read
+     * or a write, and returns GS_EACCESS if they forbid it (node/core/rules/access.h). */
     struct gs_slice player;
     struct gs_meter *meter; /* the budget that a read or write is charged to; borrowed, and may be NULL */
-    int64_t held_bytes;     /* the size of the result's views, as reported to `meter` */
+    int64_t held_bytes;     /* the size of the result's documents, as last reported to `meter` */
 
-    /* Limits on waiting for other regions (node/core/waits), which writes and reads of the newest state may do. */
+    /* The longest time that the command may wait for other regions (node/core/waits). Writes and reads of the newest
+     * state can wait. */
     uint32_t wait_ms;
-    uint32_t waits_max; /* the command does not wait if this many commands wait already */
+    uint32_t waits_max; /* the command does not wait for other regions if this many commands already do */
 
     /* 0, or the reason why the whole command failed. Any kind can fail with GS_EOVERLOADED, GS_ESTORE, GS_ESHUTDOWN,
      * GS_ENOMEM or GS_EBUSY (the node is starting). */
     int error;
-    struct gs_problem problem; /* the details, if its code equals `error` */
-    struct gs_home_shown home; /* with GS_EHOME: the unreachable region */
+    struct gs_problem problem; /* the details of the failure; valid only if `problem.code` equals `error` */
+    struct gs_home_shown home; /* the unreachable owner region, if `error` is GS_EHOME */
 
     union {
         struct gs_conflicts_request conflicts;
@@ -109,24 +110,26 @@ struct gs_command {
         struct gs_write_results write;
     } result;
 
-    /* Private to the core. */
+    /* The state of a read or write that takes several steps. Only the core uses it. */
     union {
         struct gs_read_progress read;
         struct gs_write_progress write;
     } progress;
 };
 
-/* The precondition of a function that another module calls with a command of one kind. */
+/* Asserts that a command has the expected kind. Use it in functions that receive a command from another module. */
 #define GS_ASSERT_KIND(command, expected) GS_ASSERT((command)->kind == (expected))
 
-/* Returns a command whose other members are zero, or NULL if memory is exhausted. */
+/* Allocates a command of this kind, with all other members zero. Returns NULL when out of memory. */
 struct gs_command *gs_command_new(enum gs_command_kind kind);
-/* Reports to the command's meter how many bytes of documents the result of a read or a write holds now. */
+/* Charges the current size of the documents in a read's or write's result to the player's budget (`command->meter`). A
+ * total below GS_VIEW_LARGE counts as 0. */
 void gs_command_report_views(struct gs_command *command);
-/* Also releases the views and buffers that the command's kind holds. NULL is allowed. */
+/* Frees the command, and releases the views and buffers of its request and result. NULL is allowed. */
 void gs_command_free(struct gs_command *command);
-/* Returns the error for a command that is abandoned because of `cause`: GS_EUNCERTAIN if some of its writes have been
- * carried out, because they may still be stored, and otherwise `cause`. */
+/* Returns the error for a command that is abandoned because of `cause`. It is GS_EUNCERTAIN if some of the writes have
+ * been executed, by this command or by one that it retries, because they may still be stored. Otherwise it is
+ * `cause`. */
 int gs_command_abandon_error(const struct gs_command *command, int cause);
 
 #endif

@@ -10,31 +10,35 @@
 
 #define GS_ERASURE_TYPE "gs.erasure"
 #define GS_ERASE_EVENT_TYPE "gs.erase"
-#define GS_ERASURE_MEMBER "erasure" /* the register of an operator's decision */
-/* The register that a node writes when the operator's event is lost. It is separate so that it never replaces the
- * operator's reason, should that event arrive after all. */
+#define GS_ERASURE_MEMBER "erasure" /* the register of a gs.erasure aggregate that holds the operator's decision */
+/* The register of a gs.erasure aggregate in which a node repeats an erasure whose original event was lost. It is
+ * separate from GS_ERASURE_MEMBER so that it never replaces the operator's reason if the original event arrives after
+ * all. */
 #define GS_ERASURE_REPEATED_MEMBER "repeated"
 
 enum { GS_ERASURE_REASON_MAX = 1024 /* bytes */, GS_ERASURE_ID_SIZE = GS_BAN_ID_SIZE };
 
-/* All slices are borrowed. */
+/* The record of a decision to erase the aggregate `type`/`id`. All slices are borrowed. */
 struct gs_erasure_record {
     struct gs_slice type, id;
     struct gs_slice reason;
     struct gs_slice by; /* the subject of the request's token */
     uint64_t at_ms;     /* the time of the erasure, in milliseconds since 1970 */
-    bool is_repeated;   /* it is in the register GS_ERASURE_REPEATED_MEMBER */
+    bool is_repeated; /* a node repeated the erasure because the original event was lost (GS_ERASURE_REPEATED_MEMBER) */
 };
 
 /* True for the node's own types, whose aggregates cannot be erased. */
 bool gs_erasure_is_forbidden(struct gs_slice type);
 /* Fills in the problem for a request that names an erased aggregate, and returns GS_EERASED. */
 int gs_erasure_reject(struct gs_slice type, struct gs_slice id, struct gs_problem *problem);
-/* The id of the record for the valid names `type` and `id`, in `ret_id`. */
+/* Writes to `ret_id`, and returns, the id of the gs.erasure aggregate that records the erasure of `type`/`id`. Both
+ * names must be valid. */
 struct gs_slice gs_erasure_id(struct gs_slice type, struct gs_slice id, char ret_id[GS_ERASURE_ID_SIZE]);
-/* Builds the write in `arena`. It borrows the slices of `erasure`. 0 or GS_ENOMEM. */
+/* Builds, in `arena`, the write that erases an aggregate and records the decision. The write borrows the slices of
+ * `erasure`. Returns 0 or GS_ENOMEM. */
 int gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *arena, struct gs_write *ret_write);
-/* Reads the value of either register; the result borrows from it. 0 or GS_EFORMAT. */
+/* Decodes an erasure record from the value of the register GS_ERASURE_MEMBER or GS_ERASURE_REPEATED_MEMBER. The result
+ * borrows from `value`. Returns 0 or GS_EFORMAT. */
 int gs_erasure_read(struct gs_slice value, struct gs_erasure_record *ret_erasure);
 
 #endif

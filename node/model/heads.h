@@ -1,4 +1,5 @@
-/* The stored encoding of a version vector: one flat array of origin, sequence number and hash for each head. */
+/* Encodes a version vector for storage, as one flat array with the origin, sequence number and hash of each entry
+ * ("head"). */
 #ifndef GS_NODE_MODEL_HEADS_H
 #define GS_NODE_MODEL_HEADS_H
 
@@ -8,7 +9,8 @@
 
 void gs_heads_write(const struct gs_vector *vector, struct gs_buffer *out);
 
-/* Adds the encoded heads to `vector`. Returns the error of gs_vector_set; a format error stays in the reader. */
+/* Decodes the output of gs_heads_write, and adds its entries to `vector`. Returns 0 or the error of gs_vector_set.
+ * Malformed input sets `reader->error` instead. */
 int gs_heads_read(struct gs_reader *reader, struct gs_vector *vector);
 
 #endif

@@ -1,5 +1,6 @@
-/* Identifies an administrator's import. Such an event copies a state instead of playing the game, so the rules about
- * how a state may change (`transitions`, `maxGain` and the check) do not apply, and its amounts are not gains. */
+/* Identifies the events of an administrator's import. They copy a state and are not game actions. The schema rules
+ * about how a state may change (`transitions`, `maxGain` and the Lua check) therefore do not apply, and the imported
+ * amounts do not count as gains. */
 #ifndef GS_NODE_MODEL_IMPORT_H
 #define GS_NODE_MODEL_IMPORT_H
 

@@ -8,35 +8,43 @@
 
 #include "node/model/keep.h"
 
-/* The manifest has the sum, modulo 2^64, of this hash over the newest state of every aggregate. */
+/* Returns the hash that identifies one aggregate's state in a checkpoint. The checkpoint's manifest stores the sum of
+ * these hashes, modulo 2^64, over the newest state of every aggregate. */
 uint64_t gs_manifest_term(struct gs_slice type, struct gs_slice id, uint64_t version, uint64_t position);
 
-/* A *census* is the sum, modulo 2^64, of this term over all aggregates. The term is linear in the number of events, so
- * the census of a log can also be summed event by event. */
+/* Returns one aggregate's contribution to a *census*, a checksum of how many events each aggregate has. The census is
+ * the sum of all contributions, modulo 2^64. The result is proportional to `events`, so the census of a log can also be
+ * summed event by event. */
 uint64_t gs_census_term(struct gs_slice type, struct gs_slice id, uint64_t events);
 
-/* Prepends the manifest to `keep->core`. The journals of `keep` must be filled in. 0 or GS_ENOMEM. */
+/* Prepends a manifest (a summary of the checkpoint's rows) to the encoded checkpoint in `keep->core`. `state_sum` is
+ * the sum of gs_manifest_term over all aggregates. `keep->journals` must be filled in. Returns 0 or GS_ENOMEM. */
 int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum);
 
-/* Compares stored rows with a manifest. A zeroed check has no manifest, and passes. It owns no memory. */
+/* Compares a checkpoint's stored rows with its manifest, which summarizes the expected rows. A zeroed struct has no
+ * manifest, and accepts any rows. It owns no memory. */
 struct gs_manifest_check {
     bool has_manifest;
     uint64_t expected_sum, found_sum;
     struct {
-        uint64_t next, last; /* the entries that have not been found yet */
+        uint64_t next, last; /* the range of entry numbers that the manifest expects and that were not found yet */
     } journals[GS_KEEP_JOURNALS];
 };
 
-/* Begins a check, and returns the part of `checkpoint` that follows the manifest. */
+/* Initializes `check` from the manifest at the front of `checkpoint`, if it has one. Returns the remaining bytes. */
 struct gs_slice gs_manifest_check_begin(struct gs_manifest_check *check, struct gs_slice checkpoint);
-/* Counts a row of a journal. The rows must come in ascending order. */
+/* Records that a stored row has the entries `first` to `last` of a journal (the idempotency keys or the conflict
+ * ledger). Pass the rows in ascending order. */
 void gs_manifest_check_entries(struct gs_manifest_check *check, enum gs_keep_journal journal, uint64_t first,
                                uint64_t last);
-/* Counts the newest state of an aggregate, in any order. */
+/* Adds an aggregate's newest stored state to the checksum that is compared with the manifest. The aggregates may come
+ * in any order. */
 void gs_manifest_check_state(struct gs_manifest_check *check, const struct gs_keep_state *state);
-/* True if the manifest lists entries of the journal that were not counted. */
+/* Returns true if the checkpoint's manifest expects entries of a journal (the idempotency keys or the conflict ledger)
+ * that were not passed to gs_manifest_check_entries. */
 bool gs_manifest_lacks_entries(const struct gs_manifest_check *check, enum gs_keep_journal journal);
-/* Returns NULL if the counted rows match the manifest, and otherwise a static message. */
+/* Returns NULL if the rows that `check` received match the checkpoint's manifest, and otherwise a static error
+ * message. */
 const char *gs_manifest_check_end(const struct gs_manifest_check *check);
 
 #endif

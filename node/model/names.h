@@ -1,10 +1,11 @@
-/* Origins and version vectors under the names that the API prints, for results that outlive a step of the core. */
+/* Origins and version vectors with the region names that the API prints. The names are copies, so a command's result
+ * stays valid when the core's state changes. */
 #ifndef GS_NODE_MODEL_NAMES_H
 #define GS_NODE_MODEL_NAMES_H
 
 #include "gossip/batch.h"
 
-/* "region", or "region~XXXX" for an earlier incarnation. */
+/* An origin's name in the API: "region", or "region~XXXX" for an earlier incarnation. */
 struct gs_origin_label {
     char text[GS_REGION_NAME_MAX + 8];
 };

@@ -9,46 +9,56 @@
 #include <globalstate/delta.h>
 
 enum gs_op_property {
-    /* Admission. */
-    GS_OPS_SERVER_ONLY = 1 << 0, /* No access rule can allow it: it controls lifetimes, field types or rights. */
-    GS_OPS_NEEDS_LEVEL = 1 << 1, /* It always needs a feature level, so a write waits for the regions to declare one. */
+    /* Properties that decide whether the node accepts an operation. */
+    /* No access rule can allow players this operation, because it controls lifetimes, field types or rights. */
+    GS_OPS_SERVER_ONLY = 1 << 0,
+    /* The operation always needs a minimum feature level, so a write waits for the regions to declare their levels. */
+    GS_OPS_NEEDS_LEVEL = 1 << 1,
 
-    /* The effect on a field. */
-    GS_OPS_OVERWRITES = 1 << 2,     /* Repeating it discards a one-time increment or a reset that followed it. */
-    GS_OPS_ONLY_REMOVES = 1 << 3,   /* It removes a field, element or member by name, and stores nothing. */
-    GS_OPS_NAMES_ELEMENT = 1 << 4,  /* Its value is one element of a set. */
-    GS_OPS_DISCARDS_SCORE = 1 << 5, /* It replaces or removes a score, however good that score is. */
-    GS_OPS_GROWS_LOG = 1 << 6,      /* It adds entries to a log. */
-    GS_OPS_SHRINKS_LOG = 1 << 7,    /* It can delete entries from a log. */
-    GS_OPS_COUNTS_ONCE = 1 << 8,    /* It is an increment under a `once` name. */
+    /* Properties that describe an operation's effect on a field. */
+    /* Repeating the operation would discard a later `once` increment or reset of the field. */
+    GS_OPS_OVERWRITES = 1 << 2,
+    GS_OPS_ONLY_REMOVES = 1 << 3,   /* The operation removes a field, element or member by name, and stores nothing. */
+    GS_OPS_NAMES_ELEMENT = 1 << 4,  /* The operation's value is one element of a set. */
+    GS_OPS_DISCARDS_SCORE = 1 << 5, /* The operation replaces or removes a leaderboard score, even a better one. */
+    GS_OPS_GROWS_LOG = 1 << 6,      /* The operation adds entries to a log field. */
+    GS_OPS_SHRINKS_LOG = 1 << 7,    /* The operation can delete entries from a log field. */
+    GS_OPS_COUNTS_ONCE = 1 << 8,    /* The operation is an increment under a `once` name. */
 
-    /* The effect on the rights of a bounded counter. */
-    GS_OPS_CHANGES_SHARE = 1 << 9,   /* It adds `by` to the value and to the writer's rights. */
-    GS_OPS_FILLS_POOL = 1 << 10,     /* It adds an amount that a region must draw before spending it. */
-    GS_OPS_DRAWS_POOL = 1 << 11,     /* It turns such an amount into the writer's rights. */
-    GS_OPS_MOVES_RIGHTS = 1 << 12,   /* It moves rights from one origin to another. */
-    GS_OPS_OFFERS_RIGHTS = 1 << 13,  /* It can give rights to an origin that did not expect them. */
-    GS_OPS_IMPLIES_RIGHTS = 1 << 14, /* Its effect on rights is known only after it has been prepared. */
+    /* Properties that describe an operation's effect on the rights of a bounded counter. */
+    GS_OPS_CHANGES_SHARE = 1 << 9, /* The operation adds `by` to a bounded counter and to the writer's rights. */
+    /* The operation adds to a bounded counter's pool, from which a region must draw before it can spend the amount. */
+    GS_OPS_FILLS_POOL = 1 << 10,
+    GS_OPS_DRAWS_POOL = 1 << 11,    /* The operation turns part of a bounded counter's pool into the writer's rights. */
+    GS_OPS_MOVES_RIGHTS = 1 << 12,  /* The operation moves rights from one origin to another. */
+    GS_OPS_OFFERS_RIGHTS = 1 << 13, /* The operation can give rights to an origin that did not request them. */
+    /* The operation's effect on rights is known only after gs_aggregate_prepare has resolved it against the state. */
+    GS_OPS_IMPLIES_RIGHTS = 1 << 14,
 
-    /* Rollback and compensation. */
-    GS_OPS_NEEDS_TURN = 1 << 15,     /* A rollback that contains it would count twice if two regions wrote it. */
-    GS_OPS_UNDOES_ENTRIES = 1 << 16, /* A rollback uses it to restore or delete entries of a list or log. */
-    GS_OPS_CONTINUED = 1 << 17,      /* Later changes continue its amount or refer to its position. */
-    GS_OPS_SETS_BASELINE = 1 << 18,  /* Later changes start from what it cleared, even if it is canceled. */
-    GS_OPS_INDEPENDENT = 1 << 19,    /* It does not depend on the values of the earlier changes that it names. */
-    GS_OPS_SUPERSEDES = 1 << 20,     /* It replaces the values that its writer saw in the same place. */
-    GS_OPS_MAY_BLOCK = 1 << 21,      /* A later operation in the same place may change nothing because of it. */
-    GS_OPS_NO_REMOVAL = 1 << 22,     /* No removal by name takes away only what it wrote. */
+    /* Properties that determine how rollbacks and compensations treat an operation. */
+    /* A rollback with this operation would count twice if two regions wrote it, so it needs a lock (the "turn"). */
+    GS_OPS_NEEDS_TURN = 1 << 15,
+    GS_OPS_UNDOES_ENTRIES = 1 << 16, /* A rollback uses the operation to restore or delete entries of a list or log. */
+    GS_OPS_CONTINUED = 1 << 17, /* Later changes build on the amount or the list position that the operation wrote. */
+    /* Later changes assume that the data which the operation cleared is gone, even if a rollback cancels it. */
+    GS_OPS_SETS_BASELINE = 1 << 18,
+    GS_OPS_INDEPENDENT = 1 << 19, /* The operation can refer to earlier changes, but does not depend on their values. */
+    /* The operation replaces the values that its writer saw in the same field, element or member. */
+    GS_OPS_SUPERSEDES = 1 << 20,
+    /* The operation can leave a later one without effect, as a high `max` does with a lower one. */
+    GS_OPS_MAY_BLOCK = 1 << 21,
+    /* Removing the field, element or member cannot undo the operation, because that could also remove other data. */
+    GS_OPS_NO_REMOVAL = 1 << 22,
 };
 
 /* What analytics record as the size of a change. */
 enum gs_op_size {
     GS_OP_SIZE_NONE,
-    GS_OP_SIZE_AMOUNT,  /* `by`, as a gain or a loss. */
-    GS_OP_SIZE_GAIN,    /* The result of gs_change_gain. */
-    GS_OP_SIZE_INITIAL, /* The initial value of the counter. */
-    GS_OP_SIZE_SCORE,   /* The magnitude of `by`. */
-    GS_OP_SIZE_VALUE,   /* The size of `value`. */
+    GS_OP_SIZE_AMOUNT,  /* The size is the operation's amount `by`, as a gain or a loss. */
+    GS_OP_SIZE_GAIN,    /* The size is the most that the change adds to a counter (gs_change_gain). */
+    GS_OP_SIZE_INITIAL, /* The size is the counter's initial value. */
+    GS_OP_SIZE_SCORE,   /* The size is the absolute value of the score in `by`. */
+    GS_OP_SIZE_VALUE,   /* The size is the magnitude of the operation's `value` if numeric, or else its length. */
     GS_OP_SIZE_ELEMENT, /* The size of `value`, which is one new element. */
     GS_OP_SIZE_ENTRIES, /* The size of `value`, which is an array of new elements. */
     GS_OP_SIZE_PAYMENT, /* No size, but the change gives up an item, which can explain a gain in the same event. */
@@ -57,7 +67,7 @@ enum gs_op_size {
 /* True if `kind` has at least one of `properties`. False if there is no such kind. */
 bool gs_op_has(enum gs_op_kind kind, uint32_t properties);
 
-/* Returns GS_OP_SIZE_NONE if there is no such kind. */
+/* Returns how analytics measure the size of an operation of this kind, or GS_OP_SIZE_NONE for an invalid kind. */
 enum gs_op_size gs_op_size_of(enum gs_op_kind kind);
 
 #endif

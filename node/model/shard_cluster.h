@@ -1,6 +1,7 @@
-/* Each shard is a cluster of its own. Its cluster id is derived from GS_CLUSTER and GS_SHARD, and is part of every
- * signed batch, every handshake between nodes, every Redis key and the witness. Shards therefore stay
- * apart even if they have the same keys, trust file, Redis server or witness directory. */
+/* Each shard is a cluster of its own, whose id is derived from the settings GS_CLUSTER and GS_SHARD. The id is part of
+ * every signed batch, every handshake between nodes, every Redis key, and the witness (the record with which a node
+ * verifies that its disk is current). Shards therefore stay apart even if they have the same keys, trust file, Redis
+ * server or witness directory. */
 #ifndef GS_NODE_MODEL_SHARD_CLUSTER_H
 #define GS_NODE_MODEL_SHARD_CLUSTER_H
 
@@ -9,13 +10,15 @@
 
 #include <globalstate/error.h>
 
-/* The cluster id of a shard. Without shards, it is gs_cluster_from_name(name). */
+/* Returns the cluster id of a shard of the cluster `name`. Without shards, it is gs_cluster_from_name(name). */
 gs_cluster gs_shard_cluster(const char *name, struct gs_shard shard);
 
-/* Finds the shard, or the absence of shards, that has this cluster id. False if the id has another name. */
+/* Finds the shard for which gs_shard_cluster(name, shard) equals `cluster`. `ret_shard->count` is 0 for a cluster
+ * without shards. Returns false if the id was not derived from `name`. */
 bool gs_shard_of_cluster(const char *name, const gs_cluster *cluster, struct gs_shard *ret_shard);
 
-/* GS_ECLUSTER, with the remedy in `problem`, unless the store's shard is the configured one. */
+/* Returns 0 if the store belongs to the configured shard. Otherwise returns GS_ECLUSTER, with the remedy in
+ * `problem`. */
 int gs_shard_check_store(struct gs_shard stored, struct gs_shard configured, struct gs_problem *problem);
 
 #endif

@@ -22,12 +22,14 @@
 #include "gossip/identity.h"
 
 enum gs_store_witness_state {
-    GS_STORE_WITNESS_NONE,  /* none was ever written, so the rules for a single process apply */
+    /* the database never had a witness (evidence that its log is complete), so the rules for a node without standbys
+     * apply */
+    GS_STORE_WITNESS_NONE,
     GS_STORE_WITNESS_VALID, /* the log has every batch of `origin` */
     GS_STORE_WITNESS_VOID,  /* the log may be incomplete */
-    /* Void only because the server has another start time. A restart cannot be told from a promotion or from a copy of
-     * the files, so `origin` ends, but an operator may confirm that the log is complete (node/core/closing/confirm.h).
-     */
+    /* The log may be incomplete, but only because the database server's start time has changed. A restart is
+     * indistinguishable from a promoted replica or a copy of the files, so the node stops writing under `origin`. An
+     * operator may confirm that the log is complete (node/core/closing/confirm.h). */
     GS_STORE_WITNESS_RESTARTED
 };
 

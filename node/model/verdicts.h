@@ -1,5 +1,6 @@
-/* The data that the validator (node/verdicts) and the core exchange once per round, in a GS_COMMAND_ORIGINS. The core
- * responds when everything that the results describe is stored. */
+/* The validator (node/verdicts) searches stored events for schema violations in the background. This header defines the
+ * data that it exchanges with the core, in one GS_COMMAND_ORIGINS for each validation pass. The core responds once all
+ * events that the results describe are stored. */
 #ifndef GS_NODE_MODEL_VERDICTS_H
 #define GS_NODE_MODEL_VERDICTS_H
 
@@ -8,29 +9,35 @@
 
 #include <stdbool.h>
 
-/* The state of one origin. */
+/* The replication state of one origin, which the core reports to the validator that detects schema violations. */
 struct gs_verdict_origin {
-    uint64_t seq;          /* its last event here */
-    uint64_t acknowledged; /* every origin that may still write has applied its events up to this one */
-    bool is_complete;      /* no more of its events are expected */
-    bool is_ours;          /* this region records the violations of the origin's events */
-    bool may_write;        /* it also has all such records that an earlier incarnation or a retired region wrote */
+    uint64_t seq; /* the sequence number of the origin's last event in this region */
+    /* all origins that may still write have applied this origin's events up to this sequence number */
+    uint64_t acknowledged;
+    bool is_complete; /* no more events are expected from the origin */
+    bool is_ours;     /* this region records the violations of the origin's events */
+    /* This region may record violations of the origin's events now. That requires all violation records that an earlier
+     * incarnation or a retired region wrote for them. */
+    bool may_write;
 };
 
 struct gs_verdict_exchange {
-    /* Identifies the core that the validator's state belongs to; 0: none. Another core ignores the input, replaces this
-     * number with its own, and returns the saved progress in `progress`. */
+    /* Identifies the core instance from which the validator loaded its progress, or is 0 for none. If the running core
+     * has a different number, it ignores the input, stores its own number here, and returns the saved progress in
+     * `progress`. */
     uint64_t instance;
-    struct gs_buffer progress; /* input: the progress to save, or empty; owned by the validator */
-    uint64_t position;         /* input, with `progress`: the validator no longer needs records up to this one */
-    gs_hlc clock;              /* input, with `progress`: the events up to this clock are validated */
+    /* input: the validator's encoded progress for the core to save, or empty; owned by the validator */
+    struct gs_buffer progress;
+    uint64_t position; /* input, if `progress` is set: the validator no longer needs the log up to this position */
+    gs_hlc clock;      /* input, if `progress` is set: the events up to this timestamp are validated */
 
-    /* Results. */
-    bool has_schemas;                        /* some type has a schema, or had one */
-    uint64_t now_ms;                         /* wall clock */
-    uint64_t stored_position;                /* `origins` covers at least the records up to this one */
-    gs_hlc final_clock;                      /* every event that is still to arrive has a greater clock */
-    const struct gs_verdict_origin *origins; /* one for each of the command's origins, in its arena */
+    /* The core fills in the members below. */
+    bool has_schemas;         /* some type has a schema, or had one */
+    uint64_t now_ms;          /* the core's current wall-clock time */
+    uint64_t stored_position; /* `origins` reflects at least the log records up to this position */
+    gs_hlc final_clock;       /* every event that is still to arrive has a greater clock */
+    /* the state of each origin in the command's result; in the command's arena */
+    const struct gs_verdict_origin *origins;
 };
 
 #endif

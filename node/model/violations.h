@@ -1,4 +1,4 @@
-/* Rule violations in results. */
+/* Copies schema violations into the results of commands, and decodes stored violation records. */
 #ifndef GS_NODE_MODEL_VIOLATIONS_H
 #define GS_NODE_MODEL_VIOLATIONS_H
 
@@ -11,10 +11,11 @@ int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *
 /* The aggregate and the event that a violation record is about. */
 struct gs_violation_subject {
     struct gs_slice type, id, actor;
-    gs_hlc clock; /* rounded down to a millisecond */
+    gs_hlc clock; /* the event's timestamp, rounded down to a millisecond */
 };
 
-/* Reads the register of a violation record, from which the result borrows. False if `value` is something else. */
+/* Extracts the aggregate, actor and time from the stored `value` of a violation record. The result borrows from
+ * `value`. Returns false if `value` is not a violation record. */
 bool gs_violation_subject(struct gs_slice value, struct gs_violation_subject *ret_subject);
 
 #endif

@@ -8,7 +8,8 @@
  * memory. Free it with lua_close. */
 lua_State *gs_language_origin(void);
 
-/* Fills the globals of a state that has none. Raises Lua's errors. */
+/* Installs the globals that a check may use in the empty Lua state `lua`. The standard functions come from `origin`
+ * (see gs_language_origin). Raises a Lua error on failure. */
 void gs_language_open(lua_State *lua, lua_State *origin);
 
 #endif

@@ -12,14 +12,14 @@ enum { GS_PATTERN_ITEMS_MAX = 64, GS_PATTERN_CAPTURES_MAX = 32 };
 struct gs_pattern_item {
     enum {
         GS_PATTERN_ONE,      /* a byte of the class in `text`, as often as `repeat` says */
-        GS_PATTERN_OPEN,     /* ( */
-        GS_PATTERN_CLOSE,    /* ) */
-        GS_PATTERN_POSITION, /* () */
-        GS_PATTERN_BALANCED, /* %bxy: `text` is xy */
-        GS_PATTERN_FRONTIER, /* %f[set] */
+        GS_PATTERN_OPEN,     /* "(" begins a capture */
+        GS_PATTERN_CLOSE,    /* ")" ends a capture */
+        GS_PATTERN_POSITION, /* "()" captures the current position */
+        GS_PATTERN_BALANCED, /* %bxy matches from x to the balancing y; `text` is xy */
+        GS_PATTERN_FRONTIER, /* %f[set] matches between a byte outside the set and one in it */
         GS_PATTERN_AGAIN,    /* %1: a backreference to `capture` */
     } kind;
-    char repeat;          /* 0, or one of * + - ? */
+    char repeat;          /* the quantifier (* + - or ?), or 0 if there is none */
     uint8_t capture;      /* The 0-based index of the capture. */
     struct gs_slice text; /* A slice of the pattern's text. */
 };
@@ -33,7 +33,7 @@ struct gs_pattern {
 };
 
 struct gs_pattern_match {
-    size_t start; /* offsets in the subject */
+    size_t start; /* `start` and `end` are byte offsets in the searched string */
     size_t end;
     struct {
         size_t start;
@@ -45,8 +45,8 @@ struct gs_pattern_match {
 /* Returns NULL on success, or a static error message. The pattern borrows `text`. */
 const char *gs_pattern_parse(struct gs_slice text, struct gs_pattern *ret_pattern);
 
-/* The first match at or after `from` ≤ the subject's length. 1 with a match, 0 without one, -1 when `steps`, which is
- * counted down, does not suffice. */
+/* Finds the first match in `subject` at or after the offset `from`, which must not exceed its length. Subtracts the
+ * work from the budget `*steps`. Returns 1 for a match, 0 for none, or -1 if the budget runs out. */
 int gs_pattern_find(const struct gs_pattern *pattern, struct gs_slice subject, size_t from, int64_t *steps,
                     struct gs_pattern_match *ret_match);
 

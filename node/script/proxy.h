@@ -10,7 +10,7 @@
 /* Registers the proxies' metatable in a new state. */
 void gs_script_proxy_open(lua_State *lua);
 
-/* Pushes a whole aggregate; nil for NULL. */
+/* Pushes a read-only proxy for the aggregate in `source` onto the Lua stack, or nil if `source` is NULL. */
 void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source);
 
 /* These implement pairs and ipairs for the proxy at stack index 1. They push an iterator that takes no arguments, and

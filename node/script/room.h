@@ -28,16 +28,16 @@ struct gs_scripts {
     int64_t steps_left;
     size_t text_longest; /* The length in bytes of the longest string created. */
     bool full;           /* An allocation has failed. */
-    int line;            /* where an error arose, 0 when unknown */
+    int line;            /* The script line at which an error arose, or 0 if it is unknown. */
     int error;           /* The error that a callback returned, or 0. */
 };
 
 /* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size);
 
-/* 0 or GS_ENOMEM. */
+/* Copies the used part of the sandbox's memory into `ret_image`. Returns 0 or GS_ENOMEM. */
 int gs_room_save(const struct gs_scripts *scripts, struct gs_room_image *ret_image);
-/* Puts the image back and begins a run with full budgets. */
+/* Restores the Lua sandbox's memory from `image`, and resets the budgets for a new run of a script. */
 void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *image);
 void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image);
 
@@ -57,7 +57,7 @@ int gs_room_fail(lua_State *lua, const char *format, ...) __attribute__((format(
 /* Returns the type name that a script sees for the value at `index`. */
 const char *gs_room_type(lua_State *lua, int index);
 
-/* The line of the script that is being carried out, or 0. */
+/* Returns the number of the script line that is executing, or 0 if it is unknown. */
 int gs_room_line(lua_State *lua);
 
 #endif

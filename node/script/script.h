@@ -15,23 +15,23 @@
 #include <globalstate/delta.h>
 
 enum {
-    GS_SCRIPT_TEXT_MAX = 16 * 1024, /* bytes of a script */
+    GS_SCRIPT_TEXT_MAX = 16 * 1024, /* The maximum size of a script's source, in bytes. */
     /* The budget of a run. A Lua instruction costs one step, and slower operations cost more. */
     GS_SCRIPT_STEPS_MAX = 100 * 1000,
     GS_SCRIPT_MEMORY = 2 * 1024 * 1024, /* The bytes that a run may allocate, including garbage. */
-    GS_SCRIPT_VIOLATIONS_MAX = 32,      /* texts that a check may return */
+    GS_SCRIPT_VIOLATIONS_MAX = 32,      /* The most violation messages that a check may return. */
     GS_SCRIPT_VIOLATION_BYTES_MAX = 1024,
 };
 
 /* A sandbox for running scripts, with their shared global environment. */
 struct gs_scripts;
-/* A compiled script. It belongs to the gs_scripts that compiled it, and is freed before that. */
+/* A compiled script. It must be freed before the gs_scripts that compiled it is closed. */
 struct gs_script;
 
 enum gs_script_kind {
-    GS_SCRIPT_ABSENT, /* nil */
+    GS_SCRIPT_ABSENT, /* there is no value, so the script sees nil */
     GS_SCRIPT_VALUE,  /* `value` holds a whole scalar, list, or object that was written as one value. */
-    GS_SCRIPT_MAP,    /* its members are asked for one by one */
+    GS_SCRIPT_MAP,    /* a map, whose members are read one by one on demand */
     GS_SCRIPT_LIST,   /* from `peek` only: a list whose value has not been read */
 };
 
@@ -48,8 +48,9 @@ struct gs_script_source {
     int (*find)(void *context, const struct gs_path *path, struct gs_script_found *ret_found);
     /* The names of a map's members: a canonical array of str, in the order in which scripts are to see them. */
     int (*names)(void *context, const struct gs_path *path, struct gs_slice *ret_names);
-    /* Optional, both or neither. `peek` is `find` that may leave a list unread. `count` yields the number of elements
-     * of such a list, or of members of a map, at a depth of at least 1. */
+    /* `peek` and `count` are optional, but must be set together. `peek` works like `find`, but may report a list as
+     * GS_SCRIPT_LIST without reading it. `count` yields the size of an unread list or of a map, at a path of depth 1 or
+     * more. */
     int (*peek)(void *context, const struct gs_path *path, struct gs_script_found *ret_found);
     int (*count)(void *context, const struct gs_path *path, uint32_t *ret_count);
 };
@@ -57,7 +58,7 @@ struct gs_script_source {
 /* The event to validate, as canonical values. An empty slice is nil in the script. */
 struct gs_script_event {
     struct gs_slice actor;
-    struct gs_slice event_type; /* event.eventType */
+    struct gs_slice event_type; /* the script sees it as event.eventType */
     struct gs_slice type, id;   /* event.aggregateType and event.aggregateId, for the validated aggregate */
     struct gs_slice region;
     struct gs_slice data;
@@ -73,7 +74,8 @@ struct gs_script_result {
     struct gs_slice violations[GS_SCRIPT_VIOLATIONS_MAX];
 };
 
-/* 0 or GS_ENOMEM. `memory` (NULL: libc's) is borrowed until the end. */
+/* Creates a sandbox for Lua scripts. The allocator `memory`, or libc's if it is NULL, is borrowed until
+ * gs_scripts_close. Returns 0 or GS_ENOMEM. */
 int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts);
 void gs_scripts_close(struct gs_scripts *scripts); /* NULL is allowed */
 
@@ -91,7 +93,7 @@ int gs_script_run(const struct gs_script *script, const struct gs_script_source 
                   const struct gs_script_source *after, const struct gs_script_event *event,
                   struct gs_script_result *ret_result, struct gs_problem *problem);
 
-/* Pointers to the functions above, for callers that must not link Lua. */
+/* Pointers to the functions that compile and run scripts, for callers that must not link Lua. */
 struct gs_script_calls {
     int (*open)(struct gs_memory *memory, struct gs_scripts **ret_scripts);
     void (*close)(struct gs_scripts *scripts);

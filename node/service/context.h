@@ -1,4 +1,4 @@
-/* The state of the service, which its use cases share. Fronts do not include this header. */
+/* The state that all request handlers share. The HTTP and WebSocket servers do not include this header. */
 #ifndef GS_NODE_SERVICE_CONTEXT_H
 #define GS_NODE_SERVICE_CONTEXT_H
 
@@ -36,7 +36,7 @@ struct gs_long_waits {
 enum { GS_PIPELINED_WAITS_MAX = 4096 };
 
 struct gs_service {
-    /* Borrowed; see gs_service_config. */
+    /* The following pointers are borrowed, and gs_service_config describes them. */
     struct gs_gateway *gateway;
     struct gs_lease *lease;
     struct gs_audit *audit;
@@ -45,14 +45,14 @@ struct gs_service {
 
     char region[GS_REGION_NAME_MAX + 1];
     struct gs_shard shard;
-    char shard_text[GS_SHARD_TEXT_SIZE]; /* "I/N", or empty */
+    char shard_text[GS_SHARD_TEXT_SIZE]; /* the shard as "INDEX/COUNT", or empty without shards */
     char version[32];
     char commit[48];
-    uint64_t started_ms;         /* wall clock */
+    uint64_t started_ms;         /* the wall time of startup */
     struct gs_priority priority; /* the priority of the threads that serve requests */
-    atomic_uint stream_port;     /* the port of the WebSocket front, or 0 if there is none */
+    atomic_uint stream_port;     /* the port of the WebSocket server, or 0 if there is none */
 
-    /* Access. */
+    /* The following members control access: authentication, rate limits and quotas. */
     uint32_t handover_grace_ms;
     bool auth_off;
     struct gs_keyring keyring;
@@ -61,17 +61,17 @@ struct gs_service {
     struct gs_tickets *tickets;
     struct gs_rate_limit *address_limit;      /* NULL if there is no limit */
     struct gs_rate_limit *subject_limit;      /* NULL if there is no limit */
-    struct gs_rate_limit *reason_limit;       /* access/audit_reason.h */
+    struct gs_rate_limit *reason_limit;       /* limits requests with an Audit-Reason (access/audit_reason.h) */
     uint32_t player_rate;                     /* requests per second; 0: unlimited */
-    struct gs_rate_limit *player_query_limit; /* for `subscribe` and `unsubscribe`; NULL: none */
+    struct gs_rate_limit *player_query_limit; /* limits `subscribe` and `unsubscribe` messages; may be NULL */
     struct gs_rate_limit *player_limit;       /* NULL if there is no limit */
     struct gs_player_quotas *player_quotas;
-    struct gs_accounts *accounts; /* access/account.h */
+    struct gs_accounts *accounts; /* each player's use of its budgets (access/account.h) */
     uint32_t requests_max;        /* the most HTTP requests in progress */
     struct gs_trusted_proxies trusted_proxies;
     struct gs_cors cors;
 
-    /* Requests. */
+    /* The following members serve to validate, identify, measure and log requests. */
     struct gs_query_patterns query_patterns;
     uint64_t request_id_seed;
     atomic_uint_fast64_t request_count;
@@ -80,23 +80,25 @@ struct gs_service {
     void (*write_front_metrics)(void *context, struct gs_buffer *out); /* may be NULL */
     void *front_metrics_context;
 
-    /* Waits. */
+    /* The following members serve requests that wait or run for a long time. */
     struct gs_request_waits waits;
     struct gs_disk_pool *disk_pool;
     struct gs_long_waits long_waits, pipelined_waits;
-    atomic_uint sync_watchers; /* admin/sync_watch.h */
+    atomic_uint sync_watchers; /* the number of clients that stream a sync's progress (admin/sync_watch.h) */
 
-    struct gs_backtest_jobs *backtests; /* backtests: rules/backtest_jobs.h */
-    struct gs_queues *queues;           /* subscriptions/queues.h */
-    struct gs_seasons *seasons;         /* node/history/seasons.h */
+    struct gs_backtest_jobs *backtests; /* the backtest jobs (rules/backtest_jobs.h) */
+    struct gs_queues *queues;           /* the work queues of subscriptions (subscriptions/queues.h) */
+    struct gs_seasons *seasons;         /* the cache of leaderboard seasons (node/history/seasons.h) */
 };
 
-/* Pipelined requests are counted separately, because they occupy none of the HTTP front's request slots. */
+/* Returns the counters of waiting requests that apply to this request. Pipelined requests (pipeline/pipeline.h) have
+ * their own counters, because they occupy none of the HTTP server's request slots. */
 static inline struct gs_long_waits *gs_request_long_waits(const struct gs_request *request) {
     return gs_request_is_pipelined(request) ? &request->service->pipelined_waits : &request->service->long_waits;
 }
 
-/* The request may begin a long wait if fewer than this many requests are in such a wait. */
+/* Returns how many requests may be in one kind of long wait, such as for a causal token or for changes. The limit is
+ * lower if `request` is a player's. */
 static inline uint32_t gs_request_waits_max(const struct gs_request *request) {
     const uint32_t max = gs_request_long_waits(request)->max;
     return request->principal != NULL && request->principal->player ? gs_players_share(max) : max;

@@ -1,6 +1,7 @@
-/* The `x-lane` of each operation of the OpenAPI document. openapi/routes.py generates the table.
+/* The lane of each route: the kind of thread that serves it. openapi/routes.py generates the table from `x-lane` in the
+ * OpenAPI document.
  *
- * The table lets a front select a thread before the service has parsed the request. */
+ * The table lets the HTTP server select a thread before the service has parsed the request. */
 #ifndef GS_NODE_SERVICE_ROUTE_LANES_H
 #define GS_NODE_SERVICE_ROUTE_LANES_H
 
@@ -23,7 +24,8 @@ struct gs_lane_group {
     const struct gs_lane_route *routes;
 };
 
-/* A group is omitted if all of its routes have GS_ROUTE_LANE_LOOP. */
+/* The table that assigns routes to kinds of threads, grouped by the path's first segment. A group is omitted if all of
+ * its routes have the default, GS_ROUTE_LANE_LOOP. */
 extern const struct gs_lane_group gs_lane_groups[];
 
 #endif

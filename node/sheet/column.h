@@ -11,12 +11,12 @@
 enum gs_sheet_kind {
     GS_SHEET_ANY, /* The type is unspecified, and is inferred from the cells. */
     GS_SHEET_TEXT,
-    GS_SHEET_DATE, /* a text: 2026-01-31 */
+    GS_SHEET_DATE, /* A date, written as a string such as "2026-01-31". */
     GS_SHEET_INTEGER,
     GS_SHEET_NUMBER,
     GS_SHEET_SWITCH, /* true or false */
     GS_SHEET_LIST,   /* A JSON array, or strings with one kind of separator. */
-    GS_SHEET_VALUE   /* JSON as it is */
+    GS_SHEET_VALUE   /* Any JSON value, which is used unchanged. */
 };
 
 /* An example cell that is evidence for a format. */
@@ -26,44 +26,51 @@ struct gs_sheet_example {
 };
 
 struct gs_sheet_column {
-    enum gs_sheet_kind kind; /* The requested type, and after the decision the resulting type. */
+    enum gs_sheet_kind kind; /* The requested type. gs_sheet_column_decide replaces it with the final type. */
     bool is_literal;         /* The text is used verbatim, without converting dates or numbers. */
     bool is_likely;   /* `kind` is only a hint from other aggregates, which explicitly typed cells can override. */
     bool has_numbers; /* The user has declared the cells, or the list elements, to be numbers. */
     bool is_guessed;  /* The type was inferred from the cells alone. */
     uint64_t filled;  /* The number of nonempty cells. */
-    uint64_t exact;   /* The explicitly typed cells: JSON values, and text after an apostrophe. */
+    uint64_t exact;   /* The number of explicitly typed cells: JSON values, and text after an apostrophe. */
     uint64_t numbers, codes, dates, switches, values;
-    uint64_t short_dates;          /* The dates with two-digit years, such as 31.01.26. */
-    bool has_spelled_date;         /* Some date is not in the format 2026-01-31. */
-    uint64_t phones;               /* The numbers that are grouped with spaces, such as 612 345 678. */
-    uint64_t addresses;            /* The `numbers` that resemble addresses: 192.168.100.200, +4915112345678. */
-    uint64_t serials;              /* The numbers that may be a spreadsheet's serial dates, such as 46053. */
-    uint64_t long_numbers;         /* The numbers that exceed a spreadsheet's precision of 15 digits. */
-    uint64_t rounded;              /* The long numbers with only zeros after the 15th digit. */
-    struct gs_sheet_example null;  /* A cell such as "NULL". The counts above exclude such cells. */
+    uint64_t short_dates;  /* The dates with two-digit years, such as 31.01.26. */
+    bool has_spelled_date; /* Some date is not in the format 2026-01-31. */
+    uint64_t phones;       /* The numbers that are grouped with spaces, such as 612 345 678. */
+    /* How many numeric cells resemble an IP address or a phone number: 192.168.100.200, +4915112345678. */
+    uint64_t addresses;
+    uint64_t serials;      /* How many numeric cells may be dates in a spreadsheet's day count, such as 46053. */
+    uint64_t long_numbers; /* The numbers that exceed a spreadsheet's precision of 15 digits. */
+    /* How many numbers have more than 15 digits and only zeros after the 15th, as if a spreadsheet had rounded them. */
+    uint64_t rounded;
+    /* An example of a cell that reads "NULL". Cells with that text are not counted as values. */
+    struct gs_sheet_example null;
     struct gs_sheet_example first; /* The column's first value. */
     enum gs_sheet_cell_kind first_kind;
     struct gs_sheet_example marks[2]; /* A number with a decimal point, and one with a decimal comma. */
-    struct gs_sheet_example any_mark; /* A number with an ambiguous mark, such as 1,234. */
+    /* An example such as 1,234, whose comma or point may separate either decimals or thousands. */
+    struct gs_sheet_example any_mark;
     bool has_grouped[2]; /* For each decimal mark, whether a number also groups thousands: 1,234.5 or 1.234,5. */
-    bool has_whole[2];   /* For each decimal mark, whether an ambiguous number is an integer only with that mark. */
+    /* Whether an ambiguous number such as 1,234 is an integer only if the decimal mark is a point [0], or only if it is
+     * a comma [1]. */
+    bool has_whole[2];
     struct gs_sheet_example orders[2]; /* A date with the day first, and one with the month first. */
     struct gs_sheet_example any_order; /* A date with an ambiguous order, such as 01/02/2026. */
     struct gs_sheet_example dots;      /* A date with dots, such as 01.02.2026. */
     struct gs_sheet_example short_date;
     struct gs_sheet_example odd;       /* The first cell that is not a number. */
-    struct gs_sheet_example zero;      /* a fraction that ends in a zero, which the number loses: 1.10 */
+    struct gs_sheet_example zero;      /* An example such as 1.10, whose trailing zero would be lost in a number. */
     struct gs_sheet_example respelled; /* a number with an exponent or with marks between thousands */
-    struct gs_sheet_example triples;   /* 101,205,310, which may be a list */
-    bool has_thousands;                /* a number with commas that is unlike such a list: 1,205,310 */
-    char currency[8];                  /* The first currency symbol, which is omitted from the values. */
-    char mark;                         /* The chosen decimal mark, '.' or ','. */
-    int order;                         /* The chosen enum gs_spelled_order. */
+    struct gs_sheet_example triples;   /* An example such as 101,205,310, which may be one number or a list. */
+    /* Some number with commas, such as 1,205,310, does not look like a list of three-digit numbers. */
+    bool has_thousands;
+    char currency[8]; /* The first currency symbol, which is omitted from the values. */
+    char mark;        /* The chosen decimal mark, '.' or ','. */
+    int order;        /* The chosen enum gs_spelled_order. */
 };
 
-/* The locale of the whole file. The user sets `mark` ('.' or ',', or else 0) and `order` (an enum gs_spelled_order, or
- * else -1). */
+/* The number and date conventions of the whole file, as the user specifies them. `mark` is the decimal mark, '.' or
+ * ',', or 0 if unspecified. `order` is an enum gs_spelled_order, or -1 if unspecified. */
 struct gs_sheet_locale {
     char mark;
     int order;
@@ -71,7 +78,9 @@ struct gs_sheet_locale {
      * usually wrote the whole file. */
     bool shows_mark[2];
     bool shows_order[2];
-    bool has_mark[2]; /* Some number uses this mark, which does not prove it but makes the other one doubtful. */
+    /* Whether some number in the file has a decimal point [0] or a decimal comma [1]. This is only weak evidence of the
+     * file's convention. */
+    bool has_mark[2];
 };
 
 /* Adds a cell to the column's statistics. */
@@ -83,10 +92,10 @@ void gs_sheet_column_infer_locale(const struct gs_sheet_column *column, struct g
 int gs_sheet_column_decide(struct gs_sheet_column *column, struct gs_sheet_locale locale, struct gs_problem *problem);
 /* True if the cell means "no value" in this column, as "NULL" does among numbers. */
 bool gs_sheet_column_is_nothing(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell);
-/* True for a cell that sets its field. Quoted blanks do so only in a column of texts. */
+/* True if the cell has a value to import. A cell with only spaces in quotes has one only in a text column. */
 bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell);
-/* Appends a cell that has a value, as JSON. GS_EINVAL with what is wrong with it in `problem->detail`; `out` may then
- * hold part of it. */
+/* Appends the cell's value to `out` as JSON. The cell must have a value. Returns GS_EINVAL, with the reason in
+ * `problem->detail`, if the value is invalid; `out` may then hold part of it. */
 int gs_sheet_column_write(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,
                           struct gs_problem *problem);
 /* True if the number could be a spreadsheet's serial number for a contemporary date, such as 46053. */

@@ -11,7 +11,7 @@
 struct gs_sheet_encoding {
     char name[32];  /* The encoding's name for iconv. */
     uint32_t mark;  /* The length of the byte-order mark. */
-    bool is_utf8;   /* nothing to convert */
+    bool is_utf8;   /* The file is already UTF-8, and needs no conversion. */
     bool from_page; /* The encoding is a legacy code page that was inferred from the words. */
 };
 

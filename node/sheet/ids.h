@@ -12,9 +12,10 @@ enum { GS_SHEET_IDS_MAX = 1 << 25 /* The limit on ids checked for duplicates, wh
 struct gs_sheet_ids {
     uint64_t count;
     uint64_t days;         /* The number of ids that look like dates. */
-    uint64_t long_numbers; /* The numbers that exceed a spreadsheet's precision of 15 digits. */
-    uint64_t rounded;      /* The long numbers with only zeros after the 15th digit. */
-    size_t padded_length;  /* The length of zero-padded ids, or 0 if there are none or their lengths differ. */
+    uint64_t long_numbers; /* How many numeric ids exceed a spreadsheet's precision of 15 digits. */
+    /* How many ids have more than 15 digits and only zeros after the 15th, as if a spreadsheet had rounded them. */
+    uint64_t rounded;
+    size_t padded_length; /* The length of zero-padded ids, or 0 if there are none or their lengths differ. */
     bool has_padded;
     size_t shortest;  /* The length of the shortest existing numeric id without leading zeros, or 0. */
     bool is_trusted;  /* The user has confirmed that the ids are correct. */
@@ -22,19 +23,20 @@ struct gs_sheet_ids {
     uint32_t hash_count, hash_capacity;
 };
 
-/* The id without an apostrophe that keeps spreadsheets from changing it. */
+/* Returns the id in the cell, without the leading apostrophe that marks a spreadsheet cell as text. */
 struct gs_slice gs_sheet_id(const struct gs_sheet_cell *cell);
-/* Takes an id into account. 0 or GS_ENOMEM. */
+/* Adds the cell's id to the statistics that reveal duplicate and corrupted ids. Returns 0 or GS_ENOMEM. */
 int gs_sheet_ids_see(struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell);
 /* Records an existing id. If existing ids are zero-padded, the sheet's ids are expected to be too. */
 void gs_sheet_ids_know(struct gs_sheet_ids *ids, struct gs_slice id);
-/* Call this after all ids have been scanned. */
+/* Determines which ids are duplicates. Call it after gs_sheet_ids_see has scanned all ids. */
 void gs_sheet_ids_decide(struct gs_sheet_ids *ids);
-/* 0, or GS_EINVAL with the reason why the row cannot be taken. */
+/* Validates a row's id. Returns 0, or GS_EINVAL with the reason in `problem` if the id is missing, invalid or
+ * duplicated, or seems corrupted by a spreadsheet. */
 int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell, struct gs_problem *problem);
 void gs_sheet_ids_close(struct gs_sheet_ids *ids);
 
-/* True for a word that begins a line of totals. */
+/* True if the id is a word such as "Total" or "Sum", which labels a spreadsheet's row of totals. */
 bool gs_sheet_id_is_total(struct gs_slice id);
 
 #endif

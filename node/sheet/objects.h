@@ -9,11 +9,11 @@
 #include <stdbool.h>
 
 struct gs_sheet_objects {
-    struct gs_sheet_text *text; /* borrowed */
+    struct gs_sheet_text *text; /* The input text; borrowed. */
     uint64_t line;              /* The 1-based line number of the read position. */
     bool in_array;
     bool array_ended;
-    struct gs_buffer value; /* the object, as gs_json_parse gives it */
+    struct gs_buffer value; /* The object that was read last, as encoded by gs_json_parse. */
 };
 
 /* Reads the next object. Returns 1 with either a canonical map in `*ret_object`, valid until the next call, or a

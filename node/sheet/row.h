@@ -9,10 +9,10 @@
 #include <string.h>
 
 enum gs_sheet_cell_kind {
-    GS_SHEET_EMPTY,  /* nothing, or blanks */
+    GS_SHEET_EMPTY,  /* The cell is empty or has only whitespace. */
     GS_SHEET_TYPED,  /* Text from a user or spreadsheet, whose type must be inferred. */
-    GS_SHEET_STRING, /* a string of JSON: text, whatever it looks like */
-    GS_SHEET_JSON    /* another value of JSON, as text */
+    GS_SHEET_STRING, /* A JSON string, which remains text even if it looks like a number or date. */
+    GS_SHEET_JSON    /* A JSON value other than a string, in JSON syntax. */
 };
 
 struct gs_sheet_cell {
@@ -29,7 +29,7 @@ struct gs_sheet_row {
 };
 
 enum {
-    GS_SHEET_ROW_BYTES_MAX = 1024 * 1024, /* This equals the size limit of an event. */
+    GS_SHEET_ROW_BYTES_MAX = 1024 * 1024, /* The size limit of a row, which equals that of an event. */
     GS_SHEET_COLUMNS_MAX = 4096
 };
 

@@ -23,11 +23,11 @@ struct gs_sheet {
     bool is_json;
     char separator;       /* The CSV separator. */
     uint64_t header_line; /* The line of the CSV header, or of its lower row if it has two. */
-    const char *empty;    /* borrowed, or NULL */
-    bool is_over;         /* another table follows, which is not read */
+    const char *empty;    /* A word that stands for an empty cell, or NULL; borrowed. */
+    bool is_over;         /* Reading has ended because a second table begins in the file. */
     char **names;         /* The owned column names, "" if unnamed. For JSON, these are the names read so far. */
     uint32_t count;
-    uint32_t id;    /* number of the id's column */
+    uint32_t id;    /* The index of the column that has the ids. */
     uint32_t width; /* The maximum number of cells in a CSV row, including trailing empty ones. */
 
     struct gs_sheet_text text;
@@ -39,15 +39,15 @@ struct gs_sheet {
     uint64_t empty_rows;   /* The number of empty rows skipped so far. */
 };
 
-/* Opens a sheet at its first row. `source` is copied, its context borrowed. GS_EIO, GS_ENOMEM, GS_EINVAL; what is
- * wrong, and what to do, is in `problem->detail`. */
+/* Opens a sheet at its first row. `source` is copied, but its context is borrowed. On failure, returns GS_EIO,
+ * GS_ENOMEM or GS_EINVAL, with the cause and a remedy in `problem->detail`. */
 int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, const struct gs_sheet_options *options,
                   struct gs_problem *problem);
 void gs_sheet_close(struct gs_sheet *sheet);
 /* Reads the next nonempty row, which has either cells in the order of `names` or a problem. Returns 1, 0 at the end,
  * GS_EIO or GS_ENOMEM. */
 int gs_sheet_next(struct gs_sheet *sheet, struct gs_sheet_row *ret_row);
-/* Back to the first row. */
+/* Restarts reading at the sheet's first row. */
 int gs_sheet_rewind(struct gs_sheet *sheet);
 /* Bytes of the file that were read, for a progress bar. */
 uint64_t gs_sheet_position(const struct gs_sheet *sheet);

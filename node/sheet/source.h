@@ -11,7 +11,7 @@
 struct gs_sheet_source {
     /* Copies `size` bytes from offset `at`. Returns their number, which is smaller only at the end, or GS_EIO. */
     ptrdiff_t (*read)(void *context, uint64_t at, void *out, size_t size);
-    void *context; /* borrowed */
+    void *context; /* The first argument of `read`; borrowed. */
 };
 
 #endif

@@ -9,21 +9,23 @@
 #include "node/sheet/text.h"
 
 enum gs_sheet_dialect {
-    GS_SHEET_QUOTED,  /* RFC 4180 */
-    GS_SHEET_PLAIN,   /* a quote is an ordinary character, as in the TSV of Google Sheets */
-    GS_SHEET_DATABASE /* the same, with the backslash escapes of PostgreSQL's and MySQL's text formats */
+    GS_SHEET_QUOTED, /* Standard CSV, in which cells may be quoted (RFC 4180). */
+    GS_SHEET_PLAIN,  /* a quote is an ordinary character, as in the TSV of Google Sheets */
+    /* Quotes are ordinary characters, and backslashes start escapes, as in PostgreSQL's and MySQL's text formats. */
+    GS_SHEET_DATABASE
 };
 
 struct gs_sheet_splitter {
-    struct gs_sheet_text *text; /* borrowed */
+    struct gs_sheet_text *text; /* The input text; borrowed. */
     uint8_t separator;
     uint64_t line;       /* The 1-based line number of the read position. */
     const char *nothing; /* a word that stands for an empty cell, or NULL; borrowed */
     struct gs_sheet_cell *cells;
     uint32_t capacity;
     enum gs_sheet_dialect dialect;
-    bool has_null;        /* a cell was \N */
-    uint64_t escape_line; /* the first line with what would be an escape in GS_SHEET_DATABASE; 0: none */
+    bool has_null; /* Some cell was \N, which means NULL in a database export. */
+    /* The first line that seems to have a backslash escape of a database export, or 0 if there is none. */
+    uint64_t escape_line;
 };
 
 /* Reads the next row. Returns 1, 0 at the end, GS_EIO or GS_ENOMEM. An empty line is a row without cells. */

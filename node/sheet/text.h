@@ -8,8 +8,8 @@
 #include <stdbool.h>
 
 struct gs_sheet_text {
-    const struct gs_sheet_source *source; /* borrowed */
-    uint8_t *bytes;                       /* The window. The unconsumed text is at [at, end). */
+    const struct gs_sheet_source *source; /* The input file; borrowed. */
+    uint8_t *bytes; /* The buffered UTF-8 text, of which the range [at, end) is not consumed yet. */
     size_t at, end, capacity;
     uint64_t offset; /* The file offset of the next read. */
     bool ended;      /* The end of the file was reached. */
@@ -19,11 +19,13 @@ struct gs_sheet_text {
     size_t raw_length;
 };
 
-/* 0, GS_ENOMEM, or GS_EINVAL for an encoding that iconv does not know. */
+/* Prepares to read `source` as UTF-8 text. Returns 0, GS_ENOMEM, or GS_EINVAL if iconv does not support the
+ * encoding. */
 int gs_sheet_text_open(struct gs_sheet_text *text, const struct gs_sheet_source *source,
                        const struct gs_sheet_encoding *encoding);
 void gs_sheet_text_close(struct gs_sheet_text *text);
-/* Reads more text into the window, which may move, or sets `ended`. Returns 0, GS_EIO or GS_ENOMEM. */
+/* Reads more of the file into `text->bytes`, which invalidates pointers into it. Sets `text->ended` at the end of the
+ * file. Returns 0, GS_EIO or GS_ENOMEM. */
 int gs_sheet_text_more(struct gs_sheet_text *text);
 
 #endif

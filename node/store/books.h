@@ -14,10 +14,12 @@
 struct gs_books;
 
 enum gs_book {
-    GS_BOOK_JOBS,         /* a note as the core writes it: the start's milliseconds, a newline, the job's JSON */
-    GS_BOOK_CONFLICTS,    /* The output of gs_core_write_conflicts. */
-    GS_BOOK_NO_CONFLICTS, /* The ledger's last entry number. Later rows belong to another incarnation. */
-    GS_BOOK_PEERS,        /* The output of gs_core_write_peers. */
+    GS_BOOK_JOBS,      /* A sync job, encoded as its start time in milliseconds, a newline, and its JSON. */
+    GS_BOOK_CONFLICTS, /* Entries of the conflict ledger, as encoded by gs_core_write_conflicts. */
+    /* The number of the conflict ledger's last entry. Stored conflicts with higher numbers belong to another
+     * incarnation. */
+    GS_BOOK_NO_CONFLICTS,
+    GS_BOOK_PEERS, /* The status of the peers, as encoded by gs_core_write_peers. */
     GS_BOOKS
 };
 
@@ -27,18 +29,19 @@ enum {
 };
 
 struct gs_books_methods {
-    /* Takes ownership of the buffer, and replaces a queued row with the same `name` in the same book. An empty buffer
-     * removes a job. */
+    /* Queues a row for the reporting table `book`, and takes ownership of the buffer. It replaces a row with the same
+     * `name` that is still queued for that table. For GS_BOOK_JOBS, an empty buffer deletes the job. */
     void (*put)(struct gs_books *books, enum gs_book book, const char *name, struct gs_buffer *bytes);
     /* The number of rows that are queued or being written. */
     uint32_t (*waiting)(struct gs_books *books);
-    /* Visits all jobs, including queued ones. Blocks. 0, the visitor's result, GS_ESTORE, GS_ENOMEM. */
+    /* Calls `visit` for each sync job, including jobs that are not yet written to the database. The call blocks.
+     * Returns 0, the visitor's result, GS_ESTORE or GS_ENOMEM. */
     int (*visit_jobs)(struct gs_books *books, gs_notes_fn visit, void *context, struct gs_problem *problem);
     /* Writes the queued rows, unless the database is unavailable, and frees `books`. */
     void (*close)(struct gs_books *books);
 };
 
-/* Engines embed this as their first member. */
+/* A handle to the SQL reporting tables. Each storage engine embeds it as the first member of its own struct. */
 struct gs_books {
     const struct gs_books_methods *methods;
 };

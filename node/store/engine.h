@@ -26,7 +26,7 @@ struct gs_store;
 #define GS_STORE_DEFAULT_FILE "/globalstate.db"
 
 struct gs_store_engine {
-    const char *name;        /* as recorded in the manifest of a backup */
+    const char *name;        /* The engine's name, as recorded in the manifest of a backup. */
     const char *prefixes[2]; /* The engine's URL prefixes. The second one is optional. */
     bool is_server;          /* the URL names a database server, and may contain a password */
     /* For an embedded engine: the suffixes of all files that belong to the database file, terminated by NULL. */
@@ -34,15 +34,17 @@ struct gs_store_engine {
     const char *audit_file;   /* the audit log's database in the data directory; NULL if it has no file */
     const char *rebuild_hint; /* how an operator rebuilds damaged derived data in place; NULL if that is impossible */
 
-    /* See gs_store_open. */
+    /* Opens the store at `location`. gs_store_open describes the errors. */
     int (*open)(const char *location, struct gs_store **ret_store, struct gs_problem *problem);
-    /* Declares that this process probes the stores that it opens from now on, so the server may release the lock of a
-     * silent session. NULL if a lock cannot outlive its machine. */
+    /* Allows the database server to release a store's lock if the session becomes idle. This applies to stores opened
+     * afterward, which the process must therefore probe regularly. NULL if the engine's locks cannot outlive the
+     * machine that holds them. */
     void (*expire_idle_locks)(void);
-    /* See gs_audit_open. */
+    /* Opens the storage of the audit log, for gs_audit_open. */
     int (*open_audit)(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                       struct gs_problem *problem);
-    /* See gs_store_look. NULL if another process cannot read the store. */
+    /* Opens a history reader on a store that another process may be writing, for gs_store_look. NULL if the engine does
+     * not support this. */
     int (*look)(const char *location, struct gs_history_reader **ret_reader);
     /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
      * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
@@ -50,21 +52,24 @@ struct gs_store_engine {
     /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. GS_ENOMEM. NULL if
      * several processes cannot share the store. */
     int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
-    /* See gs_shared_open. NULL if the processes of a region cannot share a store of this engine. */
+    /* Opens the tables that a region's active process shares with its standbys, for gs_shared_open. NULL if the engine
+     * does not support standbys. */
     int (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
-    /* Does one bounded step of removing erased aggregates from the logs that were set aside (removal.h), on a
-     * connection of its own. GS_ENOTFOUND when all are finished. After any other error the step can be repeated. NULL
-     * if the engine sets no log aside. */
+    /* Does one bounded step of removing erased aggregates from archived copies of the log (gs_store_methods.set_aside),
+     * on a separate connection. Returns GS_ENOTFOUND when all copies are finished. After any other error, the step can
+     * be repeated. NULL if the engine never archives a log. */
     int (*strip_asides)(const char *location, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
 
     /* Writes a consistent copy of the store to the new file `to`, while a node may be writing to the store. The copy of
      * an embedded database is a database of the same engine. NULL if the engine does not support backups. */
     int (*dump)(const char *location, const char *to, struct gs_problem *problem);
-    const char *dump_file; /* the name of that file in a backup */
-    /* For a server: loads a dump atomically into a database without a store. GS_EBUSY if the database has one. */
+    const char *dump_file; /* The file name of the database dump within a backup. */
+    /* Loads the dump file `from` atomically into a database. Returns GS_EBUSY if the database already contains a store.
+     * Only engines with a database server have this method. */
     int (*load)(const char *location, const char *from, struct gs_problem *problem);
-    /* For a server: checks, without connecting, that this machine could load a dump into the server that it is from. */
+    /* Checks, without connecting, that this machine could restore the dump at `path` to the server from which it was
+     * taken. Only engines with a database server have this method. */
     int (*check_dump)(const char *path, struct gs_problem *problem);
     const char *occupied; /* for a server: the error message for a restore into a database that has a store */
 };

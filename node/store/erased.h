@@ -10,28 +10,30 @@
 
 #include <stdbool.h>
 
-/* The readers call through pointers, because the deterministic part of node/history must not link a lock. */
+/* The set of erased aggregates and subjects. It is read through function pointers, so that the deterministic code in
+ * node/history does not link against locking functions. */
 struct gs_erased {
     bool (*has)(struct gs_erased *erased, struct gs_slice type, struct gs_slice id);
     bool (*hides_actor)(struct gs_erased *erased, struct gs_slice actor, gs_hlc clock);
     uint64_t (*generation)(struct gs_erased *erased);
 };
 
-/* NULL when out of memory. */
+/* Creates an empty set of erased aggregates and subjects. Returns NULL when out of memory. */
 struct gs_erased *gs_erased_new(void);
-/* NULL is allowed. */
+/* Frees the set. `erased` may be NULL. */
 void gs_erased_free(struct gs_erased *erased);
 
-/* Copies names of the form "type/id" into the set. With `replaces`, they replace the present names in one step. 0 or
- * GS_ENOMEM, after which some of them are missing. */
+/* Copies aggregate names of the form "type/id" into the erased set. With `replaces`, they atomically replace its
+ * current names. Returns 0, or GS_ENOMEM if not all names could be added. */
 int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces);
 
-/* Raises the cutoff of the subject with this id, which is copied. Subjects are never removed. 0 or GS_ENOMEM. */
+/* Marks a subject as erased: responses hide it as the actor of events up to the time `cutoff`. The id is copied. A
+ * cutoff never decreases, and subjects are never removed from the set. Returns 0 or GS_ENOMEM. */
 int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff);
-/* 0 if the subject was never erased. */
+/* Returns the time up to which the subject is hidden as the actor of events, or 0 if it was never erased. */
 gs_hlc gs_erased_cutoff(struct gs_erased *erased, struct gs_actor_id id);
 
-/* In the following functions, `erased` may be NULL, which is the empty set. */
+/* True if the aggregate is erased. In all inline functions of this header, a NULL `erased` is the empty set. */
 static inline bool gs_erased_has(struct gs_erased *erased, struct gs_slice type, struct gs_slice id) {
     return erased != NULL && erased->has(erased, type, id);
 }
@@ -47,7 +49,7 @@ static inline struct gs_slice gs_erased_show_actor(struct gs_erased *erased, str
                                                        : actor;
 }
 
-/* A number that grows whenever the set changes. 0: the set has never had a name. */
+/* Returns a counter that grows whenever the erased set changes, or 0 if the set has always been empty. */
 static inline uint64_t gs_erased_generation(struct gs_erased *erased) {
     return erased != NULL ? erased->generation(erased) : 0;
 }

@@ -10,9 +10,10 @@
 
 #include <stdint.h>
 
-/* 0 if the region's processes will find the record. Otherwise GS_EIO, GS_ESTORE or GS_ENOMEM, with `problem` set. */
+/* Records `made_ms` as the time of the region's last backup, where its processes can read it. Returns 0, or else
+ * GS_EIO, GS_ESTORE or GS_ENOMEM with `problem` set. */
 int gs_last_backup_write(const char *url, const char *data_dir, uint64_t made_ms, struct gs_problem *problem);
-/* The time in the data directory's record, or 0 if there is no readable record. */
+/* Returns the time of the last backup as recorded in the data directory, or 0 if there is no readable record. */
 uint64_t gs_last_backup_read(const char *data_dir);
 
 #endif

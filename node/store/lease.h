@@ -23,20 +23,24 @@ enum { GS_LEASE_HOLDER_MAX = 128 };
 #define GS_LEASE_ID_MAX UINT64_C(999999999999999999)
 
 struct gs_lease_row {
-    uint64_t epoch;    /* incremented by each claim */
+    uint64_t epoch;    /* A counter that grows each time a process acquires the lease. */
     uint64_t changes;  /* incremented by every change of the lease, including each renewal */
-    uint64_t holder;   /* 0: the lease is vacant */
-    uint32_t lease_ms; /* the holder's GS_LEASE */
+    uint64_t holder;   /* The id of the process that holds the lease, or 0 if the lease is vacant. */
+    uint32_t lease_ms; /* The lease's duration, from the holder's setting GS_LEASE. */
     char holder_name[GS_LEASE_HOLDER_MAX];
-    uint32_t standbys;  /* other processes that poll the lease, support the schema and are candidates */
+    /* The number of other processes that could take over: they poll the lease, support the database schema, and have
+     * declared themselves candidates. */
+    uint32_t standbys;
     uint64_t successor; /* the standby that the holder has chosen for a hand-over; 0 if it is no longer a standby */
     uint64_t candidate; /* the standby that is best suited as the successor */
     uint64_t backup_ms; /* the time of the region's last backup (last_backup.h); 0: none */
     bool has_outsider;  /* a command, or a process without GS_STANDBY, has the store open */
-    bool is_too_new;    /* this program does not support the schema */
-    bool has_shard;     /* a node has used the store, which belongs to `shard` since then */
+    bool is_too_new;    /* The database schema is newer than this program supports. */
+    bool has_shard;     /* `shard` is valid: a node has used the store, and has recorded its shard there. */
     struct gs_shard shard;
-    const char *profile; /* The last profile that a holder recorded, or ""; borrowed until the next `read`. */
+    /* The configuration that a standby must match (cluster, region, timeline and public keys), as a lease holder last
+     * recorded it, or "". It is borrowed until the next `read`. */
+    const char *profile;
 };
 
 struct gs_lease_store;
@@ -48,13 +52,14 @@ struct gs_lease_store_methods {
      * `read` has the result. */
     int (*claim)(struct gs_lease_store *store, const struct gs_lease_row *seen);
 
-    /* Tests what a takeover needs, on a new connection, and changes nothing. Also returns GS_EBUSY if another session
-     * may block a pending migration. */
+    /* Tests on a new connection whether this process could take over the region, and changes nothing. Besides the
+     * errors of all lease methods, returns GS_EBUSY if another session may block a pending schema migration. */
     int (*rehearse)(struct gs_lease_store *store);
     /* Sets whether this process counts as a standby and can be chosen as the successor. At first it does not. */
     int (*set_candidate)(struct gs_lease_store *store, bool is_candidate);
 
-    /* The next five have no effect, and return GS_EBUSY, unless this process is the holder. */
+    /* Extends the lease. Like `evict`, `offer`, `record_profile` and `release`, it has no effect and returns GS_EBUSY
+     * unless this process holds the lease. */
     int (*renew)(struct gs_lease_store *store);
     /* Terminates the sessions of all earlier holders, and allows this process to open connections. */
     int (*evict)(struct gs_lease_store *store);
@@ -62,12 +67,13 @@ struct gs_lease_store_methods {
     int (*record_profile)(struct gs_lease_store *store, const char *profile);
     int (*release)(struct gs_lease_store *store);
 
-    /* Any thread: makes current and later attempts to connect fail, except in `release`. A connection stays usable. */
+    /* Makes current and future attempts to connect to the database fail, except those of `release`. An established
+     * connection stays usable. Any thread may call it. */
     void (*interrupt)(struct gs_lease_store *store);
     void (*close)(struct gs_lease_store *store); /* frees `store` */
 };
 
-/* Engines embed this as their first member. */
+/* A handle to the lease in the database. Each storage engine embeds it as the first member of its own struct. */
 struct gs_lease_store {
     const struct gs_lease_store_methods *methods;
     char trouble[GS_PROBLEM_DETAIL_MAX];

@@ -11,14 +11,17 @@
 
 enum { GS_OUTAGE_GRACE_MS = 1000, GS_OUTAGE_CHECK_MS = 100 };
 
-/* Sets the detector, which runs on the waiting threads. `context` is borrowed until gs_outage_unwatch returns. */
+/* Registers the function that reports whether the store hangs. It is called by threads that wait for the database.
+ * `context` is borrowed until gs_outage_unwatch returns. */
 void gs_outage_watch(bool (*is_stalled)(void *context), void *context);
 void gs_outage_unwatch(const void *context);
 
-/* False in a process without a detector, such as a command. */
+/* True if the store currently hangs. Always false in a process that has not called gs_outage_watch, such as a
+ * command-line tool. */
 bool gs_outage_is_detected(void);
-/* Whether to abandon a wait that began at the monotonic time `begun_ms`. Call it every GS_OUTAGE_CHECK_MS: the calls
- * also advance the detector, so they work when the waiting thread is the event loop. */
+/* True if the caller should stop waiting for the database because the store hangs. The wait began at the monotonic time
+ * `begun_ms`. Call it every GS_OUTAGE_CHECK_MS. Each call also runs the stall detection, which therefore works even
+ * while the event loop is the waiting thread. */
 bool gs_outage_ends_wait(uint64_t begun_ms);
 
 #endif

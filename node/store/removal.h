@@ -21,33 +21,37 @@ struct gs_erased_state {
 };
 
 struct gs_removal_methods {
-    /* Deletes some of the aggregate's older states, and some of its rows in the reporting tables. `*ret_more`: there
-     * may be others. Pieces of large states stay until gs_store_methods.sweep_pieces. */
+    /* Deletes some of the erased aggregate's older checkpointed states, and some of its rows in the reporting tables.
+     * Sets `*ret_more` if others may remain. The separately stored pieces of large states are deleted later, by
+     * gs_store_methods.sweep_pieces. */
     int (*drop_older)(struct gs_store *store, const struct gs_erased_state *state, bool *ret_more);
 
-    /* Reads the first row of the conflict ledger's journal that ends after the entry `after`. The entries are appended
-     * to `ret_row->entries`. GS_ENOTFOUND. */
+    /* Reads the first stored row of the conflict ledger that has entries numbered above `after`, and appends the row's
+     * entries to `ret_row->entries`. Returns GS_ENOTFOUND if there is no such row. */
     int (*read_ledger)(struct gs_store *store, uint64_t after, struct gs_keep_entries *ret_row);
-    /* Replaces the entries of that row. */
+    /* Replaces the entries in a row of the conflict ledger that `read_ledger` returned. */
     int (*replace_ledger)(struct gs_store *store, const struct gs_keep_entries *row);
 
-    /* gs_store_methods.rewrite for each record of a list (node/store/log/rewrite.h), with the same errors. */
+    /* Replaces log records with their new versions in the list `rewrites` (node/store/log/rewrite.h). Returns the
+     * errors of gs_store_methods.rewrite. */
     int (*rewrite_list)(struct gs_store *store, struct gs_slice rewrites);
 
-    /* Records that the removal is complete up to these states (gs_history_methods.removed_version). */
+    /* Records that each of these erased aggregates has had its values removed from the store, up to the given version.
+     * gs_history_methods.removed_version returns that version. */
     int (*mark)(struct gs_store *store, const struct gs_erased_state *states, uint32_t count);
 };
 
-/* For gs_store_engine.strip_asides: what is removed from the copies that gs_store_methods.set_aside has made. */
+/* The erased data that gs_store_engine.strip_asides removes from archived copies of the log
+ * (gs_store_methods.set_aside). */
 struct gs_aside_removal {
     const struct gs_erased_state *states;
     uint32_t count;
     const struct gs_strip *strip;
 };
 
-/* Zero-initialize it. */
+/* The progress of removing erased data from archived copies of the log. Zero it before the first step. */
 struct gs_aside_cursor {
-    uint64_t made_ms;  /* earlier copies are finished */
+    uint64_t made_ms;  /* The creation time of the log copy in progress. Older copies are finished. */
     uint64_t position; /* The position of the last finished record in the copy made at `made_ms`. */
 };
 

@@ -14,31 +14,37 @@
 
 struct gs_shared;
 
-/* This note lists the aggregates that were in the memory of one process. It always stays in the data directory. */
+/* The name of the note (a metadata file) that lists the aggregates that a process had in memory. It always stays in the
+ * data directory, and is not shared with standbys. */
 #define GS_NOTE_WARM "warm"
 
 enum { GS_SHARED_FILES_MAX = 1 << 20 };
 
 struct gs_shared_state {
-    bool in_use;         /* the tables hold the region's notes */
-    bool is_complete;    /* the notes of the region's data directory have been moved into them */
-    uint64_t expired_ms; /* idempotency files whose newest key is older have been removed */
+    bool in_use;      /* The region stores its notes (metadata outside the log) in the database instead of in files. */
+    bool is_complete; /* All notes (metadata files) have been moved from the data directory into the database. */
+    uint64_t expired_ms; /* The files of idempotency keys whose newest key is older than this time have been removed. */
 };
 
 /* Receives borrowed bytes. A non-zero result ends the walk, which returns it. It must not use the same `gs_shared`. */
 typedef int (*gs_shared_fn)(void *context, struct gs_slice bytes);
 
 struct gs_shared_methods {
-    /* Also works on a database whose schema has no shared tables. */
+    /* Reads the status of the tables that are shared with standbys. It also works if the database lacks these
+     * tables. */
     int (*read_state)(struct gs_shared *shared, struct gs_shared_state *ret_state, struct gs_problem *problem);
-    /* Puts the tables in use. `is_complete` never goes back to false. */
+    /* Marks the shared tables as in use. `is_complete` records that all notes (metadata files) have been moved into
+     * them from the data directory; once recorded, it stays true. */
     int (*begin)(struct gs_shared *shared, bool is_complete, struct gs_problem *problem);
-    /* Empties all shared tables and removes the witness, atomically. */
+    /* Atomically empties all tables that are shared with standbys, and removes the witness (the row that proves the log
+     * complete). */
     int (*end)(struct gs_shared *shared, struct gs_problem *problem);
 
-    /* As gs_notes_visit. The visitor may change notes. */
+    /* Calls `visit` for each note (a named metadata record) in the database, as gs_notes_visit does for files. The
+     * visitor may change notes. */
     int (*visit_notes)(struct gs_shared *shared, gs_notes_fn visit, void *context, struct gs_problem *problem);
-    /* Empty `bytes` remove the note. An existing note is replaced only if `replace` is set. GS_EINVAL (name, size). */
+    /* Stores a note (a named metadata record), or removes it if `bytes` is empty. An existing note is replaced only if
+     * `replace` is set. Returns GS_EINVAL for an invalid name or size. */
     int (*put_note)(struct gs_shared *shared, const char *name, struct gs_slice bytes, bool replace,
                     struct gs_problem *problem);
 
@@ -59,37 +65,42 @@ struct gs_shared_methods {
     void (*close)(struct gs_shared *shared); /* frees `shared` */
 };
 
-/* Engines embed this as their first member. */
+/* A connection to the tables that are shared with standbys. Each storage engine embeds it as the first member of its
+ * own struct. */
 struct gs_shared {
     const struct gs_shared_methods *methods;
 };
 
 enum gs_shared_role {
-    GS_SHARED_WRITER,  /* with GS_STANDBY, it can connect only while the process holds the lease */
-    GS_SHARED_OBSERVER /* it needs no lease, and must only read */
+    /* Read and write access. With GS_STANDBY, connecting requires that the process holds the lease. */
+    GS_SHARED_WRITER,
+    GS_SHARED_OBSERVER /* Access for reading only, which needs no lease. */
 };
 
-/* Sets `*ret_shared` to NULL if the engine of `url` has no shared tables. Does not connect. 0 or GS_ENOMEM. */
+/* Creates a handle to the tables that are shared with standbys, without connecting. Sets `*ret_shared` to NULL if the
+ * engine of `url` has no such tables. Returns 0 or GS_ENOMEM. */
 int gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared);
-/* NULL is allowed. */
+/* Closes the connection and frees `shared`, which may be NULL. */
 void gs_shared_close(struct gs_shared *shared);
 
-/* Where a region's notes are. Both members are borrowed. */
+/* The directory or database that stores a region's notes (metadata outside the log). Both members are borrowed. */
 struct gs_note_place {
     const char *directory;
-    struct gs_shared *shared; /* NULL: the notes are files in `directory` */
+    struct gs_shared *shared; /* The database that stores the notes, or NULL if they are files in `directory`. */
 };
 
-/* Like gs_notes_visit, but may also return GS_ESTORE. */
+/* Calls `visit` for each note (a named metadata record) in `place`. Returns the results of gs_notes_visit, or
+ * GS_ESTORE. */
 int gs_note_place_visit(const struct gs_note_place *place, gs_notes_fn visit, void *context,
                         struct gs_problem *problem);
-/* Like gs_notes_put, but may also return GS_ESTORE. Empty `bytes` remove the note. */
+/* Stores a note (a named metadata record) in `place`, or removes it if `bytes` is empty. Returns the results of
+ * gs_notes_put, or GS_ESTORE. */
 int gs_note_place_put(const struct gs_note_place *place, const char *name, struct gs_slice bytes);
-/* Removes all notes except GS_NOTE_WARM. */
+/* Removes all notes (named metadata records) from `place`, except GS_NOTE_WARM. */
 int gs_note_place_clear(const struct gs_note_place *place, struct gs_problem *problem);
 
-/* Adds the notes in `directory` that the tables lack, except GS_NOTE_WARM. `*ret_count` is the number of notes found.
- * The files stay. */
+/* Copies the notes (metadata files) in `directory` to the database, except GS_NOTE_WARM and notes that the database
+ * already has. `*ret_count` is the number of notes found. The files are not deleted. */
 int gs_shared_add_notes(struct gs_shared *shared, const char *directory, uint32_t *ret_count,
                         struct gs_problem *problem);
 

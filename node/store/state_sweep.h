@@ -17,11 +17,12 @@ struct gs_state_key {
     uint64_t version;
 };
 
-/* The key is borrowed for the call. */
+/* Receives the key of one checkpointed state. The key is valid only during the call. */
 typedef int (*gs_state_key_fn)(void *context, const struct gs_state_key *key);
 
 struct gs_state_sweep_methods {
-    /* Visits up to GS_STATE_PAGE_KEYS rows in key order, beginning with `from` or the row after it. */
+    /* Visits the keys of up to GS_STATE_PAGE_KEYS checkpointed states in order, starting at the first key that is not
+     * less than `from`. */
     int (*list)(struct gs_store *store, const struct gs_state_key *from, gs_state_key_fn visit, void *context);
     /* Deletes the row if it does not match its hash. Adds the size of the state to `*bytes`. */
     int (*drop_if_damaged)(struct gs_store *store, const struct gs_state_key *key, size_t *bytes, bool *ret_dropped);

@@ -15,12 +15,15 @@ struct gs_compensation {
     struct gs_violation_set *violation_set;
     struct gs_violating_event *violating;
     const struct gs_event *event; /* The violating event. */
-    uint64_t earlier_position;    /* The records up to this position precede every violation. */
+    /* A log position up to which all records are older than every unresolved violation. Searches of the history stop
+     * there. */
+    uint64_t earlier_position;
 };
 
-/* The write command, which borrows nothing, and fails with GS_EVERSIONCONFLICT if an aggregate has changed since
- * `past`. GS_ENOTFOUND (the event is too far back), GS_EOVERFLOW and GS_ETYPE with the problem; GS_EGONE, GS_ECORRUPT,
- * GS_EIO, GS_ENOMEM. */
+/* Builds the write command that reverts a violating event and records the violation. The command borrows nothing, and
+ * will fail with GS_EVERSIONCONFLICT if an aggregate has changed since its history was read. Errors that set `problem`:
+ * GS_ENOTFOUND (too many events have followed the violating one), GS_EOVERFLOW, GS_ETYPE. Other errors: GS_EGONE,
+ * GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_compensation_command(const struct gs_compensation *compensation, struct gs_command **ret_command,
                             struct gs_problem *problem);
 

@@ -1,5 +1,5 @@
-/* Detects violations. It advances the sweep, validates each event, and closes a violation when it reaches its violation
- * record. */
+/* Detects violations by validating the log's events in timestamp order (sweep.h). A violation stays open until this
+ * scan reaches the later event that records it. */
 #ifndef GS_NODE_VERDICTS_DETECTION_H
 #define GS_NODE_VERDICTS_DETECTION_H
 
@@ -9,19 +9,22 @@
 struct gs_script_calls;
 struct gs_scripts;
 
-/* Zero-initialise, then set the borrowed `calls` and `scripts`. */
+/* The state of the search for violations in the log. Zero it, and then set `calls` and `scripts`, which are
+ * borrowed. */
 struct gs_detection {
-    const struct gs_script_calls *calls; /* NULL: no check is run */
+    const struct gs_script_calls *calls; /* The functions that run Lua checks, or NULL to skip the checks. */
     struct gs_scripts *scripts;
     struct gs_sweep sweep;
     struct gs_violation_set violation_set;
-    uint64_t position; /* The records up to this position are swept, and hold no violation that is still needed. */
-    bool changed;      /* The progress has changed since the caller last cleared this flag. */
-    bool is_behind;    /* the last run ended at its limit of work */
-    uint32_t damaged_rounds; /* consecutive runs that met damage in the log */
+    /* The log records up to this position are validated, and contain no violating event that is still tracked. */
+    uint64_t position;
+    bool changed;            /* The progress has changed since the caller last cleared this flag. */
+    bool is_behind;          /* The last gs_detection_run stopped at its work limit, with events left to validate. */
+    uint32_t damaged_rounds; /* The number of consecutive calls of gs_detection_run that found a corrupt log record. */
 };
 
-/* One bounded run, after gs_sweep_begin. What it did before an error stays done. Errors of the reader, GS_ENOMEM. */
+/* Validates a bounded number of further events, and collects their violations. Call gs_sweep_begin first. Progress made
+ * before an error is retained. Returns 0, an error of the log reader, or GS_ENOMEM. */
 int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
                      const struct gs_verdict_exchange *facts);
 /* Discards all progress, but retains `calls` and `scripts`. */

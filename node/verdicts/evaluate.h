@@ -1,9 +1,9 @@
-/* Validates one event against the schemas at that event, and against the state from all earlier events except those to
- * be compensated.
+/* Validates one event against the schemas in effect at its time. The state that it uses results from all earlier
+ * events, except violating events that are to be compensated (reverted).
  *
  * A change is validated if its writer had not applied some earlier event on its aggregate. If the schema says
- * "compensate", it is also validated during an episode (violation_set.h) on that aggregate. Every other change was
- * validated against the same state when it was written. */
+ * "compensate", it is also validated while a compensation on that aggregate is outstanding (an episode; see
+ * violation_set.h). Every other change was already validated against the same state when it was written. */
 #ifndef GS_NODE_VERDICTS_EVALUATE_H
 #define GS_NODE_VERDICTS_EVALUATE_H
 
@@ -16,23 +16,27 @@ enum {
     GS_FINDING_VIOLATIONS = 100, /* The limit on violations listed in one violation record. */
 };
 
-/* The caches of one pass of the sweep over one reader. The caller zeroes it and sets the borrowed members. */
+/* Caches aggregate states and schemas while a series of events is validated with one log reader. The caller zeroes it
+ * and sets its pointers, which are borrowed. */
 struct gs_evaluator {
     const struct gs_past *past;
     const struct gs_sweep *sweep;
     struct gs_violation_set *violation_set;
-    const struct gs_script_calls *calls; /* NULL: no check is run */
+    const struct gs_script_calls *calls; /* The functions that run Lua checks, or NULL to skip the checks. */
     struct gs_scripts *scripts;
-    uint64_t earlier_position; /* The records up to this position precede every validated event and every violation. */
-    uint64_t work;             /* The work done so far, in units of about one record read. */
+    /* A log position up to which all records are older than the events to validate and all tracked violations. Searches
+     * of the history stop there. */
+    uint64_t earlier_position;
+    uint64_t work; /* The work done so far, in units of about one record read. */
 
     struct gs_cached_state {
-        struct gs_event_change of; /* Only the names are set. They are in the arena of `survivors`. */
+        /* Identifies the aggregate. Only its type and id are set, and they are allocated in `survivors.arena`. */
+        struct gs_event_change of;
         struct gs_survivors survivors;
         uint64_t used;
     } states[GS_EVALUATOR_STATES];
     struct gs_cached_rules {
-        struct gs_slice type; /* in `arena`; empty: the slot is free */
+        struct gs_slice type; /* The aggregate type, allocated in `arena`. It is empty if this cache slot is free. */
         struct gs_arena arena;
         bool exists;
         struct gs_rules rules;
@@ -41,28 +45,31 @@ struct gs_evaluator {
     uint64_t uses;
 };
 
-/* Replaces the texts of a violation record that could quote values of a personal type. */
+/* A violation record for a type with personal data has this text instead of details, which could quote personal
+ * values. */
 #define GS_PERSONAL_DETAIL "details are not recorded for a personal type"
 
-/* What one change of an event breaks. Findings are encoded one after another as [change, violations, summary]. */
+/* A finding: the rules that an event breaks in one aggregate. `change` is an index into the event's changes. Findings
+ * are encoded one after another as [change, violations, summary]. */
 struct gs_rule_finding {
     uint32_t change;
-    struct gs_slice violations; /* a JSON array */
-    struct gs_slice summary;    /* the rules and paths, for people */
+    struct gs_slice violations; /* The broken rules, as a JSON array. */
+    struct gs_slice summary;    /* A human-readable list of the broken rules and their field paths. */
 };
 
 /* Reads the next finding; false at the end, or if the bytes are not findings. */
 bool gs_rule_finding_read(struct gs_reader *reader, struct gs_rule_finding *ret_finding);
 
-/* Appends the rules that the event breaks to the violation's `findings`, and sets its `compensates`. `is_next` means
- * that this is the sweep's next event; otherwise every change is validated. A change whose history is no longer stored
- * is skipped. Errors: GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+/* Validates an event. Appends the broken rules to `violating->findings`, and sets `violating->compensates` if the event
+ * must be reverted. `is_next` means that the event is the next in timestamp order, so changes that their writer
+ * validated against the same state are skipped. A change whose history is no longer stored is always skipped. Errors:
+ * GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *validated, bool is_next,
                 struct gs_violating_event *violating);
-/* Updates the caches when the sweep passes an event. */
+/* Applies an event to the cached states. Call it for each event in timestamp order, after validating the event. */
 void gs_evaluator_pass(struct gs_evaluator *evaluator, const struct gs_event *event);
-/* Empties the caches. Call it at the end, and whenever an episode loses members or an event is validated out of
- * order. */
+/* Frees the cached states and schemas. Call it after the last use, whenever a violating event stops being excluded from
+ * the states, and whenever an event is validated out of order. */
 void gs_evaluator_clear(struct gs_evaluator *evaluator);
 
 #endif

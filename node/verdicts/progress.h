@@ -1,5 +1,6 @@
-/* Encodes the validator's progress, which the core saves in a note: the sweep's position and the violations. It is
- * derived state. Without it, the validator sweeps the whole log and finds the existing violation records.
+/* Encodes the validator's progress, which the core saves for a restart: how far the log is validated, and the
+ * violations found. If the progress is lost, the validator scans the whole log again and finds the existing violation
+ * records.
  *
  *   progress  := [1, clock, [cursor, ...], [violation, ...]]
  *   cursor    := [origin, seq, floor, [origin, seq, ...]]
@@ -12,8 +13,9 @@
 
 void gs_validator_progress_write(const struct gs_sweep *sweep, const struct gs_violation_set *violation_set,
                                  struct gs_buffer *out);
-/* Decodes the progress into an empty sweep and violation set, reading the violating events from `past`. Close both
- * after an error: GS_EFORMAT (malformed, or from another version), GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
+/* Decodes the validator's saved progress into `sweep` and `violation_set`, which must be empty, and must be closed
+ * after an error. The violating events are read from `past`. Errors: GS_EFORMAT (malformed, or from another version),
+ * GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_validator_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
                                struct gs_violation_set *violation_set);
 

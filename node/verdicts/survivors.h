@@ -10,12 +10,14 @@
 #include "node/verdicts/sweep.h"
 #include "node/verdicts/violation_set.h"
 
-/* Zero-initialize this struct, and free it with gs_survivors_close. */
+/* An aggregate's state, rebuilt without selected violating events. Zero it before use, and free it with
+ * gs_survivors_close. */
 struct gs_survivors {
-    struct gs_replay replay; /* its state is the result, and is owned */
+    struct gs_replay replay; /* `replay.state` is the rebuilt state, which this struct owns. */
     bool met_rollback;       /* A rollback has already canceled one of the excluded events. */
     struct gs_arena arena;
-    struct gs_vector replaced; /* covers the dots that excluded events superseded */
+    /* A version vector that covers the writes that the excluded events overwrote or removed. */
+    struct gs_vector replaced;
     struct gs_attempts attempts;
     struct gs_vector aware; /* Each origin's first event that is excluded or causally follows an excluded one. */
 };
@@ -24,29 +26,33 @@ struct gs_survivors {
 struct gs_exclusion {
     struct gs_violating_event *const *violation_set;
     uint32_t count;
-    /* Optional violations that are applied, except for the counter grants that also occur in `grants`. */
+    /* Further violating events, or NULL. They are replayed, but without any grant that has the same counter and `once`
+     * name as a grant in `grants`. */
     const struct gs_exclusion *others;
     const struct gs_delta *grants;
 };
 
 /* Which of an aggregate's events are replayed. */
 struct gs_survivors_range {
-    const struct gs_event_change *of; /* names the aggregate */
+    const struct gs_event_change *of; /* A change whose aggregate is the one to rebuild. */
     bool only_earlier;                /* Only the events before the change `of` are replayed. */
-    uint64_t earlier_position;        /* the records up to this one precede `of` and all that is excluded */
+    /* A log position up to which all records are older than the change `of` and all excluded events. */
+    uint64_t earlier_position;
 };
 
-/* Builds the state from the log. GS_EGONE, GS_ECORRUPT, GS_EIO, GS_ENOMEM; `survivors` must be closed in any case. */
+/* Rebuilds an aggregate's state from the log, without the events in `exclusion`. The caller must close `survivors`,
+ * even after an error: GS_EGONE, GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
 int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past,
                        const struct gs_survivors_range *range, const struct gs_exclusion *exclusion);
-/* Applies one more event, whose change of the aggregate is `delta`. 0 or GS_ENOMEM. */
+/* Advances the rebuilt state by one event, but omits the event's effect if it is excluded. `delta` is the event's
+ * change to the aggregate. Returns 0 or GS_ENOMEM. */
 int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
                        const struct gs_event *event, const struct gs_delta *delta);
 /* Applies an operation, or ignores it if the state rejects it. Returns 0 or GS_ENOMEM. */
 int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock);
 void gs_survivors_close(struct gs_survivors *survivors);
 
-/* True if `a` comes before `b` in the order of the sweep. */
+/* True if `a` comes before `b` when ordered by timestamp, and then by origin. */
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
 
 #endif

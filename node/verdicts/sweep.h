@@ -1,7 +1,8 @@
-/* The sweep: all events of the log in the order of their clocks, then origins, which is the same in every region.
+/* The sweep iterates over all events of the log, ordered by timestamp and then by origin. This order is the same in
+ * every region.
  *
  * Each origin's events are already in that order, so the sweep merges one cursor per origin and needs no queue, however
- * long regions were separated. It passes an event only when no earlier one can arrive any more. */
+ * long regions were separated. It advances past an event only when no earlier event can still arrive. */
 #ifndef GS_NODE_VERDICTS_SWEEP_H
 #define GS_NODE_VERDICTS_SWEEP_H
 
@@ -10,22 +11,28 @@
 
 struct gs_sweep_cursor {
     gs_origin origin;
-    uint64_t seq;          /* The origin's last event that the sweep has passed. */
-    uint64_t floor;        /* Events up to this one were skipped, and count as applied by every writer. */
+    uint64_t seq; /* The sequence number of the origin's last processed event. */
+    /* The origin's events up to this sequence number were skipped. Validation assumes that every writer had applied
+     * them. */
+    uint64_t floor;
     struct gs_vector seen; /* The events of other origins that the last loaded batch depends on; owned. */
-    /* For each aggregate hash, an upper bound on the seq of the origin's passed events that changed such an aggregate.
-     * The array is owned. If it is NULL, the bound is `seq`. */
+    /* An owned array, indexed by the hash of an aggregate's name. Each element is an upper bound on the sequence number
+     * of this origin's last processed event on an aggregate with that hash. If the array is NULL, the bound is
+     * `seq`. */
     uint64_t *latest;
-    const struct gs_verdict_origin *facts; /* The core's data on the origin for this round. */
-    struct gs_past_record record;          /* The record with the origin's next event, if it is loaded. */
+    /* The origin's status, as the core reported it at the start of the current validation round. */
+    const struct gs_verdict_origin *facts;
+    struct gs_past_record record; /* The record with the origin's next event, if it is loaded. */
 };
 
-/* Zero-initialize this struct, and free it with gs_sweep_close. */
+/* An iterator over the log's events in timestamp order. Zero it before use, and free it with gs_sweep_close. */
 struct gs_sweep {
     struct gs_sweep_cursor *cursors; /* sorted by origin; owned */
     uint32_t count, capacity;
-    gs_hlc clock; /* The greatest clock of a passed event that has changes. */
-    gs_hlc began; /* the clock that was final when the sweep began; 0: none was yet */
+    gs_hlc clock; /* The latest timestamp of any processed event that changes an aggregate. */
+    /* The timestamp up to which all events had arrived when the scan of the log first began, or 0 if none is known
+     * yet. */
+    gs_hlc began;
 };
 
 /* An event with its record; borrowed from a cursor or from the caller. */
@@ -34,35 +41,42 @@ struct gs_logged_event {
     const struct gs_event *event;
 };
 
-/* The cursor of an origin, or NULL; gs_sweep_obtain adds one, and returns NULL only when out of memory. */
+/* Both functions return the cursor of an origin. If there is none, gs_sweep_find returns NULL, while gs_sweep_obtain
+ * adds one and returns NULL only when out of memory. */
 struct gs_sweep_cursor *gs_sweep_find(const struct gs_sweep *sweep, const gs_origin *origin);
 struct gs_sweep_cursor *gs_sweep_obtain(struct gs_sweep *sweep, const gs_origin *origin);
-/* Begins a round with the completed command, which is borrowed until the next round. Returns 0 or GS_ENOMEM. */
+/* Begins a validation round by giving each origin's cursor its status from `command`, a completed GS_COMMAND_ORIGINS.
+ * The command is borrowed until the next round. Returns 0 or GS_ENOMEM. */
 int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command);
 /* Moves a cursor past the events up to `seq` without reading them. */
 void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq);
-/* The next event, valid until it is passed; `ret_next->event` is NULL if none is final. Errors of the reader. */
+/* Finds the next event in timestamp order, which stays valid until gs_sweep_pass. `ret_next->event` is NULL if there is
+ * none, or if an earlier event may still arrive. All events up to `final_clock` have arrived. Returns 0 or an error
+ * from reading the log. */
 int gs_sweep_peek(struct gs_sweep *sweep, const struct gs_past *past, gs_hlc final_clock,
                   struct gs_logged_event *ret_next);
-/* Moves each cursor past its next events as far as their records are damaged. */
+/* Advances each origin's cursor for as long as its next event is in a corrupt log record. */
 void gs_sweep_pass_damaged(struct gs_sweep *sweep, const struct gs_past *past);
 void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_logged_event *next);
-/* The last position up to which all records are passed, at most `limit`. After gs_sweep_peek. */
+/* Returns the log position up to which all records are processed, but at most `limit`. Call gs_sweep_peek first. */
 uint64_t gs_sweep_position(const struct gs_sweep *sweep, uint64_t limit);
 /* Frees the loaded records. */
 void gs_sweep_end(struct gs_sweep *sweep);
 
-/* False if the writer of the next event had applied every earlier event on the aggregate of `change`. Reads nothing,
- * and may be true although it had. */
+/* True if `writer`, the origin of the next event, may have written `change` without having applied all earlier events
+ * on its aggregate. This quick test reads nothing from the log, and can give false positives. */
 bool gs_sweep_may_be_overtaken(const struct gs_sweep *sweep, const gs_origin *writer,
                                const struct gs_event_change *change);
-/* The exact form of gs_sweep_may_be_overtaken. `earlier` is the causal context after all earlier events. */
+/* True if `writer`, the origin of the next event, wrote it without having applied all earlier events on an aggregate.
+ * `earlier` is the aggregate's causal context after these events. Unlike gs_sweep_may_be_overtaken, this test is
+ * exact. */
 bool gs_sweep_is_overtaken(const struct gs_sweep *sweep, const gs_origin *writer, const struct gs_context *earlier);
 
-/* Loads the record that holds an event into `record`. GS_EGONE, or errors of the reader. */
+/* Loads the log record that contains the event `seq` of `origin` into `record`. Returns 0, GS_EGONE if the log no
+ * longer has the event, or an error of the log reader. */
 int gs_sweep_load(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_past_record *record,
                   struct gs_logged_event *ret_event);
-/* Leaves it empty and reusable. */
+/* Frees the contents of `sweep`, and leaves it empty and reusable. */
 void gs_sweep_close(struct gs_sweep *sweep);
 
 #endif

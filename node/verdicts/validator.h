@@ -2,7 +2,7 @@
  * other regions' writes. README.md in this folder describes the decisions.
  *
  * It is a step function over the core's responses and a reader of the log, and uses no clock, thread, file or
- * randomness. The shell runs it in rounds:
+ * randomness. The caller runs it in rounds:
  *
  *     command = gs_validator_begin(validator);
  *     while (command != NULL) {
@@ -10,8 +10,9 @@
  *         command = gs_validator_step(validator, gs_validator_needs_log(validator) ? reader : NULL);
  *     }
  *
- * The validator owns the commands, which are valid until its next call. The shell may abandon a round after any
- * response. One thread at a time may use a validator. If the core is replaced, it restarts from the saved progress. */
+ * The validator owns the commands, which are valid until its next call. The caller may abandon a round after any
+ * response. One thread at a time may use a validator. If the core is replaced, the validator restarts from its saved
+ * progress. */
 #ifndef GS_NODE_VERDICTS_VALIDATOR_H
 #define GS_NODE_VERDICTS_VALIDATOR_H
 
@@ -21,26 +22,27 @@
 struct gs_validator;
 struct gs_script_calls;
 
-/* Borrows `calls`, which runs the Lua checks; NULL skips them. Returns NULL when out of memory. */
+/* Creates a validator, or returns NULL when out of memory. `calls` runs the Lua checks and is borrowed. If it is NULL,
+ * the checks are skipped. */
 struct gs_validator *gs_validator_new(const struct gs_script_calls *calls);
-/* The core must no longer hold one of its commands. NULL is allowed. */
+/* Frees the validator, which may be NULL. The core must not still be processing a command of this validator. */
 void gs_validator_free(struct gs_validator *validator);
 
-/* The first command of a round; NULL when out of memory. */
+/* Begins a validation round, and returns the first command to send to the core. Returns NULL when out of memory. */
 struct gs_command *gs_validator_begin(struct gs_validator *validator);
 /* True if the next gs_validator_step reads the log. */
 bool gs_validator_needs_log(const struct gs_validator *validator);
-/* Handles the response to the last command, and returns the next command, or NULL at the end of the round. `reader` is
- * borrowed for the call, and must have indexed everything stored before the response. If a reader is needed, NULL ends
- * the round. An error also ends it, and a later round repeats the work. */
+/* Handles the core's response to the last command. Returns the next command, or NULL when the validation round ends.
+ * `reader` is borrowed for the call, and must have indexed everything stored before the response. The round ends early
+ * after an error, or if `reader` is needed but NULL; a later round then repeats the work. */
 struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_history_reader *reader);
 
-/* True if the last returned command retries the same violation record. A shell that limits the time of its rounds must
- * still send it, because the first attempt may take all of that time in every round. */
+/* True if the last returned command retries a failed write of a violation record. The caller must send it even if its
+ * time limit for the validation round has passed, because the first attempt might use up that time in every round. */
 bool gs_validator_is_repeating(const struct gs_validator *validator);
-/* True if work is left that needs no waiting: the next round should begin at once. */
+/* True if the validator has more work that it can do now, so the caller should begin the next round at once. */
 bool gs_validator_is_behind(const struct gs_validator *validator);
-/* True if the last round met damage in the log, and the one before it did not. */
+/* True if the last validation round found a corrupt log record, and the round before it did not. */
 bool gs_validator_found_damage(const struct gs_validator *validator);
 /* True if, as of the last round, every event is validated and every violation is recorded. */
 bool gs_validator_is_idle(const struct gs_validator *validator);

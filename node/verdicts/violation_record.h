@@ -9,17 +9,18 @@
 #include "node/verdicts/sweep.h"
 #include "node/verdicts/violation_set.h"
 
-/* Returns the outcome that `event` records, and identifies the violating event in `ret_violating`. Returns
- * GS_VIOLATION_OPEN if `event` creates no violation record. */
+/* If `event` creates a violation record, identifies the violating event in `ret_violating`, and returns whether that
+ * event was reverted or stays in effect. Otherwise returns GS_VIOLATION_OPEN. */
 enum gs_violation_state gs_violation_record_read(const struct gs_event *event, struct gs_event_name *ret_violating);
-/* Tests whether the log has a violation record for one of the findings. Returns 0, a reader error or GS_ENOMEM. */
+/* Tests whether the log already has a violation record for any of `violating->findings`. Returns 0, an error of the log
+ * reader, or GS_ENOMEM. */
 int gs_violation_record_exists(const struct gs_past *past, const struct gs_violating_event *violating,
                                bool *ret_exists);
 
-/* Returns a write command, which borrows nothing, that creates the violation records for `event`. `reason` (may be
- * NULL) says why the event was not compensated. `*ret_changes` are the changes of its one write, `*ret_write`, with
- * space for one more for each change of the event. Returns NULL when out of memory, or if the findings do not match the
- * event. */
+/* Returns a command that creates the violation records for `event`. The command borrows nothing. `reason`, which may be
+ * NULL, explains why the event was not reverted. `*ret_write` is the command's only write, and `*ret_changes` is its
+ * array of changes, with spare space for `event->change_count` more. Returns NULL when out of memory, or if
+ * `violating->findings` do not match the event. */
 struct gs_command *gs_violation_record_command(const struct gs_past *past, const struct gs_violating_event *violating,
                                                const struct gs_event *event, bool compensated, const char *reason,
                                                struct gs_write **ret_write, struct gs_write_change **ret_changes);

@@ -1,8 +1,8 @@
 /* The violating events, from any region, that the validator has found and still needs.
  *
- * A violation is open until the sweep has passed its violation record. One that is to be compensated is also a member
- * of an *episode* on each aggregate that it changed: the events that are excluded when later events are validated. An
- * episode ends when none of its members is open; from then on the aggregate's own history includes all
+ * A violation is open until the validator's scan of the log reaches its violation record. An *episode* is the set of
+ * violating events on one aggregate that are to be compensated (reverted). Later events are validated against the state
+ * without them. An episode ends when none of its members is open; from then on the aggregate's own history includes all
  * compensations. */
 #ifndef GS_NODE_VERDICTS_VIOLATION_SET_H
 #define GS_NODE_VERDICTS_VIOLATION_SET_H
@@ -11,66 +11,73 @@
 #include "node/base/table.h"
 
 enum {
-    GS_VIOLATION_SET_MAX = 10000,                 /* Validation pauses while the set has this many violations. */
-    GS_VIOLATION_SET_BYTES_MAX = 8 * 1024 * 1024, /* Validation also pauses at this total size of findings. */
-    GS_EPISODE_MAX = 1000 /* The limit on an episode's members. A new one replaces the oldest. */
+    GS_VIOLATION_SET_MAX = 10000, /* Validation pauses while the set has this many violations. */
+    /* Validation pauses while the encoded descriptions of the set's violations take this many bytes. */
+    GS_VIOLATION_SET_BYTES_MAX = 8 * 1024 * 1024,
+    /* The limit on tracked events to revert on one aggregate. At the limit, a new event replaces the oldest. */
+    GS_EPISODE_MAX = 1000
 };
 
 enum gs_violation_state {
     GS_VIOLATION_OPEN,
     GS_VIOLATION_COMPENSATED,
-    GS_VIOLATION_STAYS /* flagged, or given up: the event counts like any other */
+    /* The event stays in effect: it was only flagged, or the validator has stopped waiting for its violation record. */
+    GS_VIOLATION_STAYS
 };
 
 struct gs_violating_event {
-    struct gs_table_entry entry; /* key: `event` */
+    struct gs_table_entry entry; /* The hash table entry, whose key is `event`. */
     struct gs_event_name {
         gs_origin origin;
         uint64_t seq;
     } event;
     gs_hlc clock;
     uint64_t position; /* The log position of the event's record. */
-    uint64_t found_ms; /* wall clock */
+    uint64_t found_ms; /* The wall-clock time at which the violation was found. */
     bool compensates;
-    bool was_rejected; /* this region could not compensate it, and has flagged it */
+    bool was_rejected; /* This region could not revert the event, and has only recorded the violation. */
     enum gs_violation_state state;
     /* The broken rules, as evaluate.h encodes them; owned. It is empty once the violation record is known to be in the
      * log. */
     struct gs_buffer findings;
-    uint64_t tried_round; /* The last round in which this region tried to write the violation record. */
-    uint32_t episodes;    /* The number of episodes that contain this violation. */
+    uint64_t tried_round; /* The last validation round in which this region tried to write the violation record. */
+    uint32_t episodes; /* The number of episodes (per-aggregate lists of events to revert) that contain this event. */
 };
 
 struct gs_episode {
-    struct gs_table_entry entry;         /* key: `name` */
-    struct gs_violating_event **members; /* oldest first; the array is owned */
+    struct gs_table_entry entry; /* The hash table entry, whose key is `name`. */
+    /* The violating events to revert on this aggregate, oldest first. Only the array is owned. */
+    struct gs_violating_event **members;
     uint32_t count, capacity;
-    uint8_t name[]; /* "type/id" */
+    uint8_t name[]; /* The aggregate's name, as "type/id". */
 };
 
-/* Zero-initialize this struct, and free it with gs_violation_set_close. */
+/* The violating events that the validator tracks. Zero it before use, and free it with gs_violation_set_close. */
 struct gs_violation_set {
-    struct gs_violating_event **items; /* in the order in which they were found; owned */
+    struct gs_violating_event **items; /* The violating events, in the order in which they were found; owned. */
     uint32_t count, capacity;
-    size_t bytes; /* The total size of all findings. */
+    size_t bytes; /* The total size of the `findings` buffers of all items. */
     struct gs_table by_event;
     struct gs_table episodes;
 };
 
-/* Adds a copy of `found`, whose event is `event`, and takes its findings on success. 0 or GS_ENOMEM. */
+/* Adds a copy of `found`, which describes the violating `event`, to the set. On success, the set takes ownership of
+ * `found->findings`. Returns 0 or GS_ENOMEM. */
 int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
                          const struct gs_event *event);
 struct gs_violating_event *gs_violation_set_find(const struct gs_violation_set *violation_set, const gs_origin *origin,
                                                  uint64_t seq);
 bool gs_violation_set_is_full(const struct gs_violation_set *violation_set);
-/* Frees the findings, once the violation record is in the log. */
+/* Frees `violating->findings`, the list of broken rules. Call it once the event's violation record is in the log. */
 void gs_violation_set_mark_decided(struct gs_violation_set *violation_set, struct gs_violating_event *violating);
-/* The episode that is under way on the aggregate of `change`, or NULL. Borrowed until `violation_set` changes. */
+/* Returns the current episode (the list of violating events to revert) of the aggregate of `change`, or NULL if it has
+ * none. The result is valid until `violation_set` changes. */
 const struct gs_episode *gs_violation_set_episode(struct gs_violation_set *violation_set,
                                                   const struct gs_event_change *change);
-/* Frees the episodes that have ended, and the violations that are neither open nor in an episode. */
+/* Frees each episode (an aggregate's list of events to revert) whose violations are all resolved. Then frees the
+ * resolved violations that are in no episode. */
 void gs_violation_set_collect(struct gs_violation_set *violation_set);
-/* Leaves it empty and reusable. */
+/* Frees the contents of the set, and leaves it empty and reusable. */
 void gs_violation_set_close(struct gs_violation_set *violation_set);
 
 /* True if both change the same aggregate. */

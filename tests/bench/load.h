@@ -15,10 +15,12 @@ struct load_protocol;
 
 /* The usage text in load.c describes each option. */
 struct load_options {
-    const struct load_protocol *protocols[LOAD_LINKS_MAX]; /* a request succeeds if it succeeds on all of them */
+    /* The protocol of each of a client's connections. A request succeeds if it succeeds on all of them. */
+    const struct load_protocol *protocols[LOAD_LINKS_MAX];
     uint16_t ports[LOAD_LINKS_MAX];
     uint32_t link_count;
-    bool has_listener;       /* the last link only receives the changes of the client's player */
+    /* Each client's last connection sends no requests, and only receives notifications about the client's player. */
+    bool has_listener;
     struct gs_buffer player; /* the content of --player */
     const char *script;
     char **tokens;
@@ -58,16 +60,18 @@ struct load_client {
     struct load_request *slots; /* an array of options.depth requests */
     const char *token;
     uint32_t index, in_flight;
-    uint64_t due, sent; /* fixed rate: requests that have become due, and those sent */
-    /* With --listen, the player's version in responses and in notifications. With --listener, the numbers of those
-     * writes. */
+    /* At a fixed request rate, the number of requests that should have been sent by now, and the number actually
+     * sent. */
+    uint64_t due, sent;
+    /* With --listen, the player's highest version in write responses, and in change notifications. With --listener, the
+     * number of writes that got a response, and the number that notifications reported. */
     uint64_t written_version, notified_version;
     bool ready, closed;
 };
 
 enum load_message_kind {
     LOAD_INCOMPLETE, /* more bytes are needed */
-    LOAD_OTHER,      /* nothing for the scheduler to do */
+    LOAD_OTHER,      /* A message that requires no action. */
     LOAD_READY,      /* the handshake has succeeded */
     LOAD_RESPONSE,
     LOAD_CHANGE, /* a change notification for the client's player */
@@ -79,15 +83,16 @@ struct load_message {
     size_t length;                /* bytes consumed */
     struct load_request *request; /* the request to which a response belongs */
     bool success;                 /* the response has the expected status and content */
-    uint64_t merged;              /* the writes that a change notification covers */
+    uint64_t merged;              /* The number of writes that a change notification covers. */
     uint64_t version;             /* the player's version, if the client listens */
 };
 
-/* Each function may append to link->out. */
+/* The client side of one wire protocol. Each function may append bytes to send to link->out. */
 struct load_protocol {
     const char *name;
-    void (*greet)(struct load_link *link); /* NULL: the protocol has no handshake */
-    void (*encode)(struct load_link *link, const struct load_request *request); /* NULL: it only listens */
+    void (*greet)(struct load_link *link); /* Starts the handshake. NULL if the protocol has none. */
+    /* Encodes a request. NULL if the protocol only receives notifications. */
+    void (*encode)(struct load_link *link, const struct load_request *request);
     /* Parses the first message. A NUL byte follows the `length` bytes. */
     struct load_message (*parse)(struct load_link *link, const char *bytes, size_t length);
 };
@@ -95,7 +100,7 @@ struct load_protocol {
 extern const struct load_protocol load_http, load_websocket, load_redis, load_redis_listener, load_postgres;
 
 struct load_result {
-    uint64_t requests, successes, errors, writes, changes; /* writes: the successful ones */
+    uint64_t requests, successes, errors, writes, changes; /* `writes` counts only successful writes. */
     uint32_t rejected_clients, disconnected_clients, unanswered_clients, unnotified_clients;
     struct gs_buffer latencies_us; /* a uint32_t for each success */
     double seconds, client_cpu_s, server_cpu_s;

@@ -20,49 +20,62 @@ enum sim_home_kind {
 
 enum sim_home_outcome {
     SIM_HOME_UNKNOWN,
-    SIM_HOME_WRITTEN, /* this attempt or an earlier one was applied */
-    SIM_HOME_SAW,     /* the first register held `value` or, for a swap, a different value */
+    SIM_HOME_WRITTEN, /* The write was applied, by this attempt or an earlier one. */
+    /* The call wrote nothing, but observed its first register. A read found `value` there, and a failed compare-and-set
+     * found a different value. */
+    SIM_HOME_SAW,
     SIM_HOME_REFUSED
 };
 
 struct sim_home_call {
-    struct gs_command *command; /* owned while a core processes it */
+    struct gs_command *command; /* The call's command while a node processes it, and otherwise NULL; owned. */
     enum sim_home_kind kind;
     uint32_t node;
-    uint32_t first, count; /* the range of registers, which wraps around */
+    uint32_t first, count; /* The call uses `count` registers, starting at index `first`, modulo SIM_THINGS. */
     uint32_t value;
     struct sim_home_batch {
-        uint32_t events; /* the number of events, on consecutive registers; 0 for one event on all of them */
+        /* The number of events in the batch, each on the call's next register. With 0, a single event changes all of
+         * the call's registers. */
+        uint32_t events;
         bool atomic;
         bool apart;       /* each event uses its own register, outside the SIM_THINGS shared ones */
         uint32_t ballast; /* the bytes of data in each event */
-    } batch_of;           /* only for scripted scenarios, because the model does not validate batches */
-    uint32_t request;     /* its own number, or that of the call which it repeats under the same key */
+        /* Makes the call a batch of events. Only scripted scenarios use it, because the model does not validate
+         * batches. */
+    } batch_of;
+    /* This call's number or, for a retry with the same idempotency key, the number of the original call. */
+    uint32_t request;
     enum sim_home_outcome outcome;
     uint64_t begun_ms, ended_ms;
-    gs_origin origin; /* the event's origin, with SIM_HOME_WRITTEN */
+    gs_origin origin; /* The origin of the written event, if the outcome is SIM_HOME_WRITTEN. */
     uint64_t seq;
-    gs_hash batch; /* the event's batch, because a forked origin can have two events with one number */
-    /* At the response, the node's head of the origin that a machine image forks. Its seq is 0 if there is none. */
+    /* The hash of the written event's batch. After a fork, the origin and sequence number alone are ambiguous. */
+    gs_hash batch;
+    /* Identifies the node's side of a fork that a machine image caused: the forked origin's last event that the node
+     * had applied when it responded. Its seq is 0 if there is none. */
     struct gs_head branch;
-    bool lost;                       /* the last disk that held the event was lost */
-    const char *overruled;           /* why the region that decided may have been overruled, or NULL */
+    bool lost; /* the last disk that held the event was lost */
+    /* The reason why the other regions may already have ended the incarnation that decided this call, or NULL. */
+    const char *overruled;
     char why[GS_PROBLEM_DETAIL_MAX]; /* the reason why the call was rejected */
     bool starved;                    /* the call was rejected although all regions that it waited for responded */
 };
 
 struct sim_homes {
-    bool scripted;  /* the simulator makes no random calls */
-    bool joined;    /* all disks were lost, and a backup came back after the regions had begun anew */
+    bool scripted; /* the simulator makes no random calls */
+    /* Two unrelated histories were joined: all disks were lost, the regions restarted empty, and then an old backup was
+     * restored. */
+    bool joined;
     uint32_t count; /* calls are numbered from 1 to this */
     struct sim_home_call calls[SIM_HOME_CALLS_MAX + 1];
     uint32_t told[SIM_THINGS];       /* each register's value in the most recent response */
-    uint64_t loss_ms[SIM_NODES_MAX]; /* when each disk has last lost something; 0: never */
+    uint64_t loss_ms[SIM_NODES_MAX]; /* The time at which each node's disk last lost data, or 0 if it never did. */
 };
 
-/* Writes the schema if `node` is node 0 and can write. Does nothing for other nodes. */
+/* Writes the schema that gives homes to the type SIM_THING. Does nothing unless `node` is node 0 and can write. */
 void sim_homes_declare(struct sim_world *world, struct sim_node *node);
-/* Starts a call from the request members of `wanted`, and ignores its other members. `world` owns the result. */
+/* Starts a client call at `node`, with the `kind`, `first`, `count`, `value`, `batch_of` and `request` of `wanted`.
+ * Returns the call's record, which `world` owns. */
 const struct sim_home_call *sim_homes_call(struct sim_world *world, struct sim_node *node,
                                            const struct sim_home_call *wanted, uint32_t wait_ms);
 /* Validates all calls against the node's log, on which all nodes must agree. */

@@ -8,7 +8,7 @@
 enum sim_loss_cause {
     SIM_LOSS_FAULT,    /* the disk was wiped, restored, replaced or switched off, or lost acknowledged writes */
     SIM_LOSS_CUT,      /* the node cut a branch out of its log, after a decision about a fork */
-    SIM_LOSS_SET_ASIDE /* the node put its log aside to start from a snapshot */
+    SIM_LOSS_SET_ASIDE /* The node archived and emptied its log to start from a snapshot. */
 };
 
 /* A disk no longer holds the events of `origin` in (after, last]. */
@@ -17,8 +17,9 @@ struct sim_loss {
     uint32_t region;
     gs_origin origin;
     uint64_t after, last;
-    gs_origin life;      /* the region's own origin at the time */
-    uint64_t links_made; /* links with a greater id were made after the loss */
+    gs_origin life; /* The origin under which the region was writing at the time of the loss. */
+    /* The id of the newest connection between nodes at the time of the loss. Later connections have greater ids. */
+    uint64_t links_made;
 };
 
 /* Records what the node's disk has lost since the last call. */
@@ -26,7 +27,7 @@ void sim_losses_record(struct sim_world *world, struct sim_node *node, enum sim_
 /* Returns the latest loss of the event by the region, or NULL. It is valid until another loss is recorded. */
 const struct sim_loss *sim_loss_find(const struct sim_world *world, uint32_t region, const gs_origin *origin,
                                      uint64_t seq);
-/* Returns the reason under which a check counts an exemption for this loss. */
+/* Returns a description of the loss's cause, which a check reports as its reason for skipping an affected case. */
 const char *sim_loss_reason(const struct sim_loss *loss);
 /* Returns true if a disk of the region holds the event, as a record or as part of a stored state. */
 bool sim_region_holds(const struct sim_world *world, uint32_t region, const gs_origin *origin, uint64_t seq);

@@ -15,31 +15,33 @@ enum sim_rollback_outcome {
     SIM_ROLLBACK_RUNNING,
     SIM_ROLLBACK_WRITTEN,
     SIM_ROLLBACK_NOTHING_TO_DO,
-    SIM_ROLLBACK_REJECTED, /* `error` has the reason */
-    SIM_ROLLBACK_LOST      /* its node crashed */
+    SIM_ROLLBACK_REJECTED, /* The rollback was rejected, and sim_rollback.error has the reason. */
+    SIM_ROLLBACK_LOST      /* The node that was handling the rollback crashed. */
 };
 
-/* One client that cancels one event. The test sets the first group of members and zeroes the rest. */
+/* A simulated client that rolls back one event. The test sets the members from `node` to `is_impatient`, and zeroes the
+ * rest. */
 struct sim_rollback {
     uint32_t node;
     const char *id;
-    struct gs_head event; /* its origin and sequence number */
-    uint64_t due_ms;      /* virtual time of its next action */
-    uint32_t plan_ms;     /* the delay between each plan and its write */
-    bool is_impatient;    /* it sends `Wait: 0` */
+    struct gs_head event; /* The origin and sequence number of the event to roll back. */
+    uint64_t due_ms;      /* The virtual time of the client's next action. */
+    uint32_t plan_ms;     /* The delay between planning a rollback and sending its write. */
+    bool is_impatient;    /* The client does not wait for other regions, as with the header `Wait: 0`. */
 
     enum sim_rollback_outcome outcome;
     int error;
     uint32_t attempts;
     uint64_t ended_ms;
-    bool is_writing; /* the core has its write */
+    bool is_writing; /* The node's core is processing the client's write. */
     bool is_sent;
     uint64_t epoch;
-    struct gs_command *command;    /* owned */
-    struct gs_rollback_plan *plan; /* owned */
+    struct gs_command *command;    /* The client's current command; owned. */
+    struct gs_rollback_plan *plan; /* The plan of the current rollback attempt; owned. */
 };
 
-/* Does what is due now. Returns true while the client is running; afterwards it owns nothing. */
+/* Performs the rollback client's next action, if it is due. Returns false once the client has finished and freed its
+ * resources. */
 bool sim_rollback_step(struct sim_world *world, struct sim_rollback *rollback);
 /* Steps all clients every millisecond until they have ended. */
 void sim_rollbacks_run(struct sim_world *world, struct sim_rollback *rollbacks, uint32_t count);
@@ -49,7 +51,7 @@ struct sim_compensator {
     uint32_t node;
     struct gs_validator *judge;
     struct gs_command *command; /* the validator's last command, or NULL between rounds */
-    uint64_t round_ms;          /* when the next round begins */
+    uint64_t round_ms;          /* The virtual time at which the next validation round begins. */
 };
 
 /* Performs the work that is due. Returns true while the core is processing a write of the validator. */

@@ -1,14 +1,15 @@
-/* Checkpoint rows that are lost or outdated when a node starts. */
+/* Simulates checkpoint rows that are lost or outdated when a node starts. */
 #ifndef GS_TESTS_SIMULATION_ROWS_H
 #define GS_TESTS_SIMULATION_ROWS_H
 
 #include "tests/simulation/world.h"
 
-/* A zeroed value is no damage. The pointers are borrowed from the node's disk. */
+/* Selects the checkpoint rows to treat as lost. A zeroed struct selects none. The pointers are borrowed from the node's
+ * disk. */
 struct sim_row_damage {
-    const struct gs_keep_state *state;     /* the aggregate that has lost rows */
-    uint32_t first_lost;                   /* its rows are lost from this checkpoint on */
-    const struct gs_keep_entries *entries; /* a lost row of a journal */
+    const struct gs_keep_state *state; /* the aggregate that has lost rows */
+    uint32_t first_lost; /* The index of the first checkpoint from which on the damaged aggregate's rows are lost. */
+    const struct gs_keep_entries *entries; /* A lost row of checkpointed idempotency keys, or NULL. */
 };
 
 /* Passes the undamaged checkpoint rows of the node's disk to a new core. */

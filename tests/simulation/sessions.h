@@ -7,13 +7,14 @@
 
 enum { SIM_SESSION_TEXT_MAX = 1024, SIM_SESSION_WAIT_MS = 1000 };
 
-/* What a read showed. */
+/* The result of reading a session aggregate. */
 struct sim_session {
     int error;
     bool exists;
-    bool is_expired;                  /* hidden, and not deleted yet */
-    uint64_t expires_ms;              /* 0: it has no expiry time */
-    char state[SIM_SESSION_TEXT_MAX]; /* JSON with ' for "; empty if it does not exist */
+    bool is_expired;     /* The session has expired, so it is hidden, but it is not deleted yet. */
+    uint64_t expires_ms; /* The session's expiry time, or 0 if it has none. */
+    /* The state as JSON with single instead of double quotes, or empty if the session does not exist. */
+    char state[SIM_SESSION_TEXT_MAX];
 };
 
 /* Starts a simulation without random faults, with synchronized clocks and connected nodes. With `cold`, every evictable
@@ -21,13 +22,13 @@ struct sim_session {
 struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold);
 void sim_sessions_close(struct sim_world *world);
 
-/* `ops` is a JSON array with ' in place of ". Returns 0, or the error with which the write was rejected. The node must
- * be running. */
+/* Writes to the session `id` at a running node. `ops` is a JSON array of operations, with single instead of double
+ * quotes. Returns 0, or the error with which the write was rejected. */
 int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops);
-/* Gives the sessions a schema, which is a JSON object with ' for ". */
+/* Sets the schema of the sessions' type. `schema` is a JSON object with single instead of double quotes. */
 void sim_sessions_set_schema(struct sim_world *world, uint32_t node, const char *schema);
 struct sim_session sim_session_read(struct sim_world *world, uint32_t node, const char *id);
-/* The number of sessions that a list would show. */
+/* Returns the number of sessions that a list request to the node would return. */
 uint64_t sim_sessions_count(struct sim_world *world, uint32_t node);
 
 /* Cuts or restores all links of a node. */

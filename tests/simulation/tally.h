@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* The kinds of simulation run that `simulate` offers. Each has its own coverage floors. */
+/* The kinds of simulation run that `simulate` offers. Each kind has its own minimum coverage for every check. */
 enum sim_kind {
     KIND_ANY,
     KIND_FORKS,
@@ -27,7 +27,7 @@ enum sim_kind {
     SIM_KINDS
 };
 
-/* Each has a row in floors.c. */
+/* The invariants that the simulator checks. floors.c has the name and the minimum coverage of each. */
 enum sim_check {
     SIM_CHECK_IDENTITY,
     SIM_CHECK_CHAIN,
@@ -93,8 +93,9 @@ enum { SIM_REASONS_MAX = 8 };
 
 struct sim_floor {
     const char *name;
-    uint8_t percent[SIM_KINDS]; /* the share of runs that must cover the check, from 0 to 99 */
-    bool has_own_worlds;        /* another program runs the check, and applies a floor of its own */
+    /* For each kind of run, the percentage of runs (0 to 99) that must exercise the check. */
+    uint8_t percent[SIM_KINDS];
+    bool has_own_worlds; /* A separate test program runs the check, and enforces its own minimum coverage. */
 };
 
 extern const struct sim_floor sim_floors[SIM_CHECKS];
@@ -103,7 +104,9 @@ struct sim_counts {
     uint64_t judged;
     uint64_t covered; /* the number of simulation runs that cover the check */
     struct sim_exempted {
-        const char *reason; /* NULL: this entry and all later ones are unused */
+        /* The reason why the cases were exempted from the check. If it is NULL, this entry and all later ones are
+         * unused. */
+        const char *reason;
         uint64_t cases;
     } exempted[SIM_REASONS_MAX];
 };
@@ -119,11 +122,13 @@ bool sim_tally_case(struct sim_tally *tally, enum sim_check check, const char *e
 /* Ends the tally of one simulation run, and records which checks the run covers. */
 void sim_tally_end_world(struct sim_tally *tally);
 void sim_tally_add(struct sim_tally *sum, const struct sim_tally *part);
-/* Returns how many of `worlds` must cover a check whose floor is `percent`. */
+/* Returns how many of `worlds` simulation runs must exercise a check whose minimum coverage is `percent`. The result
+ * allows for random variation. */
 uint64_t sim_tally_required(uint64_t worlds, uint32_t percent);
-/* Prints a line for each check that had a case or has a floor. */
+/* Prints a line of counts for each check that encountered a case or has a minimum coverage. */
 void sim_tally_print(const struct sim_tally *tally, enum sim_kind kind, FILE *out);
-/* Returns false, and prints a line that starts with FAILED for each, if checks are below their floors. */
+/* Returns true if every check has reached its minimum coverage. Prints a line that starts with FAILED for each check
+ * that has not. */
 bool sim_tally_meets_floors(const struct sim_tally *tally, enum sim_kind kind, FILE *out);
 
 #endif

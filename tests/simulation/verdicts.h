@@ -6,10 +6,11 @@
 
 #include "tests/simulation/world.h"
 
-#define SIM_BAG "bag"   /* violations are compensated */
-#define SIM_PILE "pile" /* violations are flagged */
+#define SIM_BAG "bag"   /* An aggregate type whose violating events are reverted. */
+#define SIM_PILE "pile" /* An aggregate type whose violations are only recorded. */
 
-/* Both types have /items, /gold and /xp; bags also have an immutable /owner. */
+/* The limits for the types SIM_BAG and SIM_PILE. Both have the fields /items, /gold and /xp, and SIM_BAG also has an
+ * immutable /owner. */
 enum {
     SIM_RULED_IDS = 4,    /* aggregates of each type, named by a digit */
     SIM_SET_SIZE = 2,     /* maxSize of the set /items */
@@ -18,19 +19,20 @@ enum {
     SIM_ITEM_NAMES = 1024 /* items are integers below this, and each is added once */
 };
 
-/* Handles SIM_VERDICTS: a client may write, and validators begin or continue their rounds. */
+/* Handles the simulator event SIM_VERDICTS: a client may write, and the nodes' rule validators continue their work. */
 void sim_verdicts_act(struct sim_world *world);
 /* Handles the completed command and returns true if this module has sent it. */
 bool sim_verdicts_answered(struct sim_world *world, const struct sim_node *node, const struct gs_command *command);
-/* The node has recovered `core`, which is not started yet. */
+/* Reloads the counters' recent gains, for the rule `maxGain`, from the node's log into `core`. Call it after recovering
+ * the core and before starting it. */
 void sim_verdicts_recovered(struct sim_world *world, const struct sim_node *node, struct gs_core *core);
 void sim_verdicts_crashed(struct sim_world *world, const struct sim_node *node);
 /* Waits at the end of a run until the validators are idle, and then compares violations and states with the model. */
 void sim_verdicts_check(struct sim_world *world);
 void sim_verdicts_close(struct sim_world *world);
 
-/* Compares the results with the model, using the log that all nodes share. `are_idle` means that no validator is
- * waiting. */
+/* Compares the recorded violations and final states with a reference model, using the log that all nodes share.
+ * `are_idle` means that no node's validator has work outstanding. */
 void sim_verdicts_compare(struct sim_world *world, bool are_idle);
 
 #endif

@@ -18,15 +18,17 @@ struct gs_task;
 
 struct gs_task_kind {
     void (*step)(struct gs_async *client, struct gs_task *task); /* runs in gs_async_poll when the task is due */
-    void (*close)(struct gs_task *task);                         /* frees the members */
+    void (*close)(struct gs_task *task);                         /* frees the task's members, but not the task itself */
 };
 
-/* The first member of each call, live query, presence and worker. */
+/* The state that all asynchronous tasks have in common. It is the first member of the struct of each call, live query,
+ * presence task and worker. */
 struct gs_task {
     struct gs_task *next, *previous;
     uint64_t due_ms;
     const struct gs_task_kind *kind;
-    struct gs_async *client; /* with shards, a call, live query or worker points to its shard client */
+    /* The client that runs the task. With shards, a call, live query or worker runs on the client for its shard. */
+    struct gs_async *client;
     int64_t id;
     bool canceled;
     gs_done_callback *done;
@@ -38,10 +40,14 @@ enum gs_link_state { GS_LINK_CLOSED, GS_LINK_OPENING, GS_LINK_PROBING, GS_LINK_O
 /* The WebSocket to one region. */
 struct gs_link {
     struct gs_region *region;
-    struct gs_region health; /* suspends only the WebSocket; `url` is the configured WebSocket URL, or empty */
+    /* The WebSocket's failure count and backoff, which do not affect HTTP requests to the region. `url` is the
+     * configured WebSocket URL, or empty. */
+    struct gs_region health;
     enum gs_link_state state;
-    int64_t id;               /* the id of the current connection */
-    struct gs_message *abort; /* allocated in advance, so that closing cannot fail */
+    int64_t id; /* the id of the current connection */
+    /* The message that makes the I/O thread close the WebSocket. It is allocated in advance, so that closing cannot
+     * fail. */
+    struct gs_message *abort;
     bool serves, renewing;
     bool is_missing; /* the latest handshake found a node that serves no WebSocket at this address */
     uint64_t token_serial;
@@ -50,10 +56,11 @@ struct gs_link {
     uint32_t unanswered_pings;
 };
 
-/* The data that a client shares with its shard clients. */
+/* The event loop's state, which the application's client shares with its per-shard clients. */
 struct gs_loop {
-    struct gs_async *root;   /* the client that the application created */
-    struct gs_async *shards; /* the clients that have links: the shard clients, or else only `root` */
+    struct gs_async *root; /* the client that the application created */
+    /* The array of clients that open WebSockets: one for each shard, or only `root` if there are no shards. */
+    struct gs_async *shards;
     uint32_t shard_count;
     struct gs_io *io;
     struct gs_messages inbox;
@@ -62,36 +69,44 @@ struct gs_loop {
     bool (*renew_token)(void *context, struct gs_async *client);
     void *context;
     bool http_only, polling;
-    bool stopping; /* if true, the I/O thread owns the tasks, the texts and the shard clients' members */
+    /* True while the client is being freed. The I/O thread then owns the tasks, the text buffers and the members of the
+     * per-shard clients. */
+    bool stopping;
     uint32_t budget_us;
     uint64_t budget_end_us;
-    uint64_t due_ms; /* no task or link is due earlier */
+    uint64_t due_ms; /* No task or WebSocket timer is due before this monotonic time. */
     int64_t connections;
     struct gs_task *first, *last;
     int64_t last_id;
     size_t task_count;
-    struct gs_task *tasks[GS_ASYNC_TASKS_MAX]; /* indexed by id modulo the size */
+    struct gs_task *tasks[GS_ASYNC_TASKS_MAX]; /* the running tasks, indexed by id modulo the array's size */
 };
 
-/* A client or a shard client. If policy.routing.routes is true, it has no causal tokens, links or live queries. */
+/* An asynchronous client: the one that the application created, or its client for one shard. A client that only passes
+ * calls to per-shard clients (policy.routing.routes) has no causal tokens, WebSockets or live queries of its own. */
 struct gs_async {
     struct gs_loop *loop;
     struct gs_policy policy;
     struct gs_causal causal;
     struct gs_link *links;
-    struct gs_link *live; /* carries the live queries, or NULL */
+    struct gs_link *live; /* the WebSocket that carries the live queries, or NULL */
     uint64_t live_due_ms;
     uint32_t live_attempts, query_count;
-    uint32_t replacements; /* how often the node has recently replaced a WebSocket with another of the same player */
-    uint64_t reopens_ms;   /* after a replacement, no WebSocket opens before this time */
+    /* How often a node has recently closed this client's WebSocket because the same player opened another one. */
+    uint32_t replacements;
+    /* No WebSocket opens before this time. It is set when a node closes a WebSocket because the same player opened
+     * another one. */
+    uint64_t reopens_ms;
 };
 
 /* --- async.c --- */
 
-/* Takes the task, also on failure. `error` is the result of setting it up. Returns its id, `error` or GS_EBUSY. */
+/* Adds the task to the client, takes ownership of it, and returns its id. `error` is the result of the caller's setup
+ * of the task. On failure, frees the task and returns the nonzero `error`, or GS_EBUSY if too many tasks are
+ * running. */
 int64_t gs_task_start(struct gs_async *client, struct gs_task *task, const struct gs_task_kind *kind, int error,
                       gs_done_callback *done, void *context);
-/* Returns NULL if the task has ended or is of another kind. A NULL kind matches all. */
+/* Returns the task with this id, or NULL if it has ended or is not of `kind`. A NULL `kind` matches every task. */
 struct gs_task *gs_task_find(const struct gs_async *client, int64_t id, const struct gs_task_kind *kind);
 void gs_task_schedule(struct gs_task *task, uint64_t due_ms);
 /* Runs the callback and frees the task. `reply` may be NULL. */
@@ -100,10 +115,12 @@ void gs_task_end(struct gs_task *task, int error, const struct gs_reply *reply);
 void gs_task_end_with(struct gs_task *task, int error, const struct gs_client_response *response, const char *key);
 /* Starts a task that ends in the next poll with an error response that the client makes itself. */
 int64_t gs_task_reject(struct gs_async *client, enum gs_routing_problem problem, gs_done_callback *done, void *context);
-/* Removes the callback of a task that another task started, and optionally cancels it. */
+/* Removes the `done` callback of task `id`, so that the task that started it is no longer notified. Also cancels task
+ * `id` if `cancels` is true. */
 void gs_task_disown(struct gs_async *client, int64_t id, bool cancels);
 void gs_async_schedule(struct gs_async *client, uint64_t due_ms);
-/* Asks the application to replace the token with this serial. Returns true if it has done so or will do so. */
+/* Asks the application to replace the bearer token whose serial number is `token_serial`. Returns true if the
+ * application has replaced it or has promised to. */
 bool gs_async_renew(struct gs_async *client, uint64_t token_serial);
 
 /* --- call.c --- */
@@ -118,22 +135,27 @@ void gs_calls_wake(struct gs_async *client);
 
 /* --- link.c --- */
 
-/* Opens the link or renews its token if necessary. Returns 0 if the link can carry a request now, GS_NEVER if the
- * request must use HTTP, and otherwise the time until which the request may wait. */
+/* Opens the link's WebSocket or renews its bearer token if necessary. Returns 0 if the WebSocket can carry a request
+ * now, GS_NEVER if the request must use HTTP, and otherwise the time until which the request may wait for the
+ * WebSocket. */
 uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link);
-/* Takes the text, also on failure. An empty text sends a ping. Error: GS_ENOMEM. */
+/* Sends `text` over the link's WebSocket, or a ping if `text` is empty. Takes ownership of the text's bytes, even on
+ * failure. Returns 0 or GS_ENOMEM. */
 int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *text);
-/* `failed` suspends the WebSocket, and also the region if the WebSocket was open. */
+/* Closes the link's WebSocket. If `failed` is true, the client avoids this WebSocket for a backoff period. If the
+ * failed WebSocket was fully open, the client also avoids its region. */
 void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed);
-/* Returns false if the message does not belong to an open link of this client. */
+/* Handles a WebSocket message from the I/O thread. Returns false if it belongs to none of this client's current
+ * WebSockets. */
 bool gs_links_receive(struct gs_async *client, const struct gs_message *message);
 void gs_links_step(struct gs_async *client, uint64_t now_ms);
 
 /* --- query.c --- */
 
-/* `kind` is the name of the message's member, and `body` is its value. */
+/* Passes a node's WebSocket message, of the form {KIND:BODY}, to the live query that it names. `kind` is "snapshot",
+ * "change", "reset" or "error". */
 void gs_query_receive(struct gs_async *client, struct gs_json_part kind, struct gs_json_part body);
-/* Schedules all live queries, so that they subscribe on client->live. */
+/* Schedules all live queries of the client, so that they subscribe on its current WebSocket (client->live). */
 void gs_queries_wake(struct gs_async *client);
 void gs_queries_reject(struct gs_async *client, const struct gs_client_response *response);
 

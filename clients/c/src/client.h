@@ -5,13 +5,15 @@
 #include "policy.h"
 
 struct gs_client {
-    struct gs_client *root;   /* the client that the application created; a shard client uses its `curl` and `token` */
-    struct gs_client *shards; /* an array if policy.routing.routes is true, and otherwise NULL */
+    struct gs_client *root; /* the client that the application created; a shard client uses its `curl` and `token` */
+    /* An array with one client for each shard. It is NULL without shards, and in the per-shard clients themselves. */
+    struct gs_client *shards;
     CURL *curl;
     struct gs_http_pool pool;
     struct gs_policy policy;
     struct gs_text token;
-    struct gs_text causal_token;           /* with `shards`, a buffer for the list of their tokens */
+    /* The client's causal token. If the client has per-shard clients, this is a buffer for the list of their tokens. */
+    struct gs_text causal_token;
     const struct gs_region *causal_region; /* a region known to have the causal token's events, or NULL */
     struct gs_client_response response;
     struct gs_text key;    /* the idempotency key of the last write */
@@ -19,8 +21,8 @@ struct gs_client {
     struct gs_retry retry; /* the retry state of the last call */
 };
 
-/* Like gs_client_send, but `client` has no `shards`. The region may wait for `wait_ms`, and the call ends after
- * `timeout_ms` plus `wait_ms`. */
+/* Sends a request with retries, like gs_client_send, but does not choose a shard: client->shards must be NULL. The node
+ * may delay its response by `wait_ms`, as in a long poll. The call times out after `timeout_ms` plus `wait_ms`. */
 int gs_client_send_for(struct gs_client *client, const struct gs_request *request, uint32_t wait_ms,
                        uint32_t timeout_ms, struct gs_reply *ret_reply);
 /* Ends a call with an error response that the client makes itself. */

@@ -2,7 +2,8 @@
 #ifndef GS_CLIENTS_C_ERRORS_H
 #define GS_CLIENTS_C_ERRORS_H
 
-/* Returns the code of error.h that has this name, or GS_EREFUSED. */
+/* Converts the problem code of an error response to the matching error code of error.h. Returns GS_EREFUSED if none
+ * matches. */
 int gs_error_of_problem(const char *code);
 
 #endif

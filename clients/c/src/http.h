@@ -1,4 +1,4 @@
-/* One request to one region, over libcurl. */
+/* Sends one HTTP request to one region with libcurl, without retries. */
 #ifndef GS_CLIENTS_C_HTTP_H
 #define GS_CLIENTS_C_HTTP_H
 
@@ -35,7 +35,7 @@ enum gs_sent {
     GS_SENT_MAYBE /* the request may have reached the region, but no response arrived */
 };
 
-/* An exchange with its own copy of all data, so that another thread can run it. Zero-initialize it. */
+/* An HTTP request with its own copy of all data, so that another thread can send it. Zero-initialize it. */
 struct gs_transfer {
     struct gs_text url, method;
     struct gs_text body;    /* `bytes` is NULL if there is no body */
@@ -47,7 +47,8 @@ struct gs_transfer {
     struct curl_slist *list;
 };
 
-/* Copies the exchange without calling libcurl. Error: GS_ENOMEM. */
+/* Copies the request's URL, method, headers and body from `exchange` into `transfer`, without calling libcurl. Returns
+ * 0 or GS_ENOMEM. */
 int gs_transfer_prepare(struct gs_transfer *transfer, const struct gs_exchange *exchange);
 
 /* The state of the connections that libcurl keeps open for one easy or multi handle. Zero-initialize it. */
@@ -58,7 +59,8 @@ struct gs_http_pool {
 /* Sets the options of `curl`. `transfer` and `response` must stay in place until gs_transfer_end. Error: GS_ENOMEM. */
 int gs_transfer_begin(struct gs_transfer *transfer, CURL *curl, const struct gs_http_pool *pool,
                       struct gs_client_response *response);
-/* Completes `sent` and the response from libcurl's result. */
+/* Records the outcome of a finished request from libcurl's result `code`: sets transfer->sent, and the response's HTTP
+ * status or error text. */
 void gs_transfer_end(struct gs_transfer *transfer, CURL *curl, struct gs_http_pool *pool, CURLcode code);
 void gs_transfer_close(struct gs_transfer *transfer);
 

@@ -21,7 +21,7 @@ struct gs_json_items {
 struct gs_json_items gs_json_items(struct gs_json_part json);
 bool gs_json_next(struct gs_json_items *items);
 
-/* The value at a JSON Pointer. */
+/* Returns the value at a JSON Pointer in `json`. The result's `at` is NULL if there is no such value. */
 struct gs_json_part gs_json_at(struct gs_json_part json, const char *pointer);
 struct gs_json_part gs_json_whole(const char *json);
 /* Returns true if the value is this string. `text` must not need escapes. */
@@ -29,7 +29,8 @@ bool gs_json_is_text(struct gs_json_part value, const char *text);
 bool gs_json_is_name(struct gs_json_part name, const char *text);
 /* Returns the integer, or `otherwise` if the value is not an integer. */
 int64_t gs_json_integer(struct gs_json_part value, int64_t otherwise);
-/* Appends the decoded string. Any other value appends nothing. */
+/* Appends the JSON string `value` to `out`, unescaped and without quotes. Appends nothing if `value` is not a
+ * string. */
 void gs_json_decode(struct gs_json_part value, struct gs_text *out);
 /* Returns true if the text is exactly one JSON value in valid UTF-8, nested at most `depth_max` deep. */
 bool gs_json_is_valid(const char *json, int depth_max);

@@ -4,27 +4,31 @@
 
 #include "http.h"
 
-/* The largest response or WebSocket message, and the most unsent bytes of a WebSocket. */
+/* The limit in bytes for a response, for a WebSocket message, and for the unsent data of one WebSocket. */
 enum { GS_MESSAGE_MAX = 64 << 20 };
 
 enum gs_message_kind {
-    GS_MESSAGE_HTTP,   /* runs `transfer`; returns with `response` */
+    /* The I/O thread sends the HTTP request in `transfer`, and returns the message with `response` filled in. */
+    GS_MESSAGE_HTTP,
     GS_MESSAGE_OPEN,   /* connects to transfer.url and sends transfer.body, a WebSocket handshake */
     GS_MESSAGE_ABORT,  /* ends the transfer or WebSocket with this id, without a reply */
     GS_MESSAGE_TEXT,   /* a WebSocket message in response.body, in either direction; if empty, a ping or pong */
     GS_MESSAGE_OPENED, /* the node accepted the handshake */
-    GS_MESSAGE_CLOSED  /* response.status is the HTTP status of a rejected handshake, a close code, or 0 */
+    /* The WebSocket closed or failed to open. response.status is the HTTP status of a rejected handshake, a close code,
+     * or 0. */
+    GS_MESSAGE_CLOSED
 };
 
 struct gs_message {
     struct gs_message *next;
     enum gs_message_kind kind;
-    int64_t id;      /* positive for a transfer, negative for a WebSocket */
-    uint64_t at_ms;  /* when the I/O thread delivered the message */
-    size_t endpoint; /* the shard and region of a transfer or its abort; see gs_io_new */
+    int64_t id;     /* positive for a transfer, negative for a WebSocket */
+    uint64_t at_ms; /* when the I/O thread delivered the message */
+    /* The destination of the HTTP request to send or abort, numbered as shard * region count + region. */
+    size_t endpoint;
     struct gs_transfer transfer;
     struct gs_client_response response;
-    CURL *curl;                     /* only the I/O thread uses this member and the next */
+    CURL *curl;                     /* Only the I/O thread uses `curl` and `websocket`. */
     struct gs_websocket *websocket; /* NULL until the connection is established */
 };
 
@@ -40,7 +44,7 @@ void gs_message_free(struct gs_message *message);
 void gs_messages_push(struct gs_messages *queue, struct gs_message *message);
 /* Returns NULL if the queue is empty. */
 struct gs_message *gs_messages_pop(struct gs_messages *queue);
-/* Returns NULL if the queue has no message with this id. */
+/* Removes the message with this id from the queue and returns it, or returns NULL if there is none. */
 struct gs_message *gs_messages_remove(struct gs_messages *queue, int64_t id);
 /* Moves all messages to the end of `queue`. */
 void gs_messages_move(struct gs_messages *queue, struct gs_messages *from);

@@ -20,41 +20,49 @@ struct gs_policy {
     uint32_t timeout_ms;
     char key_base[33];
     uint64_t keys, random;
-    uint64_t volatile_types[GS_VOLATILE_TYPES]; /* a ring of hashes; writes to these types have no key */
+    /* A ring buffer with the name hashes of types known to be volatile. Writes to these types get no generated
+     * idempotency key. */
+    uint64_t volatile_types[GS_VOLATILE_TYPES];
     uint32_t volatile_count;
     struct {
         uint64_t key;
         struct gs_region *region;
-    } uncertain[GS_UNCERTAIN_KEYS]; /* a ring of the writes whose outcome is unknown */
+        /* A ring buffer of the writes whose outcome is unknown, so that a resent write goes to the same region. */
+    } uncertain[GS_UNCERTAIN_KEYS];
     uint32_t uncertain_count;
 };
 
-/* The progress of one call. */
+/* The retry state of one API call, across all of its attempts. */
 struct gs_retry {
-    uint64_t end_ms, key_hash, type_hash; /* a hash is 0 if there is no key or type */
+    /* The call's deadline, and the hashes of its idempotency key and aggregate type. A hash is 0 if the call has no key
+     * or no type. */
+    uint64_t end_ms, key_hash, type_hash;
     uint32_t wait_ms, attempts;
     bool reads, repeatable, may_repeat, generated_key;
     bool preparing;                 /* the current attempt only sends a causal token, not the request */
     bool uncertain;                 /* a region may have applied the write */
-    struct gs_region *uncertain_in; /* that region, or NULL if there are several */
+    struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
     struct gs_region *pinned;       /* the only region that further attempts may use, or NULL */
     struct gs_region *region;       /* the region of the current attempt */
-    uint32_t failures;              /* the region's count when the attempt began, so that one outage counts once */
-    bool region_handled;            /* the caller has already decided whether the failure suspends the region */
-    char code[64];                  /* the problem code of the last attempt, or "" */
+    /* The region's failure count when the attempt began, so that concurrent calls count one outage only once. */
+    uint32_t failures;
+    /* True if the caller has already decided whether to avoid the region after this failed attempt. */
+    bool region_handled;
+    char code[64]; /* the problem code of the last attempt, or "" */
 };
 
-/* `policy` must be zeroed. Close it even after a failure. */
+/* Initializes a zeroed `policy` with the regions' URLs, which end with NULL. Call gs_policy_close even after a
+ * failure. */
 int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms);
-/* Makes the policy that of shard `index` of `count`, or, if `index` equals `count`, that of the client in front of the
- * shard clients. */
+/* Configures the policy for the client of shard `index`, out of `count` shards. If `index` equals `count`, configures
+ * it for the client that only passes calls to the per-shard clients. */
 void gs_policy_set_shard(struct gs_policy *policy, uint32_t index, uint32_t count);
 void gs_policy_close(struct gs_policy *policy);
 
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);
 /* Returns a randomized delay that grows with the number of earlier attempts. */
 uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts);
-/* Returns a random time from half of `longest_ms`, which is at least 2, up to `longest_ms`. */
+/* Returns a random delay between half of `longest_ms` and `longest_ms`. `longest_ms` must be at least 2. */
 uint32_t gs_policy_jitter_ms(struct gs_policy *policy, uint32_t longest_ms);
 /* Returns true if a later request may succeed after this error of a call. */
 bool gs_policy_is_transient(int error, const struct gs_reply *reply);
@@ -66,19 +74,22 @@ bool gs_request_is_take_or_done(const struct gs_request *request);
  * /events. */
 bool gs_is_repeatable(const char *body);
 
-/* Starts a call that ends after `timeout_ms` plus `wait_ms`, and sets its idempotency key. Error: GS_ENOMEM. */
+/* Initializes `retry` for a call that times out after `timeout_ms` plus `wait_ms`, the time for which the node may
+ * delay its response. Stores the call's idempotency key in `key`. Returns 0 or GS_ENOMEM. */
 int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request, uint32_t wait_ms,
                    uint32_t timeout_ms, struct gs_text *key);
 /* Selects retry->region for the next attempt, and returns that attempt's timeout. */
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
-/* Evaluates an attempt. Returns GS_RETRY with a delay, 0 if `response` is the result of the call, GS_ENOANSWER or
- * GS_EUNCERTAIN. */
+/* Decides whether to retry after an attempt. Returns GS_RETRY to retry after `*ret_delay_ms`, or 0 if `response` is the
+ * call's final result. Otherwise the call fails: with GS_EUNCERTAIN if a region may have applied the write, or else
+ * with GS_ENOANSWER. */
 int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_sent sent,
                       const struct gs_client_response *response, uint32_t *ret_delay_ms);
 /* Ends a call without a result. `in_flight` means that the current attempt may have reached its region. Returns
  * GS_ENOANSWER or GS_EUNCERTAIN. */
 int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_flight);
-/* Returns true if the result rejects a generated key because the type is volatile. Start again without a key. */
+/* Returns true if the node rejected the generated idempotency key because the aggregate's type is volatile. The caller
+ * must then resend the request without a key. */
 bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry,
                         const struct gs_client_response *response);
 

@@ -9,23 +9,25 @@
 struct gs_routing {
     uint32_t index, count;
     bool routes;       /* the client only passes calls to its shard clients, and `index` is unused */
-    char name[12];     /* `index` as a text; "" without shards */
+    char name[12];     /* the shard's number in decimal; "" without shards */
     uint32_t rotation; /* a round-robin counter that selects the shard when the node chooses an id */
 };
 
 /* The reasons why the client rejects a call without sending it. */
 enum gs_routing_problem { GS_ROUTING_NO_SHARD = -1, GS_ROUTING_SEVERAL_SHARDS = -2, GS_ROUTING_OWN_HEADER = -3 };
 
-/* These return 0 if `count` is 0. */
+/* These return the shard, out of `count`, for an aggregate id or for an idempotency key. They return 0 if `count` is
+ * 0. */
 uint32_t gs_route_id(const char *id, uint32_t count);
 uint32_t gs_route_key(const char *key, uint32_t count);
 
 /* Returns the shard that gets the request, or a gs_routing_problem. */
 int gs_route_request(struct gs_routing *routing, const struct gs_request *request);
-/* Returns the shard of the aggregates with this id or else this prefix, or GS_ROUTING_NO_SHARD. Both may be NULL. */
+/* Returns the shard of the aggregates that a live query selects by `id` or, without one, by the id prefix `prefix`.
+ * Both may be NULL. Returns GS_ROUTING_NO_SHARD if they do not determine a single shard. */
 int gs_route_selector(const char *id, const char *prefix, uint32_t count);
 
-/* Replaces the response with an error response. Returns 0 or GS_ENOMEM. */
+/* Fills `response` with a locally generated error response that describes `problem`. Returns 0 or GS_ENOMEM. */
 int gs_routing_reject(enum gs_routing_problem problem, struct gs_client_response *response);
 /* Replaces a successful response to a read with 421 `wrong_shard` if it comes from another shard, or from a deployment
  * with another number of shards. Error: GS_ENOMEM. */
@@ -33,8 +35,8 @@ int gs_routing_check_read(const struct gs_routing *routing, struct gs_client_res
 
 /* Appends a shard's causal token to a list of the form "0:TOKEN,2:TOKEN", unless the token is "". */
 void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token);
-/* Calls `add` for each token of such a list, until one call fails. Calls nothing if the list is malformed. Errors:
- * GS_EINVAL, GS_ENOMEM, and those of `add`. */
+/* Calls `add` for each causal token in a list of the form "0:TOKEN,2:TOKEN", until a call fails. `count` is the number
+ * of shards. Returns 0, GS_ENOMEM or the error of `add`. A malformed list returns GS_EINVAL before any call. */
 int gs_routing_each_token(const char *list, uint32_t count,
                           int (*add)(void *context, uint32_t shard, const char *token), void *context);
 

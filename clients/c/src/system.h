@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Monotonic time. */
+/* These return the monotonic time, in microseconds or milliseconds. */
 uint64_t gs_system_us(void);
 uint64_t gs_system_ms(void);
 void gs_system_sleep(uint32_t ms);

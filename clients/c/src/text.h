@@ -13,12 +13,13 @@ struct gs_text {
 };
 
 void gs_text_clear(struct gs_text *text);
-/* These two return 0 or GS_ENOMEM. A failed set leaves the text unchanged, and a NULL value means "". */
+/* gs_text_append appends bytes to the text, and gs_text_set replaces the text. Both return 0 or GS_ENOMEM. gs_text_set
+ * treats NULL as "", and leaves the text unchanged if it fails. */
 int gs_text_append(struct gs_text *text, const char *bytes, size_t length);
 int gs_text_set(struct gs_text *text, const char *value);
 const char *gs_text_or_empty(const struct gs_text *text);
 
-/* These append, and report failure only in `failed`. */
+/* The gs_text_add functions append a value to the text. If memory runs out, they set text->failed. */
 void gs_text_add(struct gs_text *text, const char *value);
 void gs_text_add_integer(struct gs_text *text, int64_t value);
 /* Appends `before` and then the value as a JSON string. */

@@ -13,12 +13,14 @@ struct gs_thread {
     pthread_cond_t condition;
 };
 
-/* The new thread receives no signals. After a failure, there is nothing to join. */
+/* Starts a thread that calls `run` and receives no signals. Returns false on failure; do not call gs_thread_join
+ * then. */
 bool gs_thread_start(struct gs_thread *thread, void *(*run)(void *context), void *context);
 void gs_thread_join(struct gs_thread *thread);
 void gs_thread_lock(struct gs_thread *thread);
 void gs_thread_unlock(struct gs_thread *thread);
-/* The caller holds the lock. The wait may end early. */
+/* Waits for gs_thread_notify for at most `timeout_ms`, and may wake spuriously. The caller must hold the thread's
+ * mutex. */
 void gs_thread_wait(struct gs_thread *thread, uint32_t timeout_ms);
 void gs_thread_notify(struct gs_thread *thread);
 

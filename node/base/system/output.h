@@ -14,25 +14,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Routine text may fill only half of the queue, so that it cannot displace the reason for an exit. */
+/* The priority of a log message. Routine messages may fill only half of the output queue, which leaves space for
+ * important ones, such as the reason for an exit. */
 enum gs_output_kind { GS_OUTPUT_ROUTINE, GS_OUTPUT_IMPORTANT };
 
-/* Call once, before other threads start. The writers inherit the caller's priority. With glibc, the queues also receive
- * what libraries and assertions print to `stderr` and `stdout`. exit() and abort() then call gs_output_flush.
- * Returns 0 or GS_ENOMEM. */
+/* Starts the threads that write queued text to standard error and standard output. Call it once, before other threads
+ * start. The threads inherit the caller's priority. With glibc, the queues also receive what libraries and assertions
+ * print to `stderr` and `stdout`. From then on, exit() and abort() call gs_output_flush. Returns 0 or GS_ENOMEM. */
 int gs_output_start(void);
 
-/* Copies whole lines to standard error, or drops them. Before gs_output_start, it writes directly and may block. */
+/* Queues a copy of whole lines for standard error, or drops them if the queue is full. Before gs_output_start, it
+ * writes directly and may block. */
 void gs_output_write(struct gs_slice lines, enum gs_output_kind kind);
 
 /* Waits until the text queued so far is written: for at most 5 s, or 1 s without progress. Call it before _exit().
  * Async-signal-safe. */
 void gs_output_flush(void);
 
-/* Whether standard error is a terminal. */
+/* Returns whether standard error is a terminal. */
 bool gs_output_is_terminal(void);
 
-/* The number of lines that did not fit into a queue or could not be written. */
+/* Returns the number of output lines that were dropped because a queue was full or a write failed. */
 uint64_t gs_output_dropped_lines(void);
 
 #endif

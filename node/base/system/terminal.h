@@ -11,16 +11,17 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* Appends `text` with everything escaped. */
+/* Appends `text` to `out`, and escapes invalid UTF-8 and all characters that could control a terminal, including line
+ * feeds. */
 void gs_terminal_escape(struct gs_slice text, struct gs_buffer *out);
 
-/* As printf, fprintf and vfprintf. Control characters of `format` itself are written as they are; those that come from
- * an argument are escaped. Without memory nothing is written. */
+/* These work like printf, fprintf and vfprintf, but escape the control characters in their arguments. Control
+ * characters in `format` are written unchanged. When out of memory, they write nothing. */
 void gs_print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void gs_print_to(FILE *stream, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void gs_print_list(FILE *stream, const char *format, va_list arguments) __attribute__((format(printf, 2, 0)));
 
-/* Prints lines that the program has put together: line feeds stay, and all else is escaped. */
+/* Prints multi-line text that the program has assembled, and escapes all control characters except line feeds. */
 void gs_print_lines(FILE *stream, struct gs_slice lines);
 
 #endif

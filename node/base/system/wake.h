@@ -17,7 +17,8 @@ struct gs_wake {
     int descriptor;
 };
 
-/* `woken` must call gs_wake_heard first. Returns 0, or GS_EIO if no handle was created. */
+/* Creates a handle through which other threads can wake `loop`. The loop then calls `woken`, which must first clear the
+ * wakeup with gs_wake_heard. Returns 0, or GS_EIO if no handle was created. */
 static inline int gs_wake_open(struct gs_wake *wake, uv_loop_t *loop, uv_poll_cb woken) {
     wake->descriptor = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (wake->descriptor >= 0 && uv_poll_init(loop, &wake->poll, wake->descriptor) == 0) {

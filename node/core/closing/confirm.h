@@ -1,21 +1,22 @@
-/* An operator confirms that this disk holds all that its region ever wrote, so that the earlier incarnation is closed
- * without the votes of members that are unreachable.
+/* Lets an operator confirm that this disk holds everything that its region ever wrote. The region's earlier incarnation
+ * can then be closed (permanently ended) without the votes of unreachable members.
  *
- * A start after a reboot that cannot ask every member begins a new incarnation (identity/start.c). The rights and homes
- * of the earlier one are frozen until it is closed, which takes a vote of every member.
+ * A node that cannot reach every member after a reboot begins a new incarnation (identity/start.c). The rights and
+ * homes of the earlier one are frozen until it is closed, which takes a vote of every member.
  *
- * No mark of an orderly stop can avoid that. Take an image of the stopped machine, mark included. Start the original,
- * let it spend rights while it is linked to region C only, and destroy it. Start the image while C is down. Its disk,
- * and the answers of all other regions, are exactly what they would be after a plain reboot, and it would spend the
+ * A clean-shutdown marker on disk cannot replace the votes. Take an image of the stopped machine, including the marker.
+ * Start the original, let it spend rights while it is linked only to region C, and destroy it. Start the image while C
+ * is down. Its disk and the responses of all other regions are exactly as after a plain reboot, so it would spend the
  * rights again. Only C, or a person, knows the difference.
  *
- * Why the confirmation is safe if it is true: a batch is stored before it is sent, so nobody has more of the origin
- * than this disk, and all that the votes would establish is known (gossip/CLOSING.md). The node accepts it only where
- * it has no evidence to the contrary:
- *   - the incarnation ended for no other reason than a missing answer or, with standbys, a restart of the database
- *     server. This excludes a disk that `restore` made, one that is known to be from another machine, and one that any
- *     answer showed to be behind;
- *   - no event of it has arrived since, no linked region reports one, and no other process with the key is reported. */
+ * A truthful confirmation is safe because a batch is stored before it is sent. No region has more of the origin's
+ * events than this disk, so the votes would add no information (gossip/CLOSING.md). The node accepts a confirmation
+ * only if it has no evidence to the contrary:
+ *   - The incarnation ended only because a member did not respond or, with standbys, because the database server
+ *     restarted. This excludes a disk that `restore` made, one that is known to be from another machine, and one that
+ *     any response showed to be behind.
+ *   - No further event of the incarnation has arrived, no linked region reports one, and no other process with the
+ *     region's key is reported. */
 #ifndef GS_NODE_CORE_CLOSING_CONFIRM_H
 #define GS_NODE_CORE_CLOSING_CONFIRM_H
 
@@ -24,30 +25,38 @@
 #include <globalstate/error.h>
 
 #define GS_NOTE_UNCONFIRMED "unconfirmed"
-#define GS_CONFIRMED_FIELD "confirmed" /* a field of gs.origin/ORIGIN, set together with /closed */
+/* This field of the aggregate gs.origin/ORIGIN records that an operator's confirmation closed the origin. It is set
+ * together with /closed. */
+#define GS_CONFIRMED_FIELD "confirmed"
 
 struct gs_command;
 struct gs_core;
 struct gs_origin_state;
 struct gs_update;
 
-enum { GS_UNCONFIRMED_MAX = 32 /* reboots during one outage; later incarnations wait for the votes */ };
+enum { GS_UNCONFIRMED_MAX = 32 /* the most incarnations that can await confirmation; further ones need votes */ };
 
-/* Records that the current incarnation is about to end because of a missing response or a database restart. Returns 0
- * or GS_ENOMEM. */
+/* Records that the current incarnation is ending only because a member did not respond at startup or the database
+ * restarted. An operator may then confirm later that this disk has all its events. Returns 0 or GS_ENOMEM. */
 int gs_confirm_remember(struct gs_core *core);
-/* Reads the note at a start. One that is malformed is ignored. */
+/* Restores, at startup, the list of earlier incarnations whose disk an operator may confirm as complete. `note` is the
+ * content of the metadata file GS_NOTE_UNCONFIRMED, and is ignored if it is malformed. */
 void gs_confirm_recover(struct gs_core *core, struct gs_slice note);
-/* The name of an unlinked member whose vote a confirmation would replace; NULL if there is nothing to confirm. */
+/* Returns the name of an unreachable member whose vote is needed to close this region's earlier incarnation, if an
+ * operator's disk confirmation could replace that vote. Otherwise returns NULL. */
 const char *gs_confirm_awaited(const struct gs_core *core);
-/* Applies the operator's confirmation, which is idempotent. Sets `*ret_done` if the rights and homes have passed to
- * this incarnation. Returns 0, or GS_ENOTFOUND, GS_EOLDREGION, GS_ERETIRED or GS_EBUSY with a `problem`. */
+/* Accepts an operator's confirmation that this disk has all events of the region's earlier incarnations. The call is
+ * idempotent. Sets `*ret_done` if their rights and homes have passed to the current incarnation. Returns 0, or
+ * GS_ENOTFOUND, GS_EOLDREGION, GS_ERETIRED or GS_EBUSY with a `problem`. */
 int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem);
-/* Runs gs_confirm_disk for GS_COMMAND_CONFIRM_DISK, and responds at once. */
+/* Handles GS_COMMAND_CONFIRM_DISK, an operator's confirmation that this disk is complete. Responds at once with the
+ * result of gs_confirm_disk, or with an error while the store is unavailable. */
 int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* True if this node may close the origin on its operator's confirmation. */
+/* True if this node may close (permanently end) the origin without the members' votes, because an operator has
+ * confirmed that this disk has all of the origin's events. */
 bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state *origin);
-/* The earliest incarnation that `origin` continues through confirmed closings, or `origin` itself. Borrowed. */
+/* Walks back from `origin` through its region's earlier incarnations, as long as each was closed by an operator's disk
+ * confirmation. Returns the earliest one, or `origin` itself if there is none. The result is borrowed. */
 const struct gs_origin_state *gs_confirm_first_of(const struct gs_core *core, const struct gs_origin_state *origin);
 
 #endif

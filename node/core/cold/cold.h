@@ -1,16 +1,17 @@
 /* Evicts aggregates from memory and loads them again, so that a region can hold more state than fits in memory.
  *
- * A cell is *cold* (evicted) if its `aggregate` is NULL. It retains its name, its version and its marks (keep.h), and
- * its state is in a checkpoint. Only a state that is stored, checkpointed and hashed is evicted, so nothing is lost,
- * and digests, lists and expiry also cover cold cells. Internal aggregates ("gs.…") are never evicted, except for the
- * numerous kinds: violations, rollback turns, homes and erasures.
+ * A *cell* is the core's entry for one aggregate. It is *cold* (evicted) if its `aggregate` is NULL. It then retains
+ * its name, its version and some metadata (struct gs_keep_marks), and its state is in a checkpoint. Only a state that
+ * is stored, checkpointed and hashed is evicted, so nothing is lost, and digests, lists and expiry also cover cold
+ * cells. Internal aggregates ("gs.…") are never evicted, except for the numerous kinds: violations, rollback locks
+ * (turns), homes and erasures.
  *
  * A write, a read, a page of a list or a peer's batch first requests the states that it needs. It waits until they are
  * loaded, while other work continues. Concurrent requests for a state share one load. gs_cold_fetch is for rare cases
  * that cannot wait: it blocks while the store reads a row.
  *
- * evict.h chooses what to evict. A state that was loaded only for a read is evicted first, because its view serves the
- * next reader. */
+ * evict.h chooses what to evict. A state that was loaded only for a read is evicted first, because its cached document
+ * (view) serves the next reader. */
 #ifndef GS_NODE_CORE_COLD_H
 #define GS_NODE_CORE_COLD_H
 
@@ -28,11 +29,12 @@ struct gs_update;
 enum {
     GS_COLD_LOADS_MAX = 4096, /* the limit of concurrent loads; the core queues the others */
     GS_COLD_STAY_MS = 250,    /* A loaded state is protected from eviction for this long, or until it is used. */
-    /* The protection lasts this long while any request waits, because a request may need several states. */
+    /* While any request is waiting, a newly loaded state is protected from eviction for this long, because a request
+     * may need several states at once. */
     GS_COLD_WAITED_MS = 10000
 };
 
-/* A command that waits for the state of a cell, and maybe others. */
+/* A command that waits for evicted aggregates to be loaded. `missing` is one of those aggregates. */
 struct gs_cold_wait {
     struct gs_command *command;
     const struct gs_cell *missing;
@@ -40,66 +42,79 @@ struct gs_cold_wait {
 
 /* True if eviction is disabled, because the core has no function to load states. */
 bool gs_cold_is_off(const struct gs_core *core);
-/* Returns the bytes that evicting every state would free, including the cells' struct gs_warm. */
+/* Returns the bytes of memory that evicting every aggregate would free, including their bookkeeping (struct
+ * gs_warm). */
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats);
-/* Requests the state of a cold cell. Repeated calls cause only one load. Returns 0 or GS_ENOMEM. */
+/* Requests an asynchronous load of an evicted aggregate. Repeated calls cause only one load. Returns 0 or GS_ENOMEM. */
 int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
-/* Loads the state synchronously. Returns 0, GS_ENOMEM, or a store error such as GS_ESTORE, which leaves the cell
- * cold. */
+/* Loads an evicted aggregate into memory, and blocks while the store reads it. Returns 0, GS_ENOMEM, or a store error
+ * such as GS_ESTORE, which leaves the aggregate evicted. */
 int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell);
 
-/* Like gs_cold_fetch, but the cell stays cold and the caller owns the state. */
+/* Reads a copy of an evicted aggregate, and blocks while the store reads it. The aggregate stays evicted, and the
+ * caller owns the copy. */
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate);
 
-/* These return true if they have taken the command, because it has failed or must wait for a state. gs_cold_resume
- * resumes a waiting command. `*ret_error` is 0 or GS_ENOMEM. */
+/* These request the evicted aggregates that the command's writes, or the `keys` of a read, need. They return false if
+ * all are in memory. Otherwise they take the command and return true: it waits until gs_cold_resume, or fails if too
+ * many commands are waiting. `*ret_error` is 0 or GS_ENOMEM. */
 bool gs_cold_holds_write(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                         uint32_t count, struct gs_update *update, int *ret_error);
-/* The same for the home record that GS_COMMAND_HOME names. */
+/* Requests the record of an aggregate's home for a GS_COMMAND_HOME, if that record is evicted. Returns true if it has
+ * taken the command, which then waits for the load or has failed. `*ret_error` is 0 or GS_ENOMEM. */
 bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
-/* The same for a page: at most `page->limit` aggregates with its type and prefix, after the name `after` ("type/id").
- */
+/* Requests the evicted aggregates on one page of a list. The page has up to `page->limit` aggregates of the requested
+ * type and id prefix that follow `after` ("type/id"). Returns true if it has taken the command, which then waits for
+ * the loads or has failed. `*ret_error` is 0 or GS_ENOMEM. */
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
                         struct gs_slice after, struct gs_update *update, int *ret_error);
 /* True if all aggregates that the events change are in memory. Otherwise requests the missing states. */
 bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
 
-/* Waiting commands and batches are tried again within `ms`, even if no state arrives. */
+/* Schedules a retry within `ms` of the commands and batches that wait for evicted aggregates, even if no load
+ * finishes. */
 void gs_cold_retry_in(struct gs_core *core, uint64_t ms);
-/* Takes a command that cannot go on yet for another reason than a missing state, and tries it again shortly. */
+/* Takes a command that cannot continue yet, and retries it after a few milliseconds. Use it when the command is not
+ * waiting for an evicted aggregate. The command fails if too many are waiting. */
 void gs_cold_defer(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
-/* Handles GS_CORE_LOADED. Returns 0 or GS_ENOMEM. */
+/* Handles GS_CORE_LOADED, which delivers evicted aggregates from the store. If a load has failed, the commands that
+ * wait for it fail too. Returns 0 or GS_ENOMEM. */
 int gs_cold_loaded(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-/* Passes each command that can continue to `go_on`, which may make it wait again. Returns 0 or the callback's error. */
+/* gs_cold_resume calls a function of this type for each waiting command whose evicted aggregate is no longer being
+ * loaded. The function may make the command wait again. gs_cold_resume returns 0 or the function's error. */
 typedef int (*gs_cold_command_fn)(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 int gs_cold_resume(struct gs_core *core, gs_cold_command_fn go_on, struct gs_update *update);
-/* Fails all waiting commands with `error`. */
+/* Fails all commands that wait for evicted aggregates with `error`. */
 void gs_cold_fail_all(struct gs_core *core, int error, struct gs_update *update);
 
-/* Call gs_cold_follow when a cell's state is new or has changed, and gs_cold_forget before a cell is removed. */
+/* These maintain the eviction queues. Call gs_cold_follow when an aggregate's state is new or has changed, and
+ * gs_cold_forget before its entry (`cell`) is removed. */
 void gs_cold_follow(struct gs_core *core, struct gs_cell *cell);
 void gs_cold_forget(struct gs_core *core, struct gs_cell *cell);
 /* Records that a write needs this in-memory state, so that eviction treats it as recently written. */
 void gs_cold_use(struct gs_core *core, struct gs_cell *cell);
-/* Requests the queued loads and evicts states above the memory limit, at the end of a step. Returns 0 or GS_ENOMEM. */
+/* Adds the queued loads of evicted aggregates to `update`, and evicts aggregates if memory is over its limit. Runs at
+ * the end of gs_core_step. Returns 0 or GS_ENOMEM. */
 int gs_cold_step(struct gs_core *core, struct gs_update *update);
 void gs_cold_evict(struct gs_core *core);
 uint64_t gs_cold_deadline(const struct gs_core *core);
 void gs_cold_close(struct gs_core *core);
 
-/* Computes the metadata that a checkpoint stores with the cell's state. Returns 0 or GS_ENOMEM. */
+/* Computes the metadata that a checkpoint stores with an aggregate's state, such as its hash and expiry time. Returns 0
+ * or GS_ENOMEM. */
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
-/* Initializes a cell as cold at a start, from a checkpointed state that has marks. Returns 0 or GS_ENOMEM. */
+/* Restores an aggregate at startup as evicted, without loading its state. It uses only the checkpoint's metadata,
+ * `state->marks`, which must be present. Returns 0 or GS_ENOMEM. */
 int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state);
 
 /* Returns the number of commands that wait for evicted states. */
 uint32_t gs_cold_waiting_count(const struct gs_core *core);
-/* Returns one of those commands. The oldest has index 0. */
+/* Returns one of the commands that wait for evicted aggregates. The oldest has index 0. */
 const struct gs_command *gs_cold_waiting_command(const struct gs_core *core, uint32_t index);
-/* Returns the number of loads that are queued or running. */
+/* Returns the number of evicted aggregates whose loads are queued or running. */
 uint32_t gs_cold_pending_loads(const struct gs_core *core);
 /* True if eviction needs a checkpoint soon in order to free memory. */
 bool gs_cold_is_under_pressure(const struct gs_core *core);
@@ -107,17 +122,18 @@ bool gs_cold_is_under_pressure(const struct gs_core *core);
 bool gs_cold_is_over_budget(const struct gs_core *core);
 /* Returns the number of the next checkpoint. A state in it can be evicted once that checkpoint is stored. */
 uint64_t gs_cold_next_checkpoint(const struct gs_core *core);
-/* Records that this checkpoint has been passed to the store. */
+/* Records that a new checkpoint has been passed to the store, which advances gs_cold_next_checkpoint. */
 void gs_cold_note_checkpoint_begun(struct gs_core *core);
 /* Records that the store has confirmed the latest checkpoint. */
 void gs_cold_note_checkpoint_stored(struct gs_core *core);
-/* Returns a number that changes whenever loaded states arrive. */
+/* Returns a counter that advances when evicted aggregates have been loaded or a timed retry is due. A batch that waits
+ * for a load is retried only after the counter has changed. */
 uint32_t gs_cold_arrival_count(const struct gs_core *core);
 /* Records that the received batches which waited for evicted states are being retried. */
 void gs_cold_note_batches_retried(struct gs_core *core);
 /* True while an evicted state could not be loaded and has not been repaired. */
 bool gs_cold_has_lost_state(const struct gs_core *core);
-/* Records the new size of a cell that is in an eviction queue. */
+/* Records the new memory size of an aggregate, which must be in an eviction queue. */
 void gs_cold_resize(struct gs_core *core, struct gs_cell *cell, size_t bytes);
 
 #endif

@@ -15,16 +15,19 @@ struct gs_update;
 enum gs_lost_stage { GS_LOST_FOUND, GS_LOST_SCANNING, GS_LOST_CONFIRMED, GS_LOST_RELOADING };
 
 struct gs_lost {
-    const struct gs_cell *cell; /* borrowed; the first lost state, or NULL */
+    const struct gs_cell *cell; /* the first evicted aggregate found to be missing or damaged, or NULL; borrowed */
     enum gs_lost_stage stage;
 };
 
-/* Reports the result of a load. Errors that do not indicate damage are ignored. */
+/* Records an evicted aggregate as lost if its load failed with GS_ECORRUPT or GS_EGONE, which starts a repair. Does
+ * nothing for any other `error`, or while an aggregate is already recorded as lost. */
 void gs_lost_note(struct gs_core *core, const struct gs_cell *cell, int error);
-/* A scan of the log has ended. `is_intact`: it found no damaged record. */
+/* Reports the end of the log scan that follows a failed load of an evicted aggregate. `is_intact` means that the scan
+ * found no damaged record, so that repairing the log cannot restore the aggregate. */
 void gs_lost_scanned(struct gs_core *core, bool is_intact);
 void gs_lost_step(struct gs_core *core, struct gs_update *update);
-/* True if the core starts no more commits, and is replaced when none is in flight. */
+/* True if the core must be rebuilt because an evicted aggregate cannot be loaded. The core then starts no more commits,
+ * and is replaced once no commit is in progress. */
 bool gs_lost_is_reloading(const struct gs_core *core);
 
 #endif

@@ -4,18 +4,20 @@
 
 #include "node/core/cold/cold.h"
 
-/* The state of the module cold.h. */
+/* The state for evicting aggregates from memory and loading them again (cold.h). */
 struct gs_cold {
-    struct gs_evict recent;  /* the cells in memory that may be evicted, except those in `passing` */
-    struct gs_evict passing; /* the cells that have not been written since they were loaded */
-    size_t room, spare;      /* the memory limits in bytes, from gs_core_set_room */
-    struct gs_cell **wanted; /* owned; the cells whose loads the next update requests */
+    struct gs_evict recent;  /* the aggregates in memory that may be evicted, except those in `passing` */
+    struct gs_evict passing; /* the aggregates that have not been written since they were loaded */
+    /* Memory limits in bytes (gs_core_set_room). Above `spare`, aggregates that were only read are evicted; above
+     * `room`, written ones are too. */
+    size_t room, spare;
+    struct gs_cell **wanted; /* the evicted aggregates whose loads have yet to start; the array is owned */
     uint32_t wanted_count, wanted_capacity;
-    struct gs_cold_wait *waits; /* owned; oldest first */
+    struct gs_cold_wait *waits; /* the commands that wait for evicted aggregates, oldest first; owned */
     uint32_t wait_count, wait_capacity;
-    uint32_t under_way;      /* the number of loads in progress */
-    uint32_t arrivals;       /* counts the events that delivered states; a waiting batch is retried after each */
-    bool batches_wait;       /* a peer's batch is waiting for a state */
+    uint32_t under_way; /* the number of loads in progress */
+    uint32_t arrivals;  /* counts deliveries of loaded states and timed retries; waiting batches retry after each */
+    bool batches_wait;  /* a peer's batch is waiting for an evicted aggregate */
     uint64_t keeps, written; /* the numbers of the last checkpoint created and the last one stored */
     bool is_pressed;         /* memory is full, so states that cannot be evicted yet need a checkpoint soon */
     uint64_t again_mono_ms;  /* the time of the next eviction attempt, or 0 */

@@ -1,5 +1,6 @@
-/* The regions whose state still differed from this region's after the last comparison had tried to repair it. An entry
- * outlasts the link to its region, but not the core. A zeroed set is empty, and owns no memory. */
+/* The set of regions whose state still differed from this region's after the last digest comparison and its repair
+ * attempt. A region stays in the set when it disconnects, but the set is lost when the core restarts. A zeroed set is
+ * empty, and owns no memory. */
 #ifndef GS_NODE_CORE_COMPARE_DIVERGENCE_H
 #define GS_NODE_CORE_COMPARE_DIVERGENCE_H
 
@@ -10,7 +11,8 @@ struct gs_divergence {
     uint32_t count;
 };
 
-/* Copies the name. A full set ignores further regions. */
+/* Adds a copy of the region's name to the set of diverged regions if `differs` is true, and otherwise removes it. A
+ * full set ignores additions. */
 void gs_divergence_set(struct gs_divergence *divergence, const char *region, bool differs);
 bool gs_divergence_has(const struct gs_divergence *divergence, const char *region);
 

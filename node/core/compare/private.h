@@ -4,14 +4,16 @@
 
 #include "node/core/compare/compare.h"
 
-/* The state of the module compare.h. */
+/* The state of the digest comparisons with other regions (compare.h). */
 struct gs_compares {
-    struct gs_comparison *sessions[GS_COMPARES_MAX]; /* owned; NULL: free */
+    struct gs_comparison *sessions[GS_COMPARES_MAX]; /* the running comparisons; owned; unused entries are NULL */
     uint64_t ids;
     uint64_t rebuild_numbers;
-    struct gs_rebuild_slot *slots; /* owned; a slot's number encodes its index */
+    /* One slot for each request to rebuild an aggregate from the log; owned. The request's number modulo
+     * GS_REBUILDS_MAX is the slot's index. */
+    struct gs_rebuild_slot *slots;
     uint32_t slot_count, slot_capacity;
-    uint32_t *free_slots; /* owned; as large as `slots` */
+    uint32_t *free_slots; /* the indexes of the unused `slots`; owned, with the same capacity */
     uint32_t free_count;
 };
 

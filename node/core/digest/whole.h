@@ -1,8 +1,10 @@
-/* The digest tree of versions before GS_FORM_FINGERPRINTS, in which each leaf hashes a whole canonical state.
+/* Builds the Merkle tree that versions before the feature level GS_FORM_FINGERPRINTS use for digests. Each of its
+ * leaves hashes an aggregate's whole state.
  *
- * The core's own tree uses fingerprints (globalstate/parts.h). The core derives the older tree from it to compare with
- * an older region, or to verify an older version's attestation. This hashes each fingerprinted aggregate that has
- * changed since the last time, and blocks on the store if that aggregate is evicted. */
+ * The core's own tree represents a large aggregate by a *fingerprint*, which is computed from the hashes of its parts
+ * (globalstate/parts.h). The core derives the older tree from its own to compare with an older region, or to verify an
+ * older version's attestation. This rehashes each large aggregate that has changed since the last derivation, and
+ * blocks on the store if that aggregate is evicted. */
 #ifndef GS_NODE_CORE_DIGEST_WHOLE_H
 #define GS_NODE_CORE_DIGEST_WHOLE_H
 
@@ -11,19 +13,22 @@
 struct gs_cell;
 struct gs_core;
 
-/* The cells that have a fingerprint, or have had one. */
+/* The aggregates that are, or once were, large enough to be hashed in parts (fingerprinted). */
 struct gs_fingerprinted {
     struct gs_fingerprinted_cell {
         struct gs_cell *cell;
-        gs_hash leaf, whole; /* the leaf hash and the whole-state hash of the same state */
-    } * cells;               /* owned */
+        /* the aggregate's hash in the current digest format, and in the older whole-state format */
+        gs_hash leaf, whole;
+    } * cells; /* owned */
     uint32_t count, capacity;
 };
 
-/* True while a region of the cluster is known to lack fingerprints. */
+/* True if digests must use the older format, which hashes each aggregate whole, because some region is known not to
+ * support hashing in parts (GS_FORM_FINGERPRINTS). */
 bool gs_whole_is_common(const struct gs_core *core);
-/* Builds the older tree for the current state. Call it directly after gs_digest_flush, and close `ret_tree` afterwards.
- * Returns 0, GS_ENOMEM, or the error from reading a state. */
+/* Builds the Merkle tree of the current state in the format of older versions, which hash each aggregate whole. Call it
+ * directly after gs_digest_flush, and close `ret_tree` afterward. Returns 0, GS_ENOMEM, or the error from reading an
+ * evicted aggregate. */
 int gs_whole_tree(struct gs_core *core, struct gs_digest_tree *ret_tree);
 
 #endif

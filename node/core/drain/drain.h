@@ -52,71 +52,90 @@ struct gs_update;
 struct gs_drain {
     gs_origin of, to;
     uint64_t number;
-    uint64_t run, since_ms; /* the process that began it, and when; a later incarnation's renewal has the same */
+    /* The id of the process run that began the drain, and the time at which it did. Both stay the same if a later
+     * incarnation renews the drain. */
+    uint64_t run, since_ms;
     uint64_t recalled, ended;
-    /* Used by the actor: its own sequence number that the returning region must reach, when that target was set, and
-     * how many times. */
+    /* Before it ends a drain, the region that took over waits for the drained region to catch up. `aim_seq` is its own
+     * event that the drained region must apply, and `aim_mono_ms` is when it set that target. `aims` counts the targets
+     * set so far. */
     uint64_t aim_seq, aim_mono_ms;
     uint32_t aims;
 };
 
-/* records.c */
-/* Updates the drains after a change to a cell that may record one. Returns 0 or GS_ENOMEM. */
+/* records.c tracks which origins and regions are drained. */
+/* Updates the list of drains if the changed aggregate (`cell`) is a gs.origin aggregate, in which drains are recorded.
+ * Returns 0 or GS_ENOMEM. */
 int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell);
-/* Decodes the value of /drain. False if it is malformed. */
+/* Decodes the field /drain of a gs.origin aggregate, which records the start of a drain. Returns false if it is
+ * malformed. */
 bool gs_drain_read(struct gs_slice value, struct gs_drain *ret_drain);
 bool gs_drain_is_open(const struct gs_drain *drain);
-/* Returns the origin's open drain, or NULL. This result and that of gs_drain_of_region are valid until the next event
- * is applied. */
+/* Returns the origin's drain if it has not ended, or NULL. The result is valid until the next event is applied. */
 const struct gs_drain *gs_drain_of_origin(const struct gs_core *core, const gs_origin *origin);
-/* An open drain of any incarnation of the region, preferably of the latest; or NULL. Retired keys do not count. */
+/* Returns a drain of the region that has not ended, or NULL. It prefers the drain of the latest incarnation, and
+ * ignores incarnations whose key is retired. The result is valid until the next event is applied. */
 const struct gs_drain *gs_drain_of_region(const struct gs_core *core, const char *region);
 uint32_t gs_drains_count_regions(const struct gs_core *core);
 /* True if this node's region is drained. */
 bool gs_drain_is_on(const struct gs_core *core);
-/* True if a drain forbids this internal write. A drain permits only writes about membership. */
+/* True if this region is drained and must therefore not make this internal write. A drained region may write only
+ * cluster bookkeeping, such as membership and fork decisions. */
 bool gs_drain_blocks(const struct gs_core *core, const struct gs_write *write);
-/* 0, or GS_EDRAINING with a problem if this node's region is drained. */
+/* Returns GS_EDRAINING and sets `problem` if this region rejects writes because it is drained. Otherwise returns 0. */
 int gs_drain_admit_write(const struct gs_core *core, struct gs_problem *problem);
-/* True if the drain is to end once all members are linked. */
+/* True if the end of the drain has been requested. The drain ends only once all members are connected. */
 bool gs_drain_is_recalled(const struct gs_core *core, const struct gs_drain *drain);
 void gs_drains_close(struct gs_core *core);
 
-/* actor.c */
-/* The origin that acts for `origin`. Without an open drain on its path that is `origin` itself, even if it is closed.
- * NULL for NULL. */
+/* actor.c determines which origin may use the rights and homes of a drained origin. */
+/* Returns the origin that may use the rights and homes of `origin` as a result of drains. If no drain affects them,
+ * returns `origin` itself, even if that incarnation is closed. Returns NULL if `origin` is NULL. */
 const struct gs_origin_state *gs_drain_actor(const struct gs_core *core, const struct gs_origin_state *origin);
-/* True if an open drain is on the origin's path, so that its heir may not take its rights over yet. */
+/* True if an ongoing drain has lent the origin's rights, directly or through a successor. The successor of a closed
+ * origin may not take its rights over while they are lent. */
 bool gs_drain_is_lent(const struct gs_core *core, const gs_origin *origin);
-/* True if the open drain is void (step 5). */
+/* True if this ongoing drain is ignored in order to break a cycle, which forms when regions drain to each other
+ * concurrently. */
 bool gs_drain_is_void(const struct gs_core *core, const struct gs_drain *drain);
-/* True if this node may spend the rights that `holder` has: its own, or those of an origin that it acts for. */
+/* True if this node may spend the rights of `holder`, because `holder` is this node's origin or a drain has lent its
+ * rights to this node. Always false while this region is drained. */
 bool gs_drain_may_spend(const struct gs_core *core, const gs_origin *holder);
-/* The other origins that this node acts for, in `arena`. 0 or GS_ENOMEM. */
+/* Lists the other origins whose rights this node may spend because of drains. The array is allocated in `arena`.
+ * Returns 0 or GS_ENOMEM. */
 int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
                           uint32_t *ret_count);
-/* True if `by` is the actor of `origin` through a drain. */
+/* True if a drain lets `by` use the rights and homes of `origin`. */
 bool gs_drain_acts_for(const struct gs_core *core, const gs_origin *by, const gs_origin *origin);
-/* False if a peer's change begins another origin's drain, or ends one for which its writer is not the actor. */
+/* Returns whether a change from a peer obeys the rules for drains. Only an origin itself may begin its drain, and only
+ * the origin that has taken over for it may end the drain. */
 bool gs_drain_allows(const struct gs_core *core, const struct gs_event_change *change);
 
-/* drive.c */
-/* These write an event of this node. 0, GS_EBUSY, GS_EINVAL, or a failure of the core. `actor` is the subject. */
+/* drive.c writes the events of drains, and does their background work. */
+/* gs_drain_write_begin writes the event that drains this region to `to`, and gs_drain_write_recall writes a request to
+ * end a drain. `actor` is the client identity to record in the event. Both return 0, GS_EBUSY, GS_EINVAL, or an error
+ * that is fatal to the core. */
 int gs_drain_write_begin(struct gs_core *core, const gs_origin *to, struct gs_slice actor);
 int gs_drain_write_recall(struct gs_core *core, const struct gs_drain *drain, struct gs_slice actor);
-/* The region of a member that has no working link to this node, or NULL. */
+/* Returns the name of a member region that has no working connection to this node, or NULL. */
 const char *gs_drain_find_unlinked(const struct gs_core *core);
-/* Acknowledges, recalls, renews and ends drains. 0 or a failure of the core. */
+/* Does the background work of drains. It acknowledges other regions' drains, renews this region's drain for a new
+ * incarnation or requests its end, and ends drains for which this node has taken over. Returns 0 or an error that is
+ * fatal to the core. */
 int gs_drains_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_drains_deadline(const struct gs_core *core);
 
-/* command.c */
-/* Carries out one step of an operator's request. 0, with a rejection in `*ret_problem`, or a failure of the core. */
+/* command.c handles operators' requests to begin and end drains. */
+/* Advances an operator's request to begin or end a drain, and reports its progress in `*ret_stage`. A rejected request
+ * sets `*ret_problem` and still returns 0. A nonzero result is fatal to the core. */
 int gs_drain_request(struct gs_core *core, const struct gs_drain_request *request, enum gs_drain_stage *ret_stage,
                      struct gs_problem *ret_problem);
-/* The same for GS_COMMAND_DRAIN. */
+/* Handles GS_COMMAND_DRAIN, an operator's request to begin or end a drain, and responds with its progress. If the
+ * request writes an event, the response waits until that event is stored. Returns 0 or an error that is fatal to the
+ * core. */
 int gs_drain_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* The drained regions. */
+/* Returns a list of the drained regions and the regions that have taken over for them, allocated in the report's
+ * arena. */
 struct gs_drain_reports gs_drains_report(struct gs_report *report);
 
 /* Returns the number of drains that have not ended. */

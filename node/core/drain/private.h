@@ -4,14 +4,16 @@
 
 #include "node/core/drain/drain.h"
 
-/* The state of the module drain.h. */
+/* The drains that this node knows of, and the progress of their background work (drain.h). */
 struct gs_drains {
-    struct gs_drain *list; /* owned; at most one for each origin */
+    struct gs_drain *list; /* the latest drain of each origin that has had one; owned */
     uint32_t count, capacity;
     uint32_t open_count;
-    bool changed;    /* a drain has changed since the last tick */
-    bool is_walking; /* a scan is looking for dropped counters whose rights this node must now spend */
-    size_t walked;   /* the number of buckets of core->cells.table scanned so far */
+    bool changed; /* a drain has changed since the last tick */
+    /* A scan is looking for deleted bounded counters whose remaining rights this node must now spend, so that the
+     * counters can be removed. */
+    bool is_walking;
+    size_t walked; /* the number of buckets of core->cells.table scanned so far */
 };
 
 #endif

@@ -11,17 +11,20 @@ struct gs_origin_state;
 struct gs_peer_state;
 struct gs_update;
 
-/* Returns the decision that is in force for the origin, or NULL. */
+/* Returns the operator's current decision on how to resolve the origin's fork, or NULL. */
 struct gs_decision *gs_decision_find(const struct gs_core *core, const gs_origin *origin);
-/* True if an existing decision covers this conflicting record, so that it does not indicate a new fork. */
+/* True if a log record that conflicts with the origin's history belongs to a fork on which an operator has already
+ * decided, and so does not indicate a new fork. Freezes the origin if the record shows that the chosen branch does not
+ * fit the local log. */
 bool gs_decision_expects(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record);
-/* True if the batch is the first of a branch that was decided against. */
+/* True if the batch is the first one in a branch of a fork that an operator has decided to discard. */
 bool gs_decision_forbids(const struct gs_core *core, const struct gs_batch_head *head);
 int gs_decisions_start(struct gs_core *core);
-/* Writes the notes of all decisions again, because a note may be lost, and removing a branch may remove the decision's
- * own event from the log. */
+/* Saves all fork decisions to their metadata files (notes) again. A file may have been lost, and discarding a branch
+ * may remove the decision's own event from the log. */
 int gs_decisions_keep(const struct gs_core *core, struct gs_update *update);
-/* Records the decisions in a verified batch, which was either applied or received separately. */
+/* Registers any operator's fork decisions that a verified batch contains. The batch was either applied, or received
+ * separately without being applied. */
 int gs_decisions_note(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
 int gs_decision_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update);
@@ -29,16 +32,16 @@ int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice 
 int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 /* Applies each open fork decision once the node can determine which branch its log contains. */
 int gs_decisions_tick(struct gs_core *core, struct gs_update *update);
-/* Handles the local log record that was read to determine this node's branch. */
+/* Handles a record that was read from the local log to find out which branch of the origin's fork this node has. */
 int gs_decision_read(struct gs_core *core, const gs_origin *origin, uint64_t seq, struct gs_slice record);
-/* True if a decision has not been applied yet. */
+/* True if an operator's decision on a fork has not been applied yet. */
 bool gs_decisions_pending(const struct gs_core *core);
 void gs_decisions_close(struct gs_core *core);
 
-/* Asks the store to remove the origin's branch at `seq` from the log, with this region as the importer. The log must be
- * complete. */
+/* Asks the store to remove the origin's events after `seq`, and all events that depend on them, from the log. This
+ * region will write them again as new events. The log must not have been truncated. */
 void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq);
-/* True if the store has to remove a branch from the log. */
+/* True if the store has yet to remove a discarded branch of a fork from the log. */
 bool gs_fork_must_discard(const struct gs_core *core);
 
 #endif

@@ -1,4 +1,5 @@
-/* Writes again the events that a fork decision removed from the log; see fork.h. */
+/* Imports the events that an operator's fork decision removed from the log, by writing them again as new events; see
+ * fork.h. */
 #ifndef GS_NODE_CORE_FORKS_FORK_IMPORT_H
 #define GS_NODE_CORE_FORKS_FORK_IMPORT_H
 
@@ -12,29 +13,36 @@ struct gs_update;
 
 int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 int gs_import_tick(struct gs_core *core, struct gs_update *update);
-/* While readiness waits for the import, each batch follows the previous one at once. */
+/* Returns the monotonic time at which to write more events of a discarded fork branch again. That is now if the node's
+ * readiness waits for those events and a write is possible, and otherwise UINT64_MAX. */
 uint64_t gs_import_deadline(const struct gs_core *core);
-/* True if the node's condition allows it to import events now. */
+/* True if the node may now write the events of a discarded fork branch again. It may not while, for example, it is
+ * drained or its store is unavailable. */
 bool gs_import_may_write(const struct gs_core *core);
-/* True if this node has yet to finish its first attempt at an event, and does not leave that event to its author. */
+/* True if a discarded fork branch has an event that this node must write again, and whose first attempt has not
+ * finished. Events that are left for their original region to write do not count. */
 bool gs_import_has_work(const struct gs_core *core);
-/* True if the command, which has at least one write, repeats a request whose events this node is about to write again.
- * The node must not decide that request a second time: it could reject what it then writes. */
+/* True if the command is a retry of a request whose events were discarded with a fork branch and are about to be
+ * written again. The node must not run the retry yet, because it could reject a request that then takes effect. The
+ * command must have at least one write. */
 bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command);
-/* Removes the responses to the import's own command from the update. */
+/* Handles the response to the internal command that writes the events of a discarded fork branch again. It records the
+ * results, and removes the response from `update` because no client waits for it. */
 int gs_import_answered(struct gs_core *core, struct gs_update *update);
-/* How many events are still to be written. Events that are only listed, for an operator to repeat, do not count. */
+/* Returns how many events of discarded fork branches this node has yet to write again. Events that an operator must
+ * repeat by hand do not count. */
 uint32_t gs_import_waiting(const struct gs_import *import);
 void gs_import_close(struct gs_core *core);
 
-/* Removes the values of erased aggregates from the records and their notes. 0 or GS_ENOMEM. */
+/* Removes the values of erased aggregates from the saved records of discarded fork branches, in memory and in their
+ * metadata files. This is postponed while a write uses those records. Returns 0 or GS_ENOMEM. */
 int gs_import_strip(struct gs_core *core);
 
-/* Sets the statistics of the import. */
+/* Fills in the statistics about the events of discarded fork branches that this node writes again. */
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
-/* Returns the number of events that have been neither imported nor rejected. */
+/* Returns the number of events of discarded fork branches that have been neither written again nor rejected. */
 uint32_t gs_import_untried_count(const struct gs_core *core);
-/* True while a write command of the import is in progress. */
+/* True while a command that writes events of a discarded fork branch again is in progress. */
 bool gs_import_is_writing(const struct gs_core *core);
 
 #endif

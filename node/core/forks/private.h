@@ -13,32 +13,32 @@ struct gs_forks {
     struct gs_fork_search search;
 };
 
-/* The state of the module fork_decision.h. */
+/* The operators' decisions on forks, and the progress of applying them (fork_decision.h). */
 struct gs_decisions {
-    struct gs_decision *list; /* owned */
+    struct gs_decision *list; /* the known decisions; owned */
     uint32_t count;
     uint32_t capacity;
-    uint64_t stuck_mono_ms; /* the next search for stuck causal queues */
-    bool must_cut;          /* the store has to remove a branch from the log */
-    struct gs_cut cut;      /* that branch; seq and origin are valid if must_cut is set */
+    uint64_t stuck_mono_ms; /* when to next drop received batches whose dependencies have not arrived */
+    bool must_cut;          /* the store has to remove a discarded fork branch from the log */
+    struct gs_cut cut;      /* the fork branch to remove; its `seq` and `origin` are valid if `must_cut` is set */
 };
 
-/* The events of a discarded branch that this node writes again. */
+/* The events of a discarded fork branch, which this node imports by writing them again as new events. */
 struct gs_import {
-    bool must_strip; /* gs_import_strip waits for the command under way */
+    bool must_strip; /* erased values must be removed (gs_import_strip) when the running write ends */
     struct gs_import_note *notes;
     uint32_t note_count, note_capacity;
     struct gs_import_item *items; /* the events, in the order of the log from which they were removed */
     uint32_t item_count, item_capacity;
     size_t bytes;
     struct gs_command *command; /* the write in progress; owned here unless the core is running it */
-    uint32_t first, count;      /* items of the command: indices in `batch` */
+    uint32_t count;             /* the number of items being written; `batch` has their indexes */
     uint32_t *batch;
     uint64_t retry_mono_ms; /* when rejected events are retried */
     uint64_t done;          /* the number of events that have been imported */
     uint32_t refused;
     uint32_t untried;      /* the number of items that are neither imported nor rejected */
-    uint32_t tried_prefix; /* no item before this index is untried */
+    uint32_t tried_prefix; /* all items before this index have been imported or rejected */
 };
 
 #endif

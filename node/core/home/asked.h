@@ -1,4 +1,5 @@
-/* Requests of other regions for homes. Private to asked.c, which records them, and serve.c, which grants them. */
+/* Holds the requests of other regions to become the home of an aggregate. This header is private to asked.c, which
+ * records the requests, and serve.c, which transfers the homes. */
 #ifndef GS_NODE_CORE_HOME_ASKED_H
 #define GS_NODE_CORE_HOME_ASKED_H
 
@@ -6,22 +7,22 @@
 
 enum { GS_HOME_ASK_MS = 1000 /* a request expires after this time; a region that still waits repeats it */ };
 
-/* One region's request. */
+/* One region's request to become the home of an aggregate. */
 struct gs_home_ask {
-    struct gs_home_ask *next; /* owned */
+    struct gs_home_ask *next; /* the next request for the same home; owned */
     gs_origin asker;
-    uint64_t since_ms; /* wall clock: when the requesting client arrived */
+    uint64_t since_ms; /* the wall-clock time at which the client request that needs the home arrived */
     uint64_t until_mono_ms;
 };
 
 /* A home that this region holds or may receive, and the requests for it. */
 struct gs_home_wanted {
     struct gs_table_entry entry;     /* key: "type/id" */
-    struct gs_home_ask *asks;        /* owned */
+    struct gs_home_ask *asks;        /* the list of requests for this home; owned */
     struct gs_home_wanted *next_due; /* the next entry in the queue, if `is_due` is set */
     bool is_due;
-    const struct gs_home_ask *kept_from; /* the oldest request, if an older local client blocks it */
-    uint32_t place;                      /* its index in gs_homes_asked.all */
+    const struct gs_home_ask *kept_from; /* the oldest request, if it waits for an even older local write */
+    uint32_t place;                      /* this entry's index in gs_homes_asked.all */
     uint64_t name;                       /* the home's hash, from gs_home_name */
     uint64_t look_mono_ms;
     size_t type_length;
@@ -30,9 +31,10 @@ struct gs_home_wanted {
 
 /* Unlinks and frees the request at `*link`. */
 void gs_home_drop_ask(struct gs_home_ask **link);
-/* Frees a home's entry with all of its requests. The entry must not be due. */
+/* Frees the entry of a requested home, with all of its requests. The entry must not be queued for processing
+ * (`is_due`). */
 void gs_home_drop_wanted(struct gs_homes_asked *asked, struct gs_home_wanted *wanted);
-/* Queues the home for the next gs_homes_serve. */
+/* Queues a requested home, so that the next call of gs_homes_serve checks whether to transfer it. */
 void gs_home_make_due(struct gs_homes_asked *asked, struct gs_home_wanted *wanted);
 
 #endif

@@ -32,9 +32,11 @@ struct gs_peer_state;
 struct gs_update;
 struct gs_wait;
 
-/* The type prefix of home records. The bounded counter /home of gs.home.TYPE/ID records the holder for TYPE/ID. */
+/* The type prefix of home records. The internal aggregate gs.home.TYPE/ID records the home of TYPE/ID: it is the origin
+ * that holds the single right of the bounded counter /home. */
 #define GS_HOME_PREFIX "gs.home."
-/* gs.homes/TYPE records each member's progress in switching the type to homes, as {"KEY": [round, step]}. */
+/* The internal aggregate gs.homes/TYPE records each member's progress in switching the type to homes. It maps the
+ * member's key to [round, step], as in struct gs_home_step_taken. */
 #define GS_HOMES_TYPE "gs.homes"
 
 enum {
@@ -44,14 +46,18 @@ enum {
     GS_HOME_DOWN_MS = 3000,                 /* writes do not wait for a region that has been silent for this long */
     GS_HOME_STAY_MS = 50,
     GS_HOME_STAY_LEVELS = 3,
-    GS_HOME_WAITS_SHARE = 3, /* multiplies the limit of waiting requests for those that wait for homes */
-    GS_HOME_WAITS_OWN = 64,  /* the limit of waiting requests for internal commands, which set none */
-    GS_HOME_BACK_MS = 1500,  /* a home that returns within this time counts as contended */
-    /* A command with more aggregates than this repeats its request for a moved home only periodically. */
+    /* A command may wait for a home while fewer than this many times its `waits_max` commands are waiting. */
+    GS_HOME_WAITS_SHARE = 3,
+    /* An internal command, which sets no `waits_max`, may wait for a home while fewer than this many commands are
+     * waiting. */
+    GS_HOME_WAITS_OWN = 64,
+    GS_HOME_BACK_MS = 1500, /* a home that returns within this time counts as contended */
+    /* If a requested home moves to a third region, a command that needs more homes than this requests it again only
+     * periodically, instead of at once. */
     GS_HOME_FEW = 32,
     GS_HOME_WANTED_MAX = 65536,  /* the limit of homes with pending requests from peers */
     GS_HOME_DEFERRED_MAX = 1024, /* the limit of peers' queries that wait for a home record to load */
-    GS_HOME_TOLD_MAX = 4096,     /* the limit of types whose homes are known only from a peer's message */
+    GS_HOME_TOLD_MAX = 4096,     /* the limit of types for which a peer reports homes before the local log shows them */
     GS_HOME_MOVES_KEPT = 4096,
     GS_HOME_ENDED_MAX = 4096,
     /* A home outlasts its deleted aggregate by this time, because the aggregate may be created again at once. */
@@ -76,26 +82,26 @@ struct gs_home_type {
     bool wanted;                 /* the schema says "home" */
     struct gs_home_step_taken ours;
     struct gs_home_step_taken greatest; /* the furthest step that any member has declared */
-    uint64_t stopped_round;             /* the last round in which this node stopped writing; 0: none */
-    uint64_t told_round;                /* the round in which the type has homes, according to a peer; 0: none */
+    uint64_t stopped_round; /* the last switch to homes (its `round`) for which this node stopped writes, or 0 */
+    uint64_t told_round;    /* the switch to homes (its `round`) that a peer has reported, or 0 */
     char name[];
 };
 
 /* The homes that other regions have requested from this one (asked.c). */
 struct gs_homes_asked {
     struct gs_table table;
-    struct gs_home_wanted **all; /* the array and its entries are owned */
+    struct gs_home_wanted **all; /* all requested homes; the array and its entries are owned */
     uint32_t count, capacity;
-    struct gs_home_wanted *first_due, *last_due; /* the queue of entries to process after this step */
-    uint64_t look_mono_ms;                       /* the earliest time at which another entry may become due */
-    bool line_moved;                             /* entries that a local write was blocking may be due now */
+    struct gs_home_wanted *first_due, *last_due; /* the queue of requested homes that gs_homes_serve checks next */
+    uint64_t look_mono_ms;                       /* the earliest time at which a requested home must be checked again */
+    bool line_moved; /* a local write has finished, so the requests that it blocked must be checked again */
 };
 
 /* A home that a waiting command needs. */
 struct gs_home_need {
     uint64_t name;
     uint32_t last_write; /* the index of the command's last write that needs this home */
-    uint64_t asked;      /* identifies the move after which the home was requested; 0: not requested */
+    uint64_t asked;      /* encodes the home record's version when the home was requested, or 0 if it was not */
     gs_origin asked_of;
 };
 
@@ -114,160 +120,183 @@ struct gs_home_moves {
     uint64_t came_mono_ms, went_mono_ms, moved_mono_ms;
 };
 
-/* agree.c */
-/* Call after a change to a cell that may hold a schema or a type's declared steps. Returns 0 or GS_ENOMEM. */
+/* agree.c coordinates the members when a type switches to homes. */
+/* Updates a type's progress in switching to homes, if the changed aggregate (`cell`) holds the type's schema or the
+ * members' progress. Call it after the change. Returns 0 or GS_ENOMEM. */
 int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);
-/* Returns the type's entry, or NULL if the type never had homes. */
+/* Returns the state of the type's switch to homes, or NULL if the type never had homes. */
 const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type);
-/* Adds an entry, which the core owns, for a type that has none. Returns NULL when out of memory. */
+/* Starts tracking the switch to homes of a type that is not tracked yet. Returns the new entry, which the core owns, or
+ * NULL when out of memory. */
 struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type);
 /* False while this node may not act as a home: it is still starting or catching up, or its incarnation has ended. */
 bool gs_homes_may_decide(const struct gs_core *core);
-/* Returns this node's step for the type. Writes must check this step instead of the schema. */
+/* Returns how far this node has progressed in switching the type to homes. Writes must check this result instead of the
+ * schema, because the switch takes several steps. */
 enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type);
-/* The step that this node has to declare next; its current step if there is none. 0 or GS_ENOMEM. */
+/* Sets `*ret_next` to the step that this node must announce next in switching a type to homes, or to its current step
+ * if it cannot advance. Returns 0 or GS_ENOMEM. */
 int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home, struct gs_home_step_taken *ret_next);
-/* Lists up to `max` regions that delay the type's next step. The names are valid until the trust file changes. */
+/* Stores in `ret_regions` the names of up to `max` regions for which the type's switch to homes is waiting, and returns
+ * their number. The names are valid until the trust file changes. */
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
-/* Checks whether the type's schema may say "home". Returns 0, or GS_EINVAL or GS_EOLDREGION with a problem. */
+/* If `at_home` is true, checks that the type's schema may set "writes":"home". Returns 0, GS_EINVAL if the type's name
+ * is too long, or GS_EOLDREGION if a region's version does not support homes. An error sets `problem`. */
 int gs_homes_admit(const struct gs_core *core, struct gs_slice type, bool at_home, struct gs_problem *problem);
 
-/* announce.c */
-/* These send the types that have homes to a newly linked peer, and receive such a message. Both return 0 or
- * GS_ENOMEM. */
+/* announce.c informs peers of the types that have homes. */
+/* gs_homes_tell sends a newly connected peer the types that have homes, and gs_homes_told handles that message from a
+ * peer. Both return 0 or GS_ENOMEM. */
 int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
 int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word);
 /* True if a peer has reported that the type has homes, but the local log does not show that yet. */
 bool gs_home_is_only_told(const struct gs_home_type *home);
 
-/* record.c */
+/* record.c reads home records, the internal aggregates that store which origin is an aggregate's home. */
 /* Extracts TYPE from the type gs.home.TYPE of a home record. Returns false for any other type. */
 bool gs_home_names(struct gs_slice record_type, struct gs_slice *ret_type);
-/* The type of the home records of `type`, gs.home.TYPE; empty if that name is too long. */
+/* Writes "gs.home.TYPE" to `ret_type` and returns it. Internal aggregates of that type record the homes of `type`.
+ * Returns an empty slice if the name is too long. */
 struct gs_slice gs_home_record_type(struct gs_slice type, char ret_type[GS_ID_BYTES_MAX]);
-/* Returns the aggregate's home record, or NULL if no origin has ever held its home. */
+/* Returns the internal aggregate that records the home of `type`/`id`, or NULL if no origin has ever held that home. */
 struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Returns 0 if the functions below can read the home record without blocking on the store. Otherwise requests an
- * asynchronous load, and returns GS_EBUSY or GS_ENOMEM. */
+/* Returns 0 if the aggregate's home can be looked up without blocking on the store. Otherwise requests an asynchronous
+ * load of the evicted home record, and returns GS_EBUSY or GS_ENOMEM. */
 int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Finds the origin that holds the home or acts for a drained holder, or NULL if there is none. Returns 0, the error
- * from reading an evicted record, or GS_EBUSY if this node has no event of the holder yet, as can happen after a
- * crash. */
+/* Sets `*ret_holder` to the origin that is the aggregate's home, or to NULL if there is none. If that origin is
+ * drained, the result is the origin that has taken over for it. An evicted home record is loaded, which blocks. Returns
+ * 0, the error of that load, or GS_EBUSY if this node has no event of the holder yet, as can happen after a crash. */
 int gs_home_holder(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                    const struct gs_origin_state **ret_holder);
-/* The same, but an evicted record is read without being put back into memory. */
+/* Finds the origin that is the aggregate's home, like gs_home_holder, but reads an evicted home record without putting
+ * it back into memory. */
 int gs_home_read_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                         const struct gs_origin_state **ret_holder);
-/* The same without regard to drains. */
+/* Finds the origin that is recorded as the aggregate's home. Unlike gs_home_read_holder, it does not replace a drained
+ * origin with the one that has taken over for it. */
 int gs_home_recorded_holder(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                             const struct gs_origin_state **ret_holder);
 /* True if this region is the aggregate's home, or if the type has no homes. */
 bool gs_home_is_here(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* The name of the home's region, for the state document; NULL: none is known, or the type has no homes. */
+/* Returns the name of the aggregate's home region, as shown in API responses. Returns NULL if the home is unknown or
+ * the type has no homes. */
 const char *gs_home_region(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Returns a hash that identifies the home. A collision is harmless: it only makes a request wait a little longer. */
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id);
 
-/* gather.c */
+/* gather.c acquires the homes that a write needs. */
 enum gs_home_ready {
     GS_HOME_HERE,
-    GS_HOME_COMING,     /* the command was taken, and waits for its homes */
+    GS_HOME_COMING,     /* the command was queued, and waits for its homes to move to this region */
     GS_HOME_UNAVAILABLE /* a write was rejected, and its result has the reason */
 };
-/* Checks whether this region holds the homes for the writes from `first` to `end`. Requests the missing homes,
- * including those of later writes. `*ret_failed` is the index of a rejected write. Returns 0 or a failure of the
- * core. */
+/* Checks whether this region holds the homes for the command's writes from index `first` up to, but excluding, `end`,
+ * and sets `*ret_ready`. If homes are missing, it requests them and those of the later writes, and makes the command
+ * wait. `*ret_failed` is the index of a rejected write. Returns 0 or an error that is fatal to the core. */
 int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                     enum gs_home_ready *ret_ready, uint32_t *ret_failed, struct gs_update *update);
-/* True if a command that waits for many homes can skip gs_homes_gather, because the one home that it watches has not
- * moved. This avoids checking all homes each time one arrives. */
+/* True if a command that waits for many homes can keep waiting without checking them all in gs_homes_gather. The
+ * command tracks just one of its missing homes, and cannot proceed while that home has not moved. */
 bool gs_homes_are_as_before(const struct gs_core *core, const struct gs_wait *wait);
-/* True if the change needs a home, because it changes an aggregate that has one or moves that home. Sets `*ret_type` to
- * the aggregate's type. */
+/* True if change number `index` of the write must run in its aggregate's home region. That is the case if it changes an
+ * aggregate of a type with homes, or moves the home. Erasures need no home. Sets `*ret_type` to the aggregate's
+ * type. */
 bool gs_home_is_needed(const struct gs_core *core, const struct gs_write *write, uint32_t index,
                        struct gs_slice *ret_type);
-/* True if one more request may wait for a home. */
+/* True if the limits on waiting requests allow this command to wait for a home. */
 bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *command);
-/* Returns the region of an unreachable holder, and the time of the last contact with it. */
+/* Describes an unreachable home for an error response: returns the region of `holder` and the time of the last contact
+ * with it. */
 struct gs_home_shown gs_home_show_unreachable(const struct gs_core *core, const struct gs_origin_state *holder);
-/* True if the holder has been silent for GS_HOME_DOWN_MS, so that waiting for it is pointless. */
+/* True if the region that holds a home has been silent for GS_HOME_DOWN_MS, so that waiting for it is pointless. */
 bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *holder);
 
-/* priority.c */
-/* Returns the queue timestamp for a new write: the current time, but later than all requests received from peers,
- * regardless of their clocks. */
+/* priority.c orders the writes that compete for a home, oldest first. */
+/* Returns the timestamp that ranks a new write among those competing for homes, where the oldest wins. It is the
+ * current time, raised if necessary above the timestamps of all requests received from peers. */
 uint64_t gs_homes_turn_ms(const struct gs_core *core);
-/* Queues a command that is about to wait. Until it resumes, it has priority over newer commands for the homes of all
- * its remaining writes. Otherwise a batch would acquire a home again for each event. Returns 0 or GS_ENOMEM. */
+/* Registers the homes that all remaining writes of a command need, before the command waits. Until it resumes, it has
+ * priority for those homes over newer commands. Without this, a batch would have to acquire a home again for each
+ * event. Returns 0 or GS_ENOMEM. */
 int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
-/* Returns a queued command's entry for the home, in the command's arena, or NULL if none of its writes needs the
- * home. */
+/* Looks up a home among those that a waiting command needs. `name` is the home's hash from gs_home_name. Returns an
+ * entry in the command's arena, or NULL if none of its writes needs the home. */
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name);
-/* True if a local write needs this home and is older than the peer's request, even if that write waits for the disk. */
+/* True if a local write needs the home `name` and has priority, because it is older than the request that `asker` made
+ * at `since_ms`. Writes that are waiting for the disk count too. */
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms);
-/* How many requests wait for homes. */
+/* Returns the number of requests that wait for homes. */
 uint32_t gs_homes_waiting(const struct gs_core *core);
 
-/* newest.c */
-/* Returns true if it has taken a read of the newest state, because the read must wait for the home's events or was
- * rejected. `*ret_error` is 0 or a failure of the core. */
+/* newest.c serves reads that must include every write that the aggregate's home has made. */
+/* Delays a read that asks for an aggregate's newest state until this region has the latest events of the aggregate's
+ * home. Returns true if it has taken the command, which then waits or was rejected, and false if the read can proceed.
+ * `*ret_error` is 0 or an error that is fatal to the core. */
 bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
 int gs_home_head_word(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
-/* Responds to the peers' queries whose home records have now been loaded. Returns 0 or GS_ENOMEM. */
+/* Responds to the peers' queries about homes that were waiting for evicted home records, if those are now loaded.
+ * Returns 0 or GS_ENOMEM. */
 int gs_homes_loaded(struct gs_core *core, struct gs_update *update);
 
-/* show.c */
-/* If a replayed write needed homes, records in its result that `by` executed it. */
+/* show.c reports homes in API responses. */
+/* Completes the result of an idempotent retry. If the write needs a home, the result names the region of `by`, which
+ * executed the original write, as the home. */
 void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *write, const gs_origin *by,
                            struct gs_write_result *result);
-/* Runs GS_COMMAND_HOME. A request with `move_to` is rejected in the same way as a read of the newest state. */
+/* Handles GS_COMMAND_HOME, which reports an aggregate's home and whether its type has finished switching to homes. With
+ * `move_to`, it first checks that the home could move to that region, and fails if, for example, the region is
+ * unreachable or drained. It does not move the home. */
 int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
-/* asked.c */
+/* asked.c records other regions' requests for homes. */
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
-/* Schedules the requests for a home that has changed. If the home was transferred, `given_to` is the recipient, whose
- * request ends. Otherwise it is NULL. */
+/* Schedules a new check of the peers' requests for an aggregate's home, after that home has changed. `given_to` is the
+ * origin to which the home was transferred, or NULL. That origin's request ends. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to);
 void gs_homes_close(struct gs_core *core);
 
-/* moves.c */
-/* Records the move of a home that an applied delta may have caused. Returns 0 or GS_ENOMEM. */
+/* moves.c tracks the recent moves of homes, to detect contention. */
+/* Call this after applying `delta` to the aggregate `record`. If the delta has moved a home, it records the move.
+ * Returns 0 or GS_ENOMEM. */
 int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta);
 /* Returns the monotonic time before which this region does not transfer the home, or 0 if the home is not contended. */
 uint64_t gs_home_stays_until(const struct gs_core *core, uint64_t name);
 /* True if the home has moved between any two regions within GS_HOME_BACK_MS. */
 bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name);
 
-/* ended.c */
-/* Schedules the release of the home if a change has deleted its aggregate. Returns 0 or GS_ENOMEM. */
+/* ended.c schedules the release of the homes of deleted aggregates. */
+/* If a change has deleted the aggregate (`cell`), schedules the release of its home. Returns 0 or GS_ENOMEM. */
 int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
-/* Call after a write that acquired homes but changed nothing, because their aggregates may not exist. Returns 0 or
- * GS_ENOMEM. */
+/* Schedules the release of the homes that a write acquired for aggregates that do not exist. Call it after a write that
+ * changed nothing. Returns 0 or GS_ENOMEM. */
 int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);
 /* True if the aggregate exists, even if it is evicted or has expired. `cell` may be NULL. */
 bool gs_home_aggregate_exists(const struct gs_cell *cell);
 
-/* transfer.c */
-/* Each writes an event. gs_home_begin claims an unheld home to which this node is entitled, and gs_home_give transfers
- * a home that it holds. They return 0, GS_EBUSY (retry later), or a failure of the core. */
+/* transfer.c writes the events that claim, transfer and release homes. */
+/* gs_home_begin makes this node the home of an aggregate that has none, and which this node is entitled to claim.
+ * gs_home_give transfers a home from this node to `to`. Each writes an event, and returns 0, GS_EBUSY (retry later), or
+ * an error that is fatal to the core. */
 int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
-/* Claims an unheld home and transfers it, in one event. */
+/* Claims the home of an aggregate that has none, and transfers it to `to` in the same event. */
 int gs_home_begin_for(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
-/* This node is the home. If it only acts for a drained holder, it takes the home over, so that the home stays here
- * after the drain. It may use the home either way. */
+/* If this node holds the aggregate's home only on behalf of a drained region, writes an event that keeps the home here
+ * after the drain. Otherwise does nothing. The node may write the aggregate with or without that event. */
 int gs_home_adopt(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Releases the home of a deleted aggregate. A region that creates the aggregate again must ask its designated owner. */
+/* Releases the home of a deleted aggregate. A region that creates the aggregate again must request the home from the
+ * designated owner, the member chosen by hashing the aggregate's name. */
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 
-/* serve.c */
-/* Transfers the requested homes that are free to move. Runs after the waiting commands. Returns 0 or a failure of the
- * core. */
+/* serve.c transfers homes to the regions that have requested them. */
+/* Transfers the homes that peers have requested and that are free to move. Runs after the waiting local commands have
+ * been retried. Returns 0 or an error that is fatal to the core. */
 int gs_homes_serve(struct gs_core *core);
 
-/* tick.c */
-/* Takes the next step of each type. 0 or a failure of the core. */
+/* tick.c does the periodic work for homes. */
+/* Advances each type's switch to homes, and releases the homes of deleted aggregates. Returns 0 or an error that is
+ * fatal to the core. */
 int gs_homes_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_homes_deadline(const struct gs_core *core);
 

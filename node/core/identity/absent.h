@@ -1,7 +1,7 @@
-/* Tells the next start which members were already unreachable when the node stopped.
+/* Saves which members are unreachable when the node stops, so that a quick restart does not wait for them.
  *
  * The region was serving without these members. If it continues on the same log moments later, its state is as current
- * as if it had never stopped, so the catch-up (catch_up.h) need not wait for them. */
+ * as if it had never stopped, so the catch-up (catch_up.h) does not need them. */
 #ifndef GS_NODE_CORE_IDENTITY_ABSENT_H
 #define GS_NODE_CORE_IDENTITY_ABSENT_H
 
@@ -9,11 +9,14 @@
 
 #define GS_NOTE_ABSENT "absent"
 
-/* At an orderly stop: writes or removes the note. 0 or GS_ENOMEM. */
+/* At an orderly stop, saves the list of unreachable members in the metadata file GS_NOTE_ABSENT, or removes that file
+ * if there are none. Returns 0 or GS_ENOMEM. */
 int gs_absent_save(const struct gs_core *core, struct gs_update *update);
-/* Reads the note. A malformed one names no member. */
+/* Loads the saved list of members that were unreachable when the node last stopped. Malformed bytes give an empty
+ * list. */
 void gs_absent_recover(struct gs_core *core, struct gs_slice bytes);
-/* True if the note names the member, is recent, and belongs to the log that the node has started with. */
+/* True if the member was unreachable when this node last stopped, that stop was recent, and the node has restarted with
+ * its complete log. */
 bool gs_absent_has(const struct gs_core *core, const gs_public_key *key);
 
 #endif

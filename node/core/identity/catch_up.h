@@ -22,21 +22,27 @@
 
 struct gs_peer_state;
 
-/* Begins the catch-up, unless config.catch_up_timeout_ms is 0. */
+/* Begins the catch-up, during which the node rejects client writes and fetches the events that it has missed. If
+ * config.catch_up_timeout_ms is 0, there is no catch-up. */
 void gs_catch_up_begin(struct gs_core *core);
-/* The peer's version vector has arrived. A node that is still empty begins again for its first peer, or for a snapshot.
- * 0 or GS_ENOMEM. */
+/* Adds a peer's first version vector to the events that this node must fetch before it is ready. A node that has no
+ * events yet restarts a finished catch-up if this is its first peer, or if it is loading a snapshot. Returns 0 or
+ * GS_ENOMEM. */
 int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer);
-/* A batch of the origin was rejected because its key is not trusted. 0 or GS_ENOMEM. */
+/* Stops the catch-up from waiting for an origin. Call when a batch of that origin was rejected because its key is not
+ * trusted. Returns 0 or GS_ENOMEM. */
 int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin);
-/* In each step: updates core->stats.catch_up, and ends the catch-up when it is complete. 0 or GS_ENOMEM. */
+/* Updates core->stats.catch_up, and ends the catch-up when it is complete or has stalled. Call in each step of the
+ * core. Returns 0 or GS_ENOMEM. */
 int gs_catch_up_step(struct gs_core *core);
-/* 0 if the write command may run. Otherwise GS_EBUSY, with the reason in the command. */
+/* Returns GS_EBUSY, and sets command->problem, for a client's write while the node is catching up with its peers.
+ * Otherwise returns 0. */
 int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command);
 uint64_t gs_catch_up_deadline(const struct gs_core *core);
 void gs_catch_up_close(struct gs_core *core);
 
-/* True if the catch-up waits only for the import of discarded events. */
+/* True in the last phase of the catch-up, in which the node imports the events that a fork resolution or a salvage
+ * removed from its log. */
 bool gs_catch_up_is_importing(const struct gs_core *core);
 
 #endif

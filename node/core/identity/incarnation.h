@@ -1,4 +1,4 @@
-/* This node's current incarnation. */
+/* Starts a new incarnation (writer identity) of this node. */
 #ifndef GS_NODE_CORE_IDENTITY_INCARNATION_H
 #define GS_NODE_CORE_IDENTITY_INCARNATION_H
 
@@ -6,8 +6,8 @@
 
 struct gs_core;
 
-/* Ends this node's origin; the next write uses a new incarnation. If events of the old origin are not stored yet, the
- * core is reloaded without them instead. 0, GS_EUNTRUSTED or GS_ENOMEM. */
+/* Starts a new incarnation, so that this node's next write has a new origin. If events of the old origin are not stored
+ * yet, it instead requests a reload of the core without them. Returns 0, GS_EUNTRUSTED or GS_ENOMEM. */
 int gs_core_reincarnate(struct gs_core *core);
 
 #endif

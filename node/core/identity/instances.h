@@ -16,21 +16,27 @@ enum {
 
 /* The record of one run of a peer's process. */
 struct gs_instance_seen {
-    struct gs_statement statement; /* its newest statement, with the rival if any statement named one */
-    gs_peer link;                  /* the link to that process; 0: none */
-    uint64_t replaced_mono_ms;     /* when another link with the same key replaced its link; 0: never, or it ended */
+    /* The process's newest signed statement of its identity. A statement that names a rival (another process with the
+     * same key) is preferred. */
+    struct gs_statement statement;
+    gs_peer link; /* the link to that process; 0: none */
+    /* When a new link with the same key replaced the link to this process; 0 if the link is up, or closed without being
+     * replaced. */
+    uint64_t replaced_mono_ms;
     uint64_t news_mono_ms;
 };
 
 void gs_instances_open(struct gs_core *core);
-/* Sends this process's statement to a peer, which responds with the events that it has from this key. */
+/* Sends a peer the signed statement that identifies this process. The peer responds by reporting which of this region's
+ * events it has. */
 int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
                            struct gs_update *update);
-/* Sends a pending response to a rival, if the commit that confirms this process as the writer is stored. */
+/* Call after each stored commit. Sends the pending message that stops a rival (a later process with this node's key),
+ * once a commit has proved that this process may still write to the store. */
 int gs_instances_stored(struct gs_core *core, struct gs_update *update);
 void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced);
-/* True if an instance of `key` other than `asker` seems to be alive. */
+/* True if a process other than `asker` seems to be running with the region key `key`. */
 bool gs_instances_rival_alive(const struct gs_core *core, const gs_public_key *key, const gs_instance *asker);
 
 #endif

@@ -20,14 +20,17 @@ struct gs_numbered {
     struct {
         uint64_t seq; /* the batch's last sequence number; 0: no batch yet */
         gs_hash hash;
-    } stored, sealed; /* the last stored batch, and the last batch in flight (the same if none is in flight) */
+        /* This node's last stored batch, and its last signed batch. They differ only while a batch is being stored. */
+    } stored, sealed;
 };
 
-/* Returns false until the start has chosen an incarnation and that incarnation has written an event. The previous
- * record must stay in place until then. Otherwise a restored disk would appear current if the node crashed while it
- * asked its peers. */
+/* Fills in the record of this node's latest sequence numbers, which the caller saves for the next restart. Returns
+ * false until startup has chosen an incarnation and that incarnation has written an event. The caller must keep the
+ * previous record until then. Otherwise a restored disk would appear current if the node crashed while it was checking
+ * its log against its peers. */
 bool gs_core_get_numbered(const struct gs_core *core, struct gs_numbered *ret_numbered);
-/* True if the recovered log ends where the note of an earlier run says. */
+/* True if this node's last batch in the recovered log is one of the two that the previous run saved in `numbered`. No
+ * peer can then have a later event of this incarnation. */
 bool gs_numbered_vouches(const struct gs_core *core, const struct gs_numbered *numbered);
 
 #endif

@@ -8,55 +8,60 @@
 #include "node/core/identity/instances.h"
 #include "node/core/identity/start.h"
 
-/* The check of a start against the peers. */
+/* The state of the startup check, which asks the peers whether this node's log has lost any of its own events. */
 struct gs_start {
-    bool is_witnessed;         /* the log is complete, by numbered.h or node/model/store_witness.h */
+    /* The log is known to have all of this node's events without asking the peers; see numbered.h and
+     * node/model/store_witness.h. */
+    bool is_witnessed;
     bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
-    bool begin_anew;           /* the wait for peers ends with a new incarnation */
-    uint64_t deadline_mono_ms; /* when the wait ends at the latest */
+    bool begin_anew;           /* a peer's response requires a new incarnation when the startup check ends */
+    uint64_t deadline_mono_ms; /* when startup stops waiting for the peers' responses */
 };
 
-/* The times are readings of `elapsed_ms`. */
+/* The state of the catch-up, in which a starting node fetches the events that it has missed, up to the version vector
+ * `target`. Times are values of `elapsed_ms`, unless their names say "wall" or "mono". */
 struct gs_catch_up {
     struct gs_vector target;
-    struct gs_vector untrusted;             /* origins of the target whose keys this node does not trust */
-    gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose vectors are in the target */
+    struct gs_vector untrusted;             /* the origins in `target` whose keys this node does not trust */
+    gs_public_key heard[GS_CORE_PEERS_MAX]; /* the peers whose version vectors were merged into `target` */
     uint32_t heard_count;
-    uint32_t unreachable;    /* see gs_core_set_unreachable */
-    uint64_t target_wall_ms; /* the wall clock when the target last grew */
-    uint64_t elapsed_ms;     /* since the start, without the time in which this process did not run */
+    uint32_t unreachable;    /* the number of peer addresses that could not be dialed (gs_core_set_unreachable) */
+    uint64_t target_wall_ms; /* the wall clock when a peer's version vector was last merged into `target` */
+    uint64_t elapsed_ms;     /* the duration of the catch-up so far, excluding pauses of this process */
     uint64_t step_mono_ms;   /* the monotonic clock of the previous step */
-    uint64_t linked_ms;      /* when the last link came up within the time to connect */
-    uint64_t offered_ms;     /* when a linked peer last had a missing event in its log */
+    uint64_t linked_ms;      /* when a member last connected within the time that startup allows for connecting */
+    uint64_t offered_ms;     /* when a connected peer last had an event that this node still needs */
     uint64_t progress_ms;    /* when `progress_mark` last changed */
     uint64_t progress_mark;
-    uint64_t round_ms;     /* when the target last advanced */
-    uint64_t round_events; /* the most events that were missing since then */
-    bool is_importing;     /* the transfer has ended, and only the import remains */
+    uint64_t round_ms;     /* when `target` was last raised to include the peers' newer events */
+    uint64_t round_events; /* the highest number of events missing from `target` since `round_ms` */
+    /* Fetching from peers has ended. The node only has to import the events that a fork resolution or a salvage removed
+     * from its log. */
+    bool is_importing;
 };
 
 /* The state of the module absent.h. */
 struct gs_absent {
     gs_public_key keys[GS_CORE_PEERS_MAX];
     uint32_t count;
-    uint64_t stopped_ms; /* by the wall clock; 0 if there is no note */
+    uint64_t stopped_ms; /* the wall clock when the node last stopped; 0 if it saved no list of absent members */
 };
 
-/* This node's incarnation according to the note GS_NOTE_SELF, which may differ from the log. */
+/* This node's incarnation according to the metadata file GS_NOTE_SELF, which may differ from the one in the log. */
 struct gs_own_incarnation {
-    bool has_noted; /* the store has that note */
+    bool has_noted; /* the store has the metadata file GS_NOTE_SELF */
     gs_incarnation noted;
     gs_instance noted_machine;
-    bool must_note;             /* the note has to be written */
+    bool must_note;             /* the metadata file GS_NOTE_SELF has to be written */
     gs_incarnation latest_told; /* the latest incarnation of this key that a peer has reported */
 };
 
 /* The state of the module instances.h. */
 struct gs_instances {
     struct gs_statement statement; /* the statement that identifies this process */
-    uint64_t counter_mono_ms;      /* when this process last responded to a rival */
-    gs_instance rival;             /* the rival that gets a response once commit `rival_commit` is stored */
-    uint64_t rival_commit;         /* 0: no response is pending */
+    uint64_t counter_mono_ms;      /* when this process last told a later process with the same key to stop */
+    gs_instance rival;     /* the process with the same key that is told to stop once `rival_commit` is stored */
+    uint64_t rival_commit; /* the commit that must be stored before `rival` is told to stop; 0: none */
     struct gs_instance_seen seen[INSTANCES_MAX];
     uint32_t count;
 };

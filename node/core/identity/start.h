@@ -1,4 +1,5 @@
-/* A node that starts with a log asks every other trusted key which of its events they have, before its first write. */
+/* The startup check. Before its first write, a restarted node asks every other trusted region which of this node's
+ * events that region has. This detects a log that has lost events. */
 #ifndef GS_NODE_CORE_IDENTITY_START_H
 #define GS_NODE_CORE_IDENTITY_START_H
 
@@ -8,22 +9,24 @@ struct gs_core;
 struct gs_peer_state;
 struct gs_update;
 
-/* Begins the check against the peers. */
+/* Begins the startup check, which delays writes until the peers have reported which of this node's events they have. */
 void gs_start_begin(struct gs_core *core);
-/* Waits only for the peers' clocks. Used by a start that begins a new incarnation in any case. */
+/* Makes startup wait only for the peers' clock readings, without checking the log against the peers. Use it if the node
+ * begins a new incarnation in any case. */
 void gs_start_ask_clocks(struct gs_core *core);
 /* Tells a starting peer which of its events this node has. */
 int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
                     struct gs_update *update);
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update);
-/* Ends the wait if possible. Call when a peer has responded or time has passed. */
+/* Ends the startup wait for peers once enough of them have responded or the wait has timed out, and then runs the
+ * queued writes. Call when a peer has responded or time has passed. */
 int gs_start_consider(struct gs_core *core, struct gs_update *update);
 uint64_t gs_start_deadline(const struct gs_core *core);
 
-/* Removes the time limit of the wait for peers, because a snapshot is being loaded. */
+/* Removes the time limit of the startup wait for peers, because a snapshot is being loaded. */
 void gs_start_wait_for_snapshot(struct gs_core *core);
-/* True if the start waits for nothing but the peers' clocks. */
+/* True if startup is waiting only for the peers' clock readings, and not for a check of this node's log. */
 bool gs_start_awaits_only_clocks(const struct gs_core *core);
 
 #endif

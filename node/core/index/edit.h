@@ -1,12 +1,16 @@
-/* Changes of single values of an aggregate that is in an index, in O(log n). gs_index_put replaces all of them. */
+/* Updates one indexed value of an aggregate at a time, in O(log n). In contrast, gs_index_put replaces all of the
+ * aggregate's values. */
 #ifndef GS_NODE_CORE_INDEX_EDIT_H
 #define GS_NODE_CORE_INDEX_EDIT_H
 
 #include "node/core/index/index.h"
 
-/* False if the index has no element of this field for the aggregate. */
+/* True if the index may hold elements of a set, list or array for this field of the aggregate. False if it certainly
+ * holds none. */
 bool gs_indexed_may_have_elements(const struct gs_indexed *indexed, uint32_t field);
-/* These set `*changed` if the index changes, and leave it otherwise. 0 or GS_ENOMEM. */
+/* gs_index_set_value replaces the indexed value of one field. gs_index_set_element adds one element of a collection, or
+ * removes it if `is_member` is false. Both set `*changed` if the index changes, never clear it, and return 0 or
+ * GS_ENOMEM. */
 int gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,
                        bool *changed);
 int gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *element,

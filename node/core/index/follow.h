@@ -4,8 +4,8 @@
 
 #include "node/core/index/indexes.h"
 
-/* As gs_indexes_follow, for a durable aggregate that differs from what the indexes last saw by `delta` at most. NULL:
- * anything may have changed. */
+/* Updates the indexes after a durable aggregate has changed. `delta` must cover every change since the aggregate was
+ * last indexed, or be NULL if anything may have changed. Returns 0 or GS_ENOMEM. */
 int gs_indexes_follow_delta(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                             const struct gs_aggregate *aggregate, const struct gs_delta *delta);
 

@@ -14,7 +14,8 @@
 
 enum { GS_INDEX_FIELDS_MAX = 16 };
 
-/* An item's *place* is its field's number, plus this flag if it is an element. Elements thus sort after all values. */
+/* Marks an index item as an element of a set, list or array. An item's *place* is its field's number, plus this flag
+ * for an element. Elements thus sort after all whole values. */
 #define GS_INDEX_ELEMENTS (UINT64_C(1) << 32)
 
 struct gs_index_scan;
@@ -26,7 +27,8 @@ struct gs_indexed {
 };
 
 struct gs_index_item {
-    /* `next` is the aggregate's next item, `hash` is the place, and `key` is the value's key followed by the id. */
+    /* `next` is the aggregate's next index item. `hash` is the field's number, plus GS_INDEX_ELEMENTS for an element.
+     * `key` is the encoded value followed by the aggregate's id. */
     struct gs_table_entry entry;
     struct gs_indexed *of;
     uint8_t bytes[];
@@ -35,7 +37,7 @@ struct gs_index_item {
 /* A value under which an aggregate is indexed. */
 struct gs_index_value {
     uint64_t place;
-    struct gs_slice key; /* the value's key, without the id */
+    struct gs_slice key; /* the value as encoded by gs_index_key_write, without the aggregate's id */
 };
 
 struct gs_index {
@@ -45,18 +47,19 @@ struct gs_index {
     struct gs_index_scan *scans; /* the list of open scans */
 };
 
-/* Replaces the aggregate's values. They must be sorted by place and then by key, and include one for each field. Of
- * duplicates, the first counts. Sets `*ret_changed` if they differ from the old values. Returns 0, or GS_ENOMEM, which
- * may leave the aggregate partly indexed. */
+/* Replaces all indexed values of the aggregate `id`. `values` must be sorted by `place` and then by `key`, and include
+ * one for each field. Of duplicates, the first counts. Sets `*ret_changed` if they differ from the old values. Returns
+ * 0, or GS_ENOMEM, which may leave the aggregate partly indexed. */
 int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
                  bool *ret_changed);
 /* Removes the aggregate. Returns true if it was in the index. */
 bool gs_index_remove(struct gs_index *index, struct gs_slice id);
 struct gs_indexed *gs_index_get(const struct gs_index *index, struct gs_slice id);
-/* Frees part of the index, from the end, and returns true if more remains. No query or update may follow. */
+/* Frees the index incrementally: each call frees the entries of up to `aggregates` aggregates, and returns true if more
+ * remain. After the first call, the index must not be queried or updated. */
 bool gs_index_clear(struct gs_index *index, uint32_t aggregates);
 
-/* The item's value without the id. */
+/* Returns the encoded value in the item's key, without the aggregate's id that follows it. */
 static inline struct gs_slice gs_index_item_value(const struct gs_index_item *item) {
     return gs_slice_make(item->entry.key.bytes, item->entry.key.length - item->of->entry.key.length);
 }

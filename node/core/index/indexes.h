@@ -33,17 +33,19 @@ struct gs_index_search;
  * GS_ENOMEM. */
 int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
                       const struct gs_aggregate *aggregate, bool is_volatile);
-/* Records the commit group of the change that gs_indexes_follow has just indexed. */
+/* Records the number of the commit with the change that gs_indexes_follow has just indexed. Queries on that index
+ * respond only after this commit is stored. */
 void gs_indexes_touch(struct gs_core *core, uint64_t group);
-/* Indexes a cell whose state has been loaded back into memory. Returns 0 or GS_ENOMEM. */
+/* Indexes an evicted aggregate whose state has been loaded back into memory. Returns 0 or GS_ENOMEM. */
 int gs_indexes_loaded(struct gs_core *core, const struct gs_cell *cell);
-/* Indexes a state that was read only for the index. The cell stays cold. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
+/* Indexes an evicted aggregate from its encoded `state`, which was read only to build an index. The aggregate stays
+ * evicted. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
 int gs_indexes_pass(struct gs_core *core, const struct gs_cell *cell, struct gs_slice state);
 /* Continues the background work of the indexes in each step. Returns 0 or GS_ENOMEM. */
 int gs_indexes_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_indexes_deadline(const struct gs_core *core);
 
-/* GS_COMMAND_LIST with a filter or an order. */
+/* Runs a GS_COMMAND_LIST that has a filter or a sort order, and therefore needs an index. */
 int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Runs GS_COMMAND_INDEXES, which reports the build progress of a type's index. */
 int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);

@@ -24,7 +24,8 @@ enum gs_index_kind {
     GS_INDEX_ELEMENT = 0x80 /* a flag that marks the key of a collection's element */
 };
 
-/* Appends the key of a canonical value. An empty slice stands for a missing value. */
+/* Appends to `out` the index key of `value`, which is canonical MessagePack. An empty slice stands for a missing
+ * value. */
 void gs_index_key_write(struct gs_slice value, bool is_element, struct gs_buffer *out);
 
 #endif

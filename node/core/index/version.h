@@ -11,8 +11,10 @@ struct gs_index_version {
     struct gs_arena arena; /* holds the paths */
     struct gs_index_fields fields;
     struct gs_path paths[GS_SCHEMA_INDEXES_MAX];
-    struct gs_rename renames[GS_SCHEMA_INDEXES_MAX]; /* the aliases of each path's first name; count 0: none */
-    bool is_volatile;                                /* the indexed aggregates are volatile */
+    /* For each path, the other names of its top-level field if that field was renamed. Otherwise the entry's count is
+     * 0. */
+    struct gs_rename renames[GS_SCHEMA_INDEXES_MAX];
+    bool is_volatile; /* the indexed aggregates are volatile */
     struct gs_index index;
     struct gs_index_version *next; /* the next entry in gs_indexes.old */
 };
@@ -22,7 +24,7 @@ struct gs_type_index {
     struct gs_index_version *ready; /* owned; the version that serves queries, or NULL */
     struct gs_index_version *next;  /* owned; the version being built, or NULL */
     uint64_t group;   /* The commit group that last changed this index. A query responds after that group is stored. */
-    bool is_lacking;  /* this pass has skipped aggregates that are still being loaded */
+    bool is_lacking;  /* the build's current pass has skipped aggregates that are still being loaded */
     bool has_no_room; /* the index was abandoned because it exceeds the memory limit */
     size_t at_length;
     uint8_t at[2 * 128 + 1]; /* "type/id" of the last aggregate that the build visited */
@@ -30,10 +32,10 @@ struct gs_type_index {
 };
 
 struct gs_type_index *gs_type_index_find(const struct gs_core *core, struct gs_slice type);
-/* Adds the aggregate to this version, or updates it. Returns 0 or GS_ENOMEM. */
+/* Adds the aggregate to this version of an index, or updates its values there. Returns 0 or GS_ENOMEM. */
 int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
                          const struct gs_aggregate *aggregate, bool *ret_changed);
-/* Takes the version out of use: its queries restart, and it is freed incrementally. NULL is allowed. */
+/* Takes a version of an index out of use: its queries restart, and it is freed incrementally. NULL is allowed. */
 void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version);
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index);
 /* Continues the queued queries. Returns 0 or GS_ENOMEM. */

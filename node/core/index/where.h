@@ -13,23 +13,25 @@
 /* The fields of an index, by number. */
 struct gs_index_fields {
     uint32_t count;
-    const struct gs_path *paths;     /* the paths under which the fields are stored */
-    const struct gs_rename *renames; /* the aliases of each path's first name; count 0: none */
+    const struct gs_path *paths; /* the paths under which the fields are stored */
+    /* For each path, the other names of its top-level field if that field was renamed. Otherwise the entry's count is
+     * 0. */
+    const struct gs_rename *renames;
 };
 
-/* True if the field with this number is the schema's, under the same names. With other names, the index may lack
- * aggregates that hold the field under one of them. */
+/* True if the indexed field `number` has the same path and the same aliases (from renames) as the schema's `field`. If
+ * the aliases differ, the index may lack aggregates that store the field under one of them. */
 bool gs_index_is_field(const struct gs_index_fields *fields, uint32_t number, const struct gs_schema_field *field);
 bool gs_index_is_path(const struct gs_path *a, const struct gs_path *b);
 
 struct gs_index_params {
-    const struct gs_schema *schema; /* borrowed, like all members; NULL if the type has no schema */
+    const struct gs_schema *schema; /* the type's schema, or NULL; borrowed, like everything in this struct */
     const struct gs_index_fields *fields;
     const struct gs_slice *where;
     uint32_t where_count;
     struct gs_slice order;  /* the sort order; empty: sort by id */
     struct gs_slice prefix; /* only ids with this prefix match */
-    struct gs_slice cursor; /* empty: from the beginning */
+    struct gs_slice cursor; /* where the previous page ended; empty for the first page */
 };
 
 /* Parses the parameters into a query in the arena. The caller sets its `limit` and `counts`. Returns 0, or

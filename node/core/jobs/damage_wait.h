@@ -1,4 +1,5 @@
-/* Delays rebuilds until a damaged log is repaired. */
+/* If an aggregate cannot be rebuilt because the log is damaged, delays the rebuild until the log is repaired from
+ * peers. */
 #ifndef GS_NODE_CORE_JOBS_DAMAGE_WAIT_H
 #define GS_NODE_CORE_JOBS_DAMAGE_WAIT_H
 

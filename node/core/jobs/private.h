@@ -12,15 +12,17 @@ struct gs_jobs {
     uint32_t active; /* the number of jobs that are queued or running */
     uint64_t next_verify_mono_ms;
     struct gs_divergence divergence;
-    uint64_t rate;                           /* the lowest rate limit of the running jobs, or 0 */
-    char history_of[GS_REGION_NAME_MAX + 1]; /* the region whose history is fetched next, after its snapshot; or "" */
+    uint64_t rate; /* the lowest rate limit of the running jobs, or 0 */
+    /* The region from which a job has just loaded a snapshot, and from which the next job fetches the older log
+     * records; "" if there is none. */
+    char history_of[GS_REGION_NAME_MAX + 1];
 };
 
 /* The state of the module damage_wait.h. */
 struct gs_damage_wait {
-    uint32_t waiting; /* rebuilds that wait for the repair of the log */
+    uint32_t waiting; /* the number of aggregate rebuilds that wait for the repair of the log */
     uint64_t deadline_mono_ms;
-    bool failed; /* a repair has failed recently */
+    bool failed; /* a repair of the log has failed recently */
     uint64_t failed_mono_ms;
 };
 

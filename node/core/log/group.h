@@ -11,53 +11,62 @@ struct gs_core;
 struct gs_update;
 
 enum {
-    OPEN_BYTES_MAX = 64 * 1024 * 1024, /* limits peers' records that wait for the disk; the rest is pulled later */
-    GROUP_DETACHED_MAX = GS_RECORD_BYTES_MAX - GS_BATCH_BYTES_MAX /* the limit of a group's detached data */
+    /* The limit of peers' records that wait in memory for the next commit. Further records are dropped, and requested
+     * again later. */
+    OPEN_BYTES_MAX = 64 * 1024 * 1024,
+    /* The limit, for one commit, of the detached data: the event data that is stored outside the signed batch. */
+    GROUP_DETACHED_MAX = GS_RECORD_BYTES_MAX - GS_BATCH_BYTES_MAX
 };
 
 struct gs_group {
     uint64_t number;
     struct gs_buffer records; /* the records in the order in which they were applied */
     uint32_t record_count;
-    struct gs_command **commands; /* owned array; these get their responses once the group is stored */
+    struct gs_command **commands; /* owned array of the commands that respond once this commit is stored */
     uint32_t command_count, command_capacity;
-    struct gs_cell **touched; /* owned array; may name a cell twice */
+    struct gs_cell **touched; /* owned array of the aggregates that this commit changes; may have duplicates */
     uint32_t touched_count, touched_capacity;
-    struct gs_buffer priors; /* see priors.h; `failed` is set if the priors are incomplete */
-    /* The members below are set when the group is sealed. */
-    struct gs_vector heads;       /* the applied version vector at the time of sealing */
+    /* The versions and vector clocks that the changed aggregates had before this commit (priors.h). The buffer's
+     * `failed` is set if some are missing. */
+    struct gs_buffer priors;
+    /* The fields below are set when the group is sealed, that is, closed to new records and passed to the store. */
+    struct gs_vector heads;       /* the version vector of the log once this commit is stored */
     struct gs_buffer own_records; /* a copy of this node's batches in `records`; nearly always one */
     uint32_t own_count;
     uint64_t own_first_seq, own_last_seq;
 };
 
-/* The end of the log: the group that collects records, and the group that is being stored. */
+/* The state of group commit. `open` collects the records of the next commit, while `flight` is being stored. */
 struct gs_groups {
-    struct gs_batch_writer writer; /* this node's events of the open group */
+    struct gs_batch_writer writer; /* collects this node's events that are not signed yet */
     struct gs_group open;
     struct gs_group flight;
     bool in_flight;
     bool records_priors;
-    uint64_t stored_group;   /* the number of the newest stored group */
-    struct gs_vector stored; /* the heads that the store has confirmed */
-    uint64_t position;       /* the log position of the last sealed or recovered record */
+    uint64_t stored_group;   /* the number of the newest stored commit */
+    struct gs_vector stored; /* the version vector of the events that the store has committed */
+    uint64_t position;       /* the log position of the last record that was passed to the store or recovered from it */
 };
 
-/* Responds to the command as soon as all groups up to `group` are stored. Responds with an error when out of memory. */
+/* Responds to the command once all commits up to number `group` are stored. A write with a Stored-In header then also
+ * waits for other regions. The command fails instead if it would have to wait while the store is unavailable, or if
+ * memory runs out. */
 int gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update);
 int gs_group_touch(struct gs_core *core, struct gs_cell *cell);
 int gs_group_add_remote(struct gs_core *core, struct gs_slice record);
-/* Signs this node's open events as the next batch of its origin, and adds the batch to `group`. */
+/* Signs this node's pending events as its next batch, and adds the batch to the commit `group`. There must be at least
+ * one pending event. */
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group);
-/* Seals this node's open events if one of them closes an origin, or changes an aggregate that `events` will change. The
- * log then has the events in the order of application, so versions are the same in memory, in history and after a
- * restart. */
+/* Call before a peer's `events` are applied. Signs this node's pending events as a batch first, if one of them changes
+ * the same aggregate or closes an origin. The log then has the events in the order of application, so versions are the
+ * same in memory, in history and after a restart. */
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count);
 bool gs_group_is_empty(const struct gs_core *core);
-/* Seals the open group into a commit if none is in flight and there is something to store. */
+/* Adds the pending records to `update` as one commit for the store. Does nothing if there is nothing to store, or while
+ * another commit is being stored. */
 int gs_group_seal(struct gs_core *core, struct gs_update *update);
 int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_update *update);
-/* Fails every command that waits for anything. */
+/* Fails all waiting commands with `error`, whether they wait for a commit or for anything else in the core. */
 void gs_group_fail_all(struct gs_core *core, int error, struct gs_update *update);
 void gs_group_close(struct gs_group *group);
 void gs_groups_close(struct gs_core *core);
@@ -68,7 +77,7 @@ void gs_group_reserve_dry_run(struct gs_core *core);
 void gs_group_end_dry_run(struct gs_core *core, uint32_t count);
 /* Adds an event of this node to the open batch. Returns the result of gs_batch_writer_add. */
 int gs_group_add_event(struct gs_core *core, const struct gs_event *event);
-/* Opens the first batch of this node's new origin. */
+/* Begins an empty batch under this node's new origin, after a new incarnation has started. */
 void gs_group_begin_incarnation(struct gs_core *core);
 
 #endif

@@ -10,29 +10,33 @@ struct gs_core;
 struct gs_core_stats;
 struct gs_update;
 
-/* Restores the queue if the checkpoint that is being stored fails. */
+/* The data that is needed to queue a checkpoint's aggregates again if storing the checkpoint fails. */
 struct gs_keep_undo {
     struct gs_cell *cells[GS_KEEP_STATES_MAX];
     uint32_t count;
-    uint64_t position; /* the log position before the first event that no checkpoint would then include */
+    uint64_t position; /* the log position before the first event that no checkpoint includes if this one fails */
     uint64_t idempotency, ledger;
 };
 
 void gs_keep_policy_fill(struct gs_keep_policy *policy);
-/* How many changes checkpoints and compaction may lag while traffic is heavy; 0 at other times.
+/* Returns the number of changes by which checkpoints and compaction may lag while traffic is heavy, and 0 at other
+ * times.
  *
  * Both cost time for each aggregate that they visit, however often it has changed. With a fixed lag, traffic over many
  * aggregates would pay that for almost every write. The lag therefore grows to GS_KEEP_BUSY_SECONDS of the current
- * traffic, up to the policy's `busy_events`. A start after a crash under such traffic replays correspondingly more. */
+ * traffic, up to the policy's `busy_events`. A restart after a crash under such traffic replays correspondingly
+ * more. */
 uint64_t gs_keep_slack(const struct gs_core *core);
-/* Queues the cell for a checkpoint after an event was applied to it. */
+/* Queues an aggregate for a checkpoint. Call after an event was applied to it. */
 void gs_keep_touch(struct gs_core *core, struct gs_cell *cell);
-/* Makes checkpoints due until they include all changes so far. A repair needs this, because no replay repeats it. */
+/* Schedules checkpoints until they include all changes so far. Call after a state was repaired, because replaying the
+ * log would not repeat the repair. */
 void gs_keep_flush(struct gs_core *core);
-/* Queues the cell for an early checkpoint if it has many events since its last one, which speeds up history reads. Call
- * directly after its group is sealed. */
+/* Queues an aggregate for an early checkpoint if it has many events since its last one, which speeds up history reads.
+ * Call directly after a commit that changes the aggregate was prepared for the store. */
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell);
-/* Adds a checkpoint to the update if one is due and the open group is empty. */
+/* Adds a checkpoint to `update` for the store to write, if one is due and no applied event is waiting for the next
+ * commit. */
 int gs_keep_consider(struct gs_core *core, struct gs_update *update);
 /* Handles the store's result for the checkpoint. Returns 0 or GS_ENOMEM. */
 int gs_keep_done(struct gs_core *core, int error);
@@ -41,9 +45,10 @@ uint64_t gs_keep_deadline(const struct gs_core *core);
 
 /* Sets the statistics of checkpoints. */
 void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
-/* Returns the log position of the checkpoint that the start loaded. */
+/* Returns the log position of the checkpoint that was loaded at startup. */
 uint64_t gs_keep_restored_position(const struct gs_core *core);
-/* Adds the manifest term of a state that was stored as part of a peer's snapshot. */
+/* Adds a state that was stored from a peer's snapshot to the checksum of all stored states, which later checkpoints
+ * carry. `term` is the state's gs_manifest_term. */
 void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term);
 
 #endif

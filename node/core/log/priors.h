@@ -1,4 +1,5 @@
-/* Records the priors (node/model/priors.h) of each commit, so that listeners need not wait for the history index. */
+/* Records the *priors* of each commit: the versions and vector clocks that its aggregates had before it
+ * (node/model/priors.h). With them, listeners need not wait for the history index. */
 #ifndef GS_NODE_CORE_LOG_PRIORS_H
 #define GS_NODE_CORE_LOG_PRIORS_H
 
@@ -9,13 +10,16 @@
 struct gs_cell;
 struct gs_core;
 
-/* Recording is off in a new core. */
+/* Sets whether each commit records the previous versions and vector clocks of the aggregates that it changes. Recording
+ * is off in a new core. */
 void gs_core_record_priors(struct gs_core *core, bool enabled);
-/* Returns the priors of the commit in flight, borrowed until the next step, and the log position of its first record.
- * False if they are incomplete. */
+/* For the commit that is being stored, returns the previous versions and vector clocks of its aggregates, and the log
+ * position of its first record. `*ret_priors` is borrowed until the core's next step. Returns false if there is no such
+ * commit, or if not all of its aggregates were recorded. */
 bool gs_core_commit_priors(const struct gs_core *core, struct gs_slice *ret_priors, uint64_t *ret_position);
 
-/* For the core: an event of the open group is about to change the cell. */
+/* Saves an aggregate's current version and vector clock with the next commit. The core calls it just before an event
+ * changes the aggregate. */
 void gs_priors_note(struct gs_core *core, const struct gs_cell *cell);
 
 #endif

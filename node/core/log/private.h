@@ -9,44 +9,47 @@
 
 /* The state of the module keeping.h. */
 struct gs_keeping {
-    uint64_t checkpoint_position;  /* the log position of the checkpoint that the start loaded */
+    uint64_t checkpoint_position;  /* the log position of the checkpoint that was loaded at startup */
     uint64_t changes;              /* counts all changes applied to aggregates */
-    uint64_t flush_changes;        /* changes with a lower count are due at once */
-    struct gs_cell *behind_oldest; /* the queue of cells that have changed since their checkpoint */
+    uint64_t flush_changes;        /* changes made before `changes` reached this value need a checkpoint at once */
+    struct gs_cell *behind_oldest; /* the queue of aggregates that have changed since their last checkpoint */
     struct gs_cell *behind_newest;
-    struct gs_cell *far[GS_KEEP_STATES]; /* cells with many events since their checkpoint */
+    struct gs_cell *far[GS_KEEP_STATES]; /* aggregates with many events since their last checkpoint */
     uint32_t far_count;
     uint64_t idempotency; /* the number of the last idempotency entry in a checkpoint */
-    uint64_t ledger;      /* the same for the conflict ledger */
+    uint64_t ledger;      /* the number of the last conflict ledger entry in a checkpoint */
     bool under_way;       /* a checkpoint is being stored */
-    uint64_t low;         /* `low` of that checkpoint; 0: it is not attested */
+    /* The log position up to which the checkpoint that is being stored includes all events; 0 if that checkpoint has no
+     * attestation. */
+    uint64_t low;
     struct gs_keep_undo undo;
-    uint64_t window_mono_ms;     /* when the current measurement of the rate began */
-    uint64_t window_changes;     /* `changes` at that time */
+    uint64_t window_mono_ms;     /* when the current measurement of changes per second began */
+    uint64_t window_changes;     /* the value of `changes` at `window_mono_ms` */
     uint64_t rate;               /* changes per second in the previous measurement */
     uint64_t next_mono_ms;       /* the earliest time of the next checkpoint */
-    uint64_t next_large_mono_ms; /* the same for a checkpoint with a large aggregate */
+    uint64_t next_large_mono_ms; /* the earliest time at which a checkpoint may include a large aggregate */
 
-    struct gs_manifest_check restored; /* the manifest check of the rows that the start loaded */
-    uint64_t sum_change;               /* what the states stored since then add to `restored.found_sum` */
+    struct gs_manifest_check restored; /* compares the checkpoint rows loaded at startup with their checksum */
+    /* How much the checksum of the stored states has changed since startup, when it was `restored.found_sum`. */
+    uint64_t sum_change;
 };
 
-/* The start of a truncated log, and the attestation of the checkpoint that replaces the purged records. */
+/* The point up to which the log's records are purged, and the attestation of the checkpoint that replaces them. */
 struct gs_base_state {
-    uint64_t position;       /* records up to here may be purged; 0: none is */
-    struct gs_vector vector; /* the heads at that position */
-    gs_hlc clock;            /* the greatest clock up to there, if this core has moved the base; 0: unknown */
-    bool attested; /* the checkpoint that the start loaded states the digest root and the count of its states */
+    uint64_t position;       /* the log position up to which records may have been purged; 0: the log is complete */
+    struct gs_vector vector; /* the version vector at the log position up to which records are purged */
+    gs_hlc clock;  /* the latest timestamp in the purged records; 0 (unknown) until this core has purged some */
+    bool attested; /* the checkpoint loaded at startup has an attestation of its digest and its number of states */
     gs_hash attested_root;
     uint64_t attested_count;
 };
 
 /* The state of the module truncate.h. */
 struct gs_truncating {
-    uint64_t low;          /* `low` of the last attested checkpoint that is stored */
-    uint64_t next_mono_ms; /* the earliest time of the next step */
+    uint64_t low;          /* the log position up to which the last stored, attested checkpoint includes all events */
+    uint64_t next_mono_ms; /* the earliest time of the next request to remove old log records */
     uint32_t turn;
-    bool under_way; /* the store is carrying out a step */
+    bool under_way; /* the store is removing old log records */
 };
 
 /* The state of the module lag.h. */

@@ -7,7 +7,7 @@
 struct gs_core;
 struct gs_update;
 
-/* Adds a truncation to the update if one is due. 0 or GS_ENOMEM. */
+/* Adds to `update` a request that the store remove old log records, if one is due. Returns 0 or GS_ENOMEM. */
 int gs_truncate_consider(struct gs_core *core, struct gs_update *update);
 int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated);
 uint64_t gs_truncate_deadline(const struct gs_core *core);

@@ -8,24 +8,25 @@
 struct gs_core;
 struct gs_origin_state;
 
-/* Computes a lower bound of what the key's region has applied. It comes from that region's batches, so it needs no
- * link. */
+/* Computes the version vector of the events that the region with this key is known to have applied. It is derived from
+ * that region's batches in the log, so the region need not be connected. */
 int gs_stable_known(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector);
-/* True if the key belongs to another region that counts for stability once it has written an event. */
+/* True if the key belongs to another member: it is not this node's, and is not revoked, retired or replaced. Once such
+ * a member has written an event, events become stable only after it has applied them. */
 bool gs_stable_counts(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* Computes the version vector of the events that every member has applied. */
 int gs_stable_vector(const struct gs_core *core, struct gs_vector *ret_vector);
 /* True if this node has an event that was written with the trusted key. */
 bool gs_stable_is_heard(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* True if more events of the origin may arrive. False for this node's origin, and for a closed one whose events are all
- * here. */
+/* True if more events of the origin may arrive from peers. False for this node's own origin, for a closed (permanently
+ * ended) origin whose events are all stored here, and if the trust file admits no more of its events. */
 bool gs_stable_may_write(const struct gs_core *core, const struct gs_origin_state *origin);
 /* Computes the events that an origin has provably applied: its own stored events, and the dependencies of its last
  * batch. The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
 int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_vector *ret_vector);
-/* Computes the events applied by every origin that may still write. A later incarnation does not count for an earlier
- * one. `*ret_known` is false while nothing has arrived from some trusted key, whose region may nevertheless be writing.
- * The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
+/* Computes the version vector of the events that every origin which may still write has applied. Each incarnation of a
+ * region must have applied them itself. `*ret_known` is false while no event has arrived from some member, which may
+ * nevertheless be writing. The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
 int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vector, bool *ret_known);
 
 #endif

@@ -10,25 +10,26 @@ struct gs_origin_state;
 struct gs_reader;
 
 enum {
-    WITNESS_MAX = 8192 /* the limit of steps retained for one origin */
+    WITNESS_MAX = 8192 /* the limit of entries in one origin's dependency history */
 };
 
 struct gs_witness {
-    struct gs_witness_step *steps; /* owned; in the order of batches */
+    struct gs_witness_step *steps; /* owned; one entry for each dependency of each batch, oldest first */
     uint32_t count, capacity;
     uint64_t known_from; /* the history before this sequence number was discarded; 0: it is complete */
 };
 
 /* Records the dependencies of an applied or locally written batch. Returns 0 or GS_ENOMEM. */
 int gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head);
-/* Finds the last event of `of` that `origin` had applied when it wrote its event `seq`. Returns false if that part of
- * the history was discarded. */
+/* Finds the last event of the origin `of` that `origin` had applied when it wrote its event `seq`. Returns false if the
+ * dependencies of so old an event are no longer retained. */
 bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq, const gs_origin *of,
                    uint64_t *ret_seq);
-/* Numbers the origins that have a batch in checkpoint order, from 0, and returns their count. */
+/* Gives each origin that has an applied batch the number by which a checkpoint refers to it, counting from 0. Returns
+ * how many such origins there are. */
 uint32_t gs_witness_number(struct gs_core *core);
-/* These encode and decode the history for a checkpoint. Decoded steps refer to origins by number (gs_witness_number)
- * until gs_witness_resolve runs. */
+/* These encode and decode an origin's dependency history for a checkpoint. Decoded entries refer to origins by number
+ * (gs_witness_number) until gs_witness_resolve replaces the numbers with pointers. */
 void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out);
 int gs_witness_read(struct gs_reader *reader, struct gs_witness *witness);
 int gs_witness_resolve(struct gs_core *core);

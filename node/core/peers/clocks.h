@@ -37,65 +37,73 @@ struct gs_clock_samples {
     bool untold;                  /* the last ping had no timestamp, because the peer runs an older version */
 };
 
-/* The state of removal_time.h. A step is the wall clock less the monotonic one. */
+/* The state of the clock that expiry and retention use (removal_time.h). Each `step_ms` field is an offset: the wall
+ * clock minus the monotonic clock. */
 struct gs_removal_time {
     uint64_t ms;
     int64_t accepted_step_ms;
     int64_t last_step_ms;
-    uint64_t accept_mono_ms; /* from then on the wall clock needs no confirmation */
+    uint64_t accept_mono_ms; /* when a jump of the wall clock is accepted even if no peer has confirmed it */
     bool started;
-    bool is_single;    /* the cluster had no other region at the start */
+    bool is_single;    /* the cluster had no other region at startup */
     bool is_confirmed; /* another region, or an earlier run, has agreed with `accepted_step_ms` */
 };
 
-/* These return the timestamp for a ping, and the round trip in milliseconds for its echo (0 if this node did not send
- * it). */
+/* gs_clocks_stamp returns the timestamp to send in a ping. When the peer echoes it, gs_clocks_round_trip returns the
+ * round-trip time in milliseconds, or 0 if `echo` is not such a timestamp. */
 uint64_t gs_clocks_stamp(const struct gs_core *core);
 uint64_t gs_clocks_round_trip(const struct gs_core *core, uint64_t echo);
-/* Samples the clock in a peer's ping. The ping of an older version has no wall clock, and gives no sample. */
+/* Records a sample of the peer's wall clock from the timestamp in its ping. Pings from older releases have no wall
+ * clock, and give no sample. */
 void gs_clocks_hear(struct gs_core *core, struct gs_peer_state *peer, uint64_t stamp);
-/* Updates the cluster time at the beginning of each step. */
+/* Updates the cluster time (the median of the regions' clocks) and the time used for expiry. Call at the beginning of
+ * each step of the core. */
 void gs_clocks_look(struct gs_core *core);
 
-/* Returns the cluster time, in milliseconds since 1970. */
+/* Returns the current time in milliseconds since 1970. This is the local wall clock, unless that differs by more than
+ * max_skew from the median of the regions' clocks, which is then returned instead. */
 uint64_t gs_clocks_now(const struct gs_core *core);
 bool gs_clocks_are_off(const struct gs_core *core);
-/* Returns how far the local clock is ahead of the cluster time or, in a tie, of the clock that differs most from it. */
+/* Returns how far the local clock is ahead of the median of the regions' clocks. If the regions are evenly split on the
+ * time, it compares with the clock that differs most instead. */
 int64_t gs_clocks_ahead_ms(const struct gs_core *core);
 /* Returns the latest time that a majority of regions have reached in their signed batches, or 0 if no majority has
  * signed any. */
 uint64_t gs_clocks_reached(const struct gs_core *core);
-/* True if `ms` is before the removal time (removal_time.h) and has certainly passed: a peer agrees with the local
- * clock, or most regions have signed a later batch. */
+/* True if the time `ms` has certainly passed. It must be before the time used for expiry (removal_time.h), and other
+ * regions must confirm it: by their clocks, or because most regions have signed a later batch. */
 bool gs_clocks_have_passed(const struct gs_core *core, uint64_t ms);
-/* True if peers have agreed with the local clock in this boot, and it has not been set since. */
+/* True if a peer has agreed with the local wall clock since the machine booted, and the clock has not been set since
+ * then. */
 bool gs_clocks_are_steady(const struct gs_core *core);
-/* False while a start should wait for the clocks of others. */
+/* True once startup can stop waiting for the peers' clock readings, because enough is known to check the local clock or
+ * the wait has timed out. */
 bool gs_clocks_are_known(const struct gs_core *core);
 /* Advances the hybrid clock to the origin's newly applied batch, unless that batch's timestamp is in the future. */
 void gs_clocks_observe(struct gs_core *core, struct gs_origin_state *origin);
-/* Recomputes the hybrid clock from the applied events, at a start and when an incarnation begins. */
+/* Recomputes the hybrid logical clock from the applied events, at startup and when an incarnation begins. */
 void gs_clocks_settle(struct gs_core *core);
-/* True if peers would quarantine this incarnation's next batch for its timestamp, and a peer agrees with the local
- * clock. */
+/* True if this incarnation's timestamps are so far in the future that peers would quarantine its next batch, although a
+ * peer confirms that the local wall clock is now correct. */
 bool gs_clocks_life_is_ahead(const struct gs_core *core);
-/* Begins a new incarnation if the current one is in the future and all its events are stored. Returns 0 or a failure of
- * the core. */
+/* Begins a new incarnation if the current one has written future timestamps under a wrong clock, and all its events are
+ * stored. Returns 0 or an error of gs_core_reincarnate. */
 int gs_clocks_tick(struct gs_core *core, struct gs_update *update);
 
-/* True if the batch's timestamp is acceptable. A future timestamp is acceptable if an operator has released the batch,
- * if it is endorsed (see above), or if an applied batch of its origin was equally far ahead. */
+/* True if the batch's timestamp is acceptable. A future timestamp is acceptable only if an operator has released the
+ * batch from quarantine, if a batch signed under a correct clock depends on it, or if an applied batch of its origin
+ * was equally far ahead. */
 bool gs_clocks_take(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head);
 /* True if a waiting batch depends on the origin's event `seq`, and was signed under a correct clock. */
 bool gs_clocks_is_endorsed(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
 
-/* Sets the time until which a start waits for the peers' clocks. */
+/* Sets the monotonic time until which startup waits for the peers' clock readings. */
 void gs_clocks_wait_until(struct gs_core *core, uint64_t mono_ms);
-/* Returns that time. */
+/* Returns the monotonic time until which startup waits for the peers' clock readings. */
 uint64_t gs_clocks_wait_deadline(const struct gs_core *core);
 /* Sets the hybrid logical clock to the value in a checkpoint. */
 void gs_clocks_restore(struct gs_core *core, gs_hlc hlc);
-/* Returns the hybrid logical clock to its value before a dry run. */
+/* Resets the hybrid logical clock to `hlc`, its value before a dry run. */
 void gs_clocks_end_dry_run(struct gs_core *core, gs_hlc hlc);
 /* Advances the hybrid logical clock to the timestamp of this node's newest event. */
 void gs_clocks_note_own_event(struct gs_core *core, gs_hlc hlc);

@@ -16,33 +16,40 @@
 #include "gossip/trust.h"
 
 enum gs_form {
-    GS_FORM_BASE = 0,           /* all that version 0.1 reads */
-    GS_FORM_ASKS = 1,           /* messages 18 and 19: requests between regions on behalf of a waiting client */
-    GS_FORM_ONCE = 2,           /* increments that count once: GS_OP_INCREMENT_ONCE */
-    GS_FORM_VOLATILE = 3,       /* message 20, and types that schemas declare volatile */
-    GS_FORM_GRANTS = 4,         /* one-time increments of bounded counters: GS_OP_GRANT_ONCE, GS_OP_DRAW */
-    GS_FORM_VOTES = 5,          /* closings that count votes which came after an earlier closing: closing_proof.c */
-    GS_FORM_HOMES = 6,          /* messages 21 to 23, and types whose schemas give each aggregate one home */
-    GS_FORM_FINGERPRINTS = 7,   /* digests by the fingerprints of large aggregates: node/core/digest/whole.h */
-    GS_FORM_SEASONS = 8,        /* leaderboard seasons: GS_OP_RESET, and all writes that follow a reset */
-    GS_FORM_RENAMES = 9,        /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
-    GS_FORM_RELEASES = 10,      /* rollbacks that let `once` names count again: crdt/types/release.h */
-    GS_FORM_CONFIRMATIONS = 11, /* closings that an operator confirms: node/core/closing/confirm.h */
-    GS_FORM_ERASURES = 12,      /* deltas that erase an aggregate: node/core/state/erasure.h */
-    GS_FORM_FOLLOWING = 13,     /* the holder of a home record draws grants: node/core/peers/keepers.h */
-    GS_FORM_PERSONAL = 14,      /* sealed events, and types that schemas declare personal: gossip/sealed.h */
-    GS_FORM_LOGS = 15,          /* the field type log, and `score` with `max` or `min` */
-    GS_FORM_DRAINS = 16,        /* rights that are taken over from a drained origin: node/core/drain/drain.h */
-    GS_FORM_NAMES = 17,         /* `once` for a whole change, and recorded responses that name their failed guard */
-    GS_FORM_ACCESS = 18,        /* the schema member `access`: node/core/rules/access.h */
-    GS_FORM_SIZES = 19,         /* the field rule `maxBytes`, and `maxLength` for elements: crdt/schema/sizes.h */
-    GS_FORM_ENTRIES = 20,       /* log entries that are updated, or restored under their ids: GS_PART_IDS */
-    GS_FORM_IMPORTS = 21,       /* imported `once` names, and administrators' imports: node/model/import.h */
-    GS_FORM_NEW_IDS = 22,       /* events with several IDs that the node chose: node/core/write/new_id.h */
-    GS_FORM_LADDERS = 23,       /* attempts in deltas, `strike`, and scores with a season or a time */
-    GS_FORM_PLAYER_IDS = 24,    /* `{me}` in access rules, and bans of player ids: node/base/player_id.h */
-    GS_FORM_ACCESS_CLOCKS = 25, /* volatile states with an access clock: node/core/volatile/precedence.h */
-    GS_FORM_SUBJECTS = 26,      /* erasures that hide an actor: node/model/actor.h */
+    GS_FORM_BASE = 0,         /* all that version 0.1 reads */
+    GS_FORM_ASKS = 1,         /* messages 18 and 19: requests between regions on behalf of a waiting client */
+    GS_FORM_ONCE = 2,         /* increments that count once: GS_OP_INCREMENT_ONCE */
+    GS_FORM_VOLATILE = 3,     /* adds volatile types, and peer message 20, which replicates them */
+    GS_FORM_GRANTS = 4,       /* one-time increments of bounded counters: GS_OP_GRANT_ONCE, GS_OP_DRAW */
+    GS_FORM_VOTES = 5,        /* a vote to close an origin counts even after an earlier closing: closing_proof.c */
+    GS_FORM_HOMES = 6,        /* adds types whose aggregates have a home, and peer messages 21 to 23 */
+    GS_FORM_FINGERPRINTS = 7, /* digests hash a fingerprint of each large aggregate: node/core/digest/whole.h */
+    GS_FORM_SEASONS = 8,      /* leaderboard seasons: GS_OP_RESET, and all writes that follow a reset */
+    GS_FORM_RENAMES = 9,      /* schemas that inherit the names of renamed fields: node/core/rules/renames.h */
+    GS_FORM_RELEASES = 10,    /* rollbacks that let `once` names count again: crdt/types/release.h */
+    /* An operator can close an earlier incarnation without the votes of unreachable members:
+     * node/core/closing/confirm.h. */
+    GS_FORM_CONFIRMATIONS = 11,
+    GS_FORM_ERASURES = 12, /* deltas that erase an aggregate: node/core/state/erasure.h */
+    /* The region that holds an aggregate's home record turns its grants into rights: node/core/peers/keepers.h. */
+    GS_FORM_FOLLOWING = 13,
+    GS_FORM_PERSONAL = 14, /* adds personal types, whose events have erasable values: gossip/sealed.h */
+    GS_FORM_LOGS = 15,     /* adds the field type `log`, and `score` operations with `max` or `min` */
+    GS_FORM_DRAINS = 16,   /* rights that are taken over from a drained origin: node/core/drain/drain.h */
+    GS_FORM_NAMES = 17,    /* `once` for a whole change, and recorded responses that name their failed guard */
+    GS_FORM_ACCESS = 18,   /* the schema member `access`: node/core/rules/access.h */
+    GS_FORM_SIZES = 19,    /* the field rule `maxBytes`, and `maxLength` for elements: crdt/schema/sizes.h */
+    GS_FORM_ENTRIES = 20,  /* log entries that are updated, or restored under their ids: GS_PART_IDS */
+    GS_FORM_IMPORTS = 21,  /* imported `once` names, and administrators' imports: node/model/import.h */
+    GS_FORM_NEW_IDS = 22,  /* events with several IDs that the node chose: node/core/write/new_id.h */
+    /* Adds the leaderboard operation `strike`, scores with a season or a time, and the recording of operations that
+     * changed nothing (attempts). */
+    GS_FORM_LADDERS = 23,
+    GS_FORM_PLAYER_IDS = 24, /* `{me}` in access rules, and bans of player ids: node/base/player_id.h */
+    /* Volatile states carry the time at which a server last changed their players' access:
+     * node/core/volatile/precedence.h. */
+    GS_FORM_ACCESS_CLOCKS = 25,
+    GS_FORM_SUBJECTS = 26, /* erasures that hide an actor: node/model/actor.h */
     GS_FORM_NEWEST = GS_FORM_SUBJECTS
 };
 
@@ -52,21 +59,22 @@ struct gs_report;
 struct gs_buffer;
 struct gs_update;
 
-/* True if every live member, reachable or not, has this feature level. A live member is a trusted key that is not
- * revoked, retired or succeeded. */
+/* True if every member, reachable or not, supports the feature level `form`. Keys that are revoked, retired or replaced
+ * by a key rotation do not count. */
 bool gs_forms_may_write(const struct gs_core *core, uint32_t form);
 /* Returns the region of a live member that has not declared this feature level, or NULL. */
 const char *gs_forms_who_lacks(const struct gs_core *core, uint32_t form);
 /* Returns a region that is known to lack this feature level, or NULL. A region that has written nothing does not count,
  * because it may just not have declared its level yet. */
 const char *gs_forms_who_is_too_old(const struct gs_core *core, uint32_t form);
-/* 0 if every live member can read fields of `type`. Otherwise GS_EOLDREGION, with `field` as the problem's field. */
+/* Returns 0 if every member's release can read the field type `type`. Otherwise returns GS_EOLDREGION, with `field` as
+ * the problem's field. */
 int gs_forms_admit_type(const struct gs_core *core, int type, const char *field, struct gs_problem *problem);
 
 enum gs_undeclared {
-    GS_UNDECLARED_NONE,    /* all live members have declared, or one is known to run a version that never does */
-    GS_UNDECLARED_LINKED,  /* some have not declared yet, and all of those can be reached */
-    GS_UNDECLARED_UNLINKED /* some have not declared yet, and one of those cannot be reached */
+    GS_UNDECLARED_NONE,    /* all members have declared a feature level, or one runs a release that never does */
+    GS_UNDECLARED_LINKED,  /* some members have not declared a feature level yet, and all of them are reachable */
+    GS_UNDECLARED_UNLINKED /* an unreachable member has not declared a feature level yet */
 };
 /* Reports whether members have yet to declare their levels, in which case a gated feature may still become
  * available. */
@@ -75,19 +83,21 @@ enum gs_undeclared gs_forms_undeclared(const struct gs_core *core);
 /* True if this member has the feature level. Use it for messages that only this member receives. */
 bool gs_forms_may_send(const struct gs_core *core, const gs_public_key *to, uint32_t form);
 
-/* True if the log has this node's current feature level, version and location. `*ret_moved`: the location differs. */
+/* True if the log has this node's current feature level, software version and location. Sets `*ret_moved` to whether
+ * the location in the log differs from `location`. */
 bool gs_forms_are_declared(const struct gs_core *core, const char *location, bool *ret_moved);
 
 /* Declares the feature level of a new region, before its first write. */
 int gs_forms_join(struct gs_core *core);
-/* Declares this node's feature level once it has a log, or once all members are linked and empty. Returns 0 or a
- * failure of the core. */
+/* Writes this node's feature level to the log, unless it is already there. A node with an empty log waits until all
+ * members are connected and empty too. Returns 0 or an error that is fatal to the core. */
 int gs_forms_tick(struct gs_core *core, struct gs_update *update);
 /* Returns a static sentence that describes an incompatibility between the member's version and this one, or NULL. */
 const char *gs_forms_notice(const struct gs_core *core, const struct gs_trust_entry *trusted);
 /* True if a batch of the member is quarantined because this version cannot read it. */
 bool gs_forms_are_too_new(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* Sets the `version`, `notice`, `ignores_schemas` and `location` of a member. */
+/* Fills in `version`, `notice`, `ignores_schemas` and `location` in `peer`, the status report of the member
+ * `trusted`. */
 void gs_forms_report_peer(struct gs_report *report, const struct gs_trust_entry *trusted, struct gs_peer_report *peer);
 
 #endif

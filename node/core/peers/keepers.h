@@ -59,38 +59,49 @@ struct gs_update;
 enum { GS_KEEPERS_LOOK_MS = 500 };
 
 struct gs_keeper {
-    const struct gs_origin_state *origin; /* NULL: a member is not known yet */
-    bool draws;                           /* that origin may draw grants now, according to this node's log */
-    bool soon;                            /* it may draw now, or the members that it waits for are reachable */
-    bool follows;                         /* the following rule is in force, or about to be */
-    char why[160];                        /* if it may not draw, the reason for an error message: "region X …" */
+    /* The origin that is responsible for turning the aggregate's grants into rights; NULL if it cannot be determined
+     * yet. */
+    const struct gs_origin_state *origin;
+    bool draws; /* `origin` may turn grants into rights now, according to this node's log */
+    bool soon;  /* `draws` is true, or should be soon because the members that must still agree are reachable */
+    /* Grants are, or soon will be, turned into rights by the holder of the aggregate's home record instead of a fixed
+     * member. */
+    bool follows;
+    char why[160]; /* if `draws` is false, the reason for an error message: "region X …" */
 };
 
-/* The member that may draw the aggregate's grants. An evicted home record is read from the store, which blocks. */
+/* Finds the member that may draw the aggregate's grants, that is, turn them into spendable rights. Blocks on the store
+ * if the aggregate's home record is not in memory. */
 void gs_keeper_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_keeper *ret_keeper);
-/* The aggregate's keeper, regardless of its home record. `*keeper` is zero, or the previous result of the same step:
- * then the agreement, which is the expensive part and the same for all aggregates, is not checked again. */
+/* Finds the aggregate's designated owner, the member that is chosen by hashing the aggregate's name, regardless of its
+ * current home. `*keeper` must be zeroed, or hold a result from the same step of the core. Reusing a result skips the
+ * expensive check that all members agree on the membership. */
 void gs_keeper_find_designated(const struct gs_core *core, struct gs_slice type, struct gs_slice id,
                                struct gs_keeper *keeper);
-/* True if this node's key is the keeper's among the keys that count now. This needs no agreement. */
+/* True if hashing the aggregate's name over the current members' keys selects this node as its designated owner. Does
+ * not check that the members agree on the membership. */
 bool gs_keeper_is_own_key(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* True if this node has an agreement, or is the only member. */
+/* True if all members have declared the same membership in the log and all other origins are closed, or if this node is
+ * the only member. */
 bool gs_keepers_are_agreed(const struct gs_core *core);
-/* True if no other key counts as a member. */
+/* True if this node is the only member of the cluster. */
 bool gs_keepers_is_alone(const struct gs_core *core);
-/* Makes the next tick declare the member set, if that has not happened yet. */
+/* Makes the next tick write this node's view of the cluster membership to the log, if that has not happened yet. */
 void gs_keepers_want(struct gs_core *core);
-/* True if this node may draw from the aggregate's pools now. */
+/* True if this node may now take rights from the pools of the aggregate's bounded counters. */
 bool gs_keeper_is_self(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Schedules a check of the agreement if the applied delta has the first grant or changes a member's record. */
+/* Call for each applied delta. Schedules a check that the members agree on the membership, if the delta has the first
+ * grant or changes a gs.member aggregate. */
 void gs_keepers_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta);
-/* Declares this node's member set if it has changed. Returns 0 or a failure of the core. */
+/* Writes this node's view of the cluster membership to the log if it has changed, and checks whether all members agree.
+ * Returns 0 or an error that is fatal to the core. */
 int gs_keepers_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_keepers_deadline(const struct gs_core *core);
 
 /* Records that this node needs the regions to agree on their members. */
 void gs_keepers_request_agreement(struct gs_core *core);
-/* Records that a deleted counter has a pool that another region should spend. The next agreement checks it again. */
+/* Records that a deleted bounded counter still has a pool, which another region is responsible for emptying. When the
+ * members next agree on a new membership, this node checks whether it has become responsible. */
 void gs_keepers_note_unspent_pool(struct gs_core *core);
 
 #endif

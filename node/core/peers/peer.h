@@ -11,15 +11,17 @@
 struct gs_core;
 
 enum {
-    TELL_PEERS_MAX = 8,     /* with more peers than this, only the random exchange sends them this node's vector */
+    /* With up to this many peers, each anti-entropy round sends a changed version vector to all of them. With more,
+     * only one random peer receives it. */
+    TELL_PEERS_MAX = 8,
     PEER_SILENCE_MS = 15000 /* a link that receives nothing for this long is dropped */
 };
 
-/* Events that a peer's batch waits for. */
+/* A missing dependency of a batch that a peer has sent: the events of `origin` up to `seq`. */
 struct gs_late {
     gs_origin origin;
     uint64_t seq;
-    uint64_t due_mono_ms; /* when this node requests them; 0: no request is scheduled */
+    uint64_t due_mono_ms; /* when this node requests the missing events; 0: no request is scheduled */
 };
 
 struct gs_peer_state {
@@ -27,28 +29,30 @@ struct gs_peer_state {
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
     char address[128];
-    bool heard;             /* the peer's version vector has arrived */
-    bool has_lost;          /* the peer has reported that it has purged events that this node lacks */
-    bool vouched;           /* the peer has reported which events of this node's key it has */
-    bool reading;           /* a log read for it is under way */
-    bool reading_urgent;    /* that read was for an urgent vector */
-    bool pulling;           /* a request for batches awaits the peer's response */
-    uint64_t up_mono_ms;    /* when the link came up */
-    uint32_t owed;          /* received parts that are not stored yet; each earns the peer one credit once stored */
-    uint32_t credit;        /* the number of response parts that this node may still send to the peer */
-    bool out_of_credit;     /* more parts are waiting for the peer's credit */
+    bool heard;          /* the peer's version vector has arrived */
+    bool has_lost;       /* the peer has reported that it has purged events that this node lacks */
+    bool vouched;        /* the peer has reported which events of this node's key it has */
+    bool reading;        /* the log is being read for batches to send to this peer */
+    bool reading_urgent; /* the current log read serves an urgent request of the peer (GS_VECTOR_URGENT) */
+    bool pulling;        /* a request for batches awaits the peer's response */
+    uint64_t up_mono_ms; /* when the link came up */
+    uint32_t owed;       /* the flow-control credits to send to the peer once the batches received from it are stored */
+    uint32_t credit;     /* how many more messages of batches this node may send before the peer grants more credit */
+    bool out_of_credit;  /* sending batches is paused until the peer grants more flow-control credit */
     uint64_t pull_mono_ms;  /* when this node last requested batches */
     uint64_t heard_mono_ms; /* when the last message arrived */
     uint64_t ping_mono_ms;  /* when the last ping left */
-    bool doubted;           /* the member is not considered alive, so any message from it triggers a new check */
+    bool doubted; /* the failure detector does not consider the peer alive, so any message triggers a new check */
     uint64_t acked_mono_ms; /* when the last response to a ping arrived; initially, when the link came up */
-    uint64_t vector_group;  /* `stored_group` when this node last sent its vector to the peer */
+    uint64_t vector_group;  /* the newest stored commit when this node last sent the peer its version vector */
     uint64_t round_trip_ms;
     struct gs_clock_samples clock;
     struct gs_traffic traffic;
     struct gs_volatile_link volatiles;
     struct gs_late late;
-    uint64_t bulk_own_seq;    /* local events up to this one were sent in the bulk lane, and are not acknowledged */
+    /* This node's last event that was sent in the link's low-priority (bulk) queue. Until the peer acknowledges it, new
+     * batches use that queue too, so that they do not overtake it. */
+    uint64_t bulk_own_seq;
     struct gs_vector known;   /* the events that the peer has or is about to receive */
     struct gs_vector told;    /* the version vector that the peer has reported */
     struct gs_spared *spared; /* owned; the origins whose batches the peer currently does not accept */
@@ -59,27 +63,28 @@ struct gs_peer_state {
     } stored; /* the last event that the peer has confirmed as stored */
     struct {
         gs_origin origin;
-        uint64_t seq; /* 0: no confirmation is outstanding */
+        uint64_t seq; /* the last event for which the peer awaits a storage confirmation; 0: none */
         uint64_t told;
     } wants;                    /* the peer awaits confirmation that this node has stored these events */
     uint64_t asked_seq;         /* the last local event for which this node has requested a storage confirmation */
-    uint64_t transfers_mono_ms; /* the start of the rate limit's current interval */
-    uint32_t transfers;         /* the number of rights transfers to the peer in that interval */
+    uint64_t transfers_mono_ms; /* when the current interval of the rate limit on rights transfers began */
+    uint32_t transfers;         /* the number of rights transfers to the peer since `transfers_mono_ms` */
     uint64_t forks_mono_ms;     /* when this node last sent fork proofs to the peer */
     uint64_t decisions_mono_ms; /* when this node last sent fork decisions to the peer */
     gs_origin compared;         /* a forked origin whose history was compared with the peer's */
-    uint64_t same_seq;          /* both histories of `compared` are equal up to this event */
-    struct {                    /* the peer's request for a range of one origin's events (ranges.c) */
+    uint64_t same_seq; /* this node and the peer have the same events of the origin `compared` up to this one */
+    struct {           /* the peer's request for a range of one origin's events (ranges.c) */
         bool reading;
         uint64_t session;
         gs_origin origin;
         uint64_t after, until;
     } range;
-    /* A baseline, recorded when a vector arrives from the peer and retained for at least one interval. Events that the
-     * peer lacked then and still lacks were not merely in transit. */
+    /* When `base_told` and `base_stored` were recorded. They are taken when a version vector arrives from the peer, and
+     * retained for at least half a sync interval and two round trips. Events that the peer lacked then and still lacks
+     * were not merely in transit. */
     uint64_t base_mono_ms;
-    struct gs_vector base_told;   /* the peer's reported vector at the baseline */
-    struct gs_vector base_stored; /* this node's stored vector at the baseline */
+    struct gs_vector base_told;   /* the version vector that the peer had reported at `base_mono_ms` */
+    struct gs_vector base_stored; /* the version vector that this node had stored at `base_mono_ms` */
 };
 
 /* The peers that have a link to this node. */
@@ -90,7 +95,8 @@ struct gs_peers {
 
 struct gs_peer_state *gs_peer_find(struct gs_core *core, gs_peer id);
 
-/* Allows the fork decisions to be sent to every peer again without delay. */
+/* Call when there is a new decision on how to resolve a fork. Resets the rate limit, so that the decisions can be sent
+ * to every peer at once. */
 void gs_peers_note_fork_decision(struct gs_core *core);
 
 #endif

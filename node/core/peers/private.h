@@ -10,11 +10,13 @@
 
 /* The state of the module sync.h. */
 struct gs_sync {
-    struct gs_vector young; /* the stored heads at the last exchange */
-    struct gs_vector aged;  /* the stored heads one exchange earlier; batches pushed by then have arrived or are lost */
-    uint64_t ping_mono_ms;  /* the next check of the links, if there are any */
-    uint64_t exchange_mono_ms;        /* the next exchange of vectors with a random peer */
-    uint64_t pull_not_before_mono_ms; /* enforces the rate limit of a sync job */
+    struct gs_vector young; /* this node's stored version vector at the last anti-entropy round */
+    /* This node's stored version vector at the anti-entropy round before the last. Batches pushed by then have arrived
+     * or are lost. */
+    struct gs_vector aged;
+    uint64_t ping_mono_ms;            /* when the links to peers are next checked, if there are any */
+    uint64_t exchange_mono_ms;        /* when version vectors are next exchanged with a random peer */
+    uint64_t pull_not_before_mono_ms; /* the earliest time to request more batches, under a sync job's rate limit */
 };
 
 /* The state of the module members.h. */
@@ -23,14 +25,14 @@ struct gs_members {
     uint32_t count;
     struct gs_member own;
     struct gs_buffer own_record;
-    uint64_t number_seen; /* the highest number seen in any of this node's own member records */
+    uint64_t number_seen; /* the highest version number seen in any membership record that describes this node */
     uint64_t refuted_mono_ms;
     bool trust_changed;
     bool note_due;
     uint64_t note_mono_ms;     /* the earliest time at which the member list is saved */
     uint64_t look_mono_ms;     /* the time of the next check of all members */
-    uint64_t exchange_mono_ms; /* the time of the next exchange of record numbers */
-    uint64_t due_mono_ms;      /* the deadline of this step, for detecting pauses; 0: none */
+    uint64_t exchange_mono_ms; /* when the membership records are next compared with those of a random peer */
+    uint64_t due_mono_ms;      /* when the core is due to run next; a much later run reveals a process pause; 0: none */
     uint64_t health_mono_ms;   /* the time of the next update of `distress` */
     uint32_t distress;         /* how unreliable this node's failure detection is, up to GS_DISTRESS_MAX */
     struct gs_forward forwards[GS_FORWARDS_MAX];
@@ -40,10 +42,10 @@ struct gs_members {
 /* The state of the module clocks.h. */
 struct gs_clocks {
     gs_hlc hlc;            /* the hybrid logical clock: no event that this node has written or observed is later */
-    int64_t error_ms;      /* the cluster time minus the local wall clock */
+    int64_t error_ms;      /* the median of the regions' clocks minus the local wall clock */
     int64_t step_ms;       /* the wall clock minus the monotonic clock when `error_ms` was computed */
     int64_t right_step_ms; /* `step_ms` when a peer last agreed with the local clock; 0: none has in this boot */
-    bool news;             /* a peer's clock sample has arrived, or its link has closed */
+    bool news; /* `error_ms` must be recomputed, because a peer's clock sample has arrived or its link has closed */
     uint64_t wait_until_mono_ms;
     uint32_t agreeing, disagreeing; /* the counts of linked regions within and beyond max_skew of the local clock */
     int64_t earliest_ms, latest_ms; /* the earliest and the latest of all clocks, minus the local clock */
@@ -57,10 +59,10 @@ struct gs_forms {
 
 /* The state of the module keepers.h. */
 struct gs_keepers {
-    bool wanted;           /* this node needs an agreement */
-    uint64_t agreed;       /* the number that all members had declared at the last check; 0: no agreement */
-    bool left;             /* a deleted counter has a pool that another region was to draw and spend */
-    uint64_t look_mono_ms; /* the time of the next check; 0: at once */
+    bool wanted;     /* this node needs all members to agree on the cluster membership */
+    uint64_t agreed; /* the number of the membership declaration that all members shared at the last check, or 0 */
+    bool left;       /* a deleted bounded counter has a pool that another region was responsible for emptying */
+    uint64_t look_mono_ms; /* when the agreement on the membership is next checked; 0: at once */
 };
 
 #endif

@@ -17,7 +17,7 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
 int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_sync_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_sync_deadline(const struct gs_core *core);
-/* Adds the messages of a step to the peers' traffic statistics. */
+/* Adds the outgoing messages in `update` to the peers' traffic statistics. */
 void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update);
 /* Pushes this node's batch of a stored commit to every peer that has the preceding events. */
 int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update);
@@ -28,7 +28,8 @@ int gs_sync_pull(struct gs_core *core, struct gs_peer_state *peer, bool urgent, 
 /* Sends the stored version vector to a peer; `want` says whether it requests the missing batches. */
 int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
                         struct gs_update *update);
-/* True if the origin is forked, quarantined or being closed, so that no batch of it is requested. NULL: false. */
+/* True if this node requests no batches of the origin from peers, because the origin is forked, quarantined or being
+ * closed. Returns false if `origin` is NULL. */
 bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state *origin);
 /* Removes all peers, and then frees the replication state. */
 void gs_sync_close(struct gs_core *core);

@@ -1,5 +1,5 @@
-/* Acknowledgments. A node that only receives writes an empty event now and then, so that the other regions learn
- * what it has applied. */
+/* Writes acknowledgments. If a node receives events but has none of its own to write, it occasionally writes an empty
+ * event, so that the other regions learn what it has applied. */
 #ifndef GS_NODE_CORE_RECEIVE_ACK_H
 #define GS_NODE_CORE_RECEIVE_ACK_H
 
@@ -9,13 +9,16 @@
 struct gs_core;
 struct gs_update;
 
-/* Adds an acknowledgment to the open batch if one is due. 0 or a failure of the core. */
+/* Writes an acknowledgment if one is due: an empty event that shows other regions what this node has applied. Returns 0
+ * or an error that is fatal to the core. */
 int gs_ack_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_ack_deadline(const struct gs_core *core);
 
-/* Schedules an acknowledgment. A delay is allowed only if none is scheduled, so that none is postponed. */
+/* Schedules an empty event that acknowledges the applied batches, in `delay_ms`. If one is already scheduled,
+ * `delay_ms` must be 0, so that it is never postponed. */
 void gs_ack_schedule(struct gs_core *core, uint64_t delay_ms);
-/* Cancels the scheduled acknowledgment, because a batch of this node now acknowledges everything. */
+/* Cancels the scheduled acknowledgment. Call when this node has signed a batch, whose dependencies already show what
+ * the node has applied. */
 void gs_ack_note_sealed(struct gs_core *core);
 /* True if an acknowledgment is scheduled. */
 bool gs_ack_is_scheduled(const struct gs_core *core);

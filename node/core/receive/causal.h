@@ -17,23 +17,27 @@ struct gs_waiting {
     uint64_t first_seq;
     uint64_t last_seq;
     size_t length;
-    struct gs_head blocker; /* a dependency that was missing at the last attempt; seq 0: none */
-    bool is_cold;           /* at the last attempt, a state that the batch changes was not in memory */
-    uint32_t arrivals;      /* gs_cold.arrivals at that attempt */
+    struct gs_head blocker; /* a dependency that was missing at the last attempt to apply the batch; seq 0: none */
+    bool is_cold;           /* at the last attempt to apply the batch, an aggregate that it changes was not in memory */
+    /* The count of completed state loads (gs_cold.arrivals) at the last attempt to apply the batch. */
+    uint32_t arrivals;
     uint8_t record[];
 };
 
-/* Puts a verified record into its origin's queue; over the cap it is dropped, and pulled again later. */
+/* Queues a verified batch until its dependencies are applied. If the queue is full or memory runs out, the batch is
+ * dropped, and requested from a peer again later. */
 int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                   struct gs_slice record);
 /* Applies the queued batches whose dependencies are now applied. */
 int gs_causal_drain(struct gs_core *core);
-/* The same, after states were loaded or could not be. */
+/* Applies the queued batches that are now ready. Call when loading evicted aggregates from the store has succeeded or
+ * failed. */
 int gs_causal_retry(struct gs_core *core);
 /* Frees the first batch in the origin's queue, which must not be empty. */
 void gs_causal_pop(struct gs_core *core, struct gs_origin_state *origin);
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin);
-/* Reads the head of the origin's first queued batch. Returns false unless that batch is the next one to apply. */
+/* Parses the header of the origin's first queued batch. Returns false if the queue is empty, or if earlier events of
+ * that origin are still missing. */
 bool gs_causal_peek(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_batch_head *ret_head);
 bool gs_causal_ready(const struct gs_core *core, const struct gs_batch_head *head);
 /* True if all dependencies of the batch are applied. Otherwise `*ret_blocker` is the first one that is missing, or that

@@ -10,14 +10,14 @@
 struct gs_validation {
     uint64_t round;           /* counts the calls of gs_events_check */
     uint32_t tails_unchecked; /* origins whose newest batch has an unverified signature (vouch.c) */
-    struct gs_head invalid;   /* the result of gs_core_invalid_batch */
+    struct gs_head invalid;   /* this region's batch that failed validation during recovery (gs_core_invalid_batch) */
 };
 
 /* The state of the module held.h. */
 struct gs_quarantine {
-    struct gs_held *oldest; /* owned list */
+    struct gs_held *oldest; /* the owned list of quarantined batches, oldest first */
     size_t bytes;
-    bool look_at_releases; /* the log may have a new release */
+    bool look_at_releases; /* an operator may have released a batch from quarantine since the last retry */
     uint64_t rights_moves; /* counts the applied deltas that may give rights to an origin */
 };
 

@@ -14,7 +14,7 @@ struct gs_write_target;
  * core runs no scripts. */
 int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_script **ret_script,
                      struct gs_problem *problem);
-void gs_check_free(struct gs_core *core, struct gs_script *script); /* NULL is allowed */
+void gs_check_free(struct gs_core *core, struct gs_script *script); /* Frees a compiled check, if not NULL. */
 /* Compiles a check and discards the result, to validate a schema before it is written. */
 int gs_check_try(struct gs_core *core, struct gs_slice text, struct gs_problem *problem);
 
@@ -25,7 +25,7 @@ struct gs_check_case {
     const struct gs_delta *delta;
     bool deletes; /* the change deletes the aggregate; if false, the resulting state decides that */
     struct gs_slice type, id, actor, event_type, region;
-    struct gs_slice detached; /* the event's detached data: a canonical map, or empty */
+    struct gs_slice detached; /* the event's data outside the signed batch: a canonical MessagePack map, or empty */
 };
 
 /* Runs a compiled check, and appends to `violations`. Returns 0, GS_ENOMEM, or GS_ECHECK with the script's problem. */

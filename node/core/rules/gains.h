@@ -31,20 +31,21 @@ struct gs_gain_source {
 
 struct gs_gains {
     struct gs_table table;   /* the tracked counters, by aggregate and path */
-    struct gs_table players; /* the players who are charged for a counter, by actor */
+    struct gs_table players; /* for each player, the tracked counters that count toward GS_PLAYER_GAINS_MAX */
     struct gs_gain_list of_servers, of_players;
     struct gs_claims claims;
 };
 
-/* Records the gains of an applied delta. `aggregate` is any name by which the caller identifies the aggregate. Returns
- * 0 or GS_ENOMEM. */
+/* Records the counter increases of an applied delta, for `maxGain` rules. `aggregate` is any name by which the caller
+ * identifies the aggregate. Returns 0 or GS_ENOMEM. */
 int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
                   struct gs_gain_source source, const struct gs_delta *delta);
-/* GS_ETOOBIG if the delta would charge a player for more than GS_PLAYER_GAINS_MAX counters whose gains still count.
- * Otherwise 0. */
+/* Limits how many counters one player can make the node track for `maxGain` rules. Returns GS_ETOOBIG if the delta
+ * would give `actor` more than GS_PLAYER_GAINS_MAX counters with increases that still count, and otherwise 0. */
 int gs_gains_admit(const struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
                    struct gs_slice actor, const struct gs_delta *delta, struct gs_problem *problem);
-/* What the counter at `path` of the aggregate has gained within the rule's span before `now_ms`. */
+/* Returns the sum of the increases of the aggregate's counter at `path`, within the `maxGain` rule's time window that
+ * ends at `now_ms`. */
 int64_t gs_gains_sum(const struct gs_gains *gains, struct gs_slice aggregate, const struct gs_path *path,
                      const struct gs_schema_field *rule, uint64_t now_ms);
 void gs_gains_close(struct gs_gains *gains);

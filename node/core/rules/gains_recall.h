@@ -1,5 +1,6 @@
-/* Rebuilds the gains (gains.h) of events that recovery does not replay, because checkpoints include them. The runtime
- * passes the recent records to the core after the last RECOVER and before START, once each and in any order. */
+/* At startup, restores the recent counter increases that `maxGain` rules limit (gains.h). Recovery misses some of them,
+ * because it does not replay the events that a checkpoint includes. The runtime therefore passes the recent log records
+ * to this module after the replay and before GS_CORE_START, once each and in any order. */
 #ifndef GS_NODE_CORE_RULES_GAINS_RECALL_H
 #define GS_NODE_CORE_RULES_GAINS_RECALL_H
 
@@ -8,18 +9,19 @@
 struct gs_core;
 struct gs_schema;
 
-/* The longest time for which a gain counts: the longest span of a rule, and one slot more. 0 without a `maxGain`. */
+/* Returns how long a counter increase can count toward a `maxGain` rule of the schema: the longest time window, plus a
+ * sixteenth for rounding. Returns 0 if there is no such rule. */
 uint64_t gs_gains_span_ms(const struct gs_schema *schema);
 
-/* The range of log records that is needed to rebuild the gains. */
+/* The range of log records that startup must read to restore the recent counter increases for `maxGain` rules. */
 struct gs_gains_recall {
-    uint64_t last;     /* the last position that may hold such an event; 0: nothing is to be recalled */
-    uint64_t since_ms; /* gains from before this time no longer count for any rule */
+    uint64_t last;     /* the position of the last log record to read; 0: no record is needed */
+    uint64_t since_ms; /* counter increases before this time no longer count for any `maxGain` rule */
 };
 
 struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core);
-/* Counts the gains of the stored record at `position`; one that is not wanted or does not parse is ignored. 0 or
- * GS_ENOMEM. */
+/* Counts the counter increases in the log record at `position` toward the `maxGain` rules. Ignores a record that is
+ * malformed or outside the range `recall`. Returns 0 or GS_ENOMEM. */
 int gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *recall, uint64_t position,
                            struct gs_slice record);
 

@@ -11,7 +11,7 @@ struct gs_rulebook {
     uint32_t personal_count;    /* the number of personal types */
     struct gs_gains gains;
     struct gs_judging judging;
-    struct gs_measured_size *sizes;  /* a cache for size_limit.h; owned, or NULL */
+    struct gs_measured_size *sizes;  /* a cache of aggregates' measured sizes (size_limit.h); owned, or NULL */
     struct gs_buffer reader_changes; /* this step's changes of read permissions, for gs_update (readers.h) */
 };
 

@@ -1,9 +1,10 @@
-/* Validates a schema that renames fields, or that follows one which did.
+/* Validates a schema that renames fields, or that replaces a schema which did.
  *
- * The aggregate gs.schema/TYPE has the map "names" beside the document: for each name of a renamed field, the name
- * under which the field is stored (gs_schema_links). A schema inherits these names, so a second rename, or a schema
- * without `was`, reaches the same data. The map merges by name, so a concurrent schema that wins inherits them too.
- * Regions without GS_FORM_RENAMES ignore the map; a schema that depends on it is rejected while there is such a region.
+ * Beside the schema document, the aggregate gs.schema/TYPE has the map "names". It maps each name of a renamed field to
+ * the name under which the field is stored (gs_schema_links). A new schema inherits this map, so it reaches the same
+ * data after a second rename, or if it omits `was` (the field's previous name). The map merges by name, so the winner
+ * among concurrent schemas inherits it too. Regions without GS_FORM_RENAMES ignore the map; a schema that depends on it
+ * is rejected while there is such a region.
  *
  * All pointers are borrowed. Functions return 0, GS_ENOMEM, or a rejection that `problem` describes. */
 #ifndef GS_NODE_CORE_RULES_RENAMES_H
@@ -13,13 +14,15 @@
 
 struct gs_core;
 
-/* Lets a proposed schema inherit the names of the type's current one, unless the type has no aggregates. GS_EOLDREGION
- * if a region would resolve its names differently. */
+/* Copies the field renames of the type's current schema into `proposed`, unless the type has no aggregates. Returns
+ * GS_EOLDREGION if a region with an older release would resolve the field names differently, and GS_EINVAL for a rule
+ * below a renamed field that is not a map. Otherwise returns 0 or GS_ENOMEM. */
 int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_schema *proposed,
                      struct gs_arena *arena, struct gs_problem *problem);
 
-/* GS_ERENAME if the aggregate would lose a value under the proposed schema; GS_EOLDREGION if it would in an older
- * region. `aggregate` NULL stands for those that were not scanned. */
+/* Checks the field renames of a proposed schema against one aggregate. Returns GS_ERENAME if the aggregate would lose a
+ * value, and GS_EOLDREGION if it would only in a region with an older release. Pass a NULL `aggregate` to check on
+ * behalf of all aggregates that could not be scanned in time. */
 int gs_renames_check(const struct gs_core *core, struct gs_slice type, const struct gs_schema *proposed,
                      struct gs_slice id, const struct gs_aggregate *aggregate, struct gs_problem *problem);
 

@@ -30,35 +30,38 @@ enum { GS_PUBLIC_MAX_S = 86400 };
  * "violation" holds an array whose only element is the record. */
 #define GS_VIOLATION_TYPE "gs.violation"
 
-/* Returns the element in the register `member` of a schema's or violation's state document, or an empty slice. */
+/* Extracts the schema or violation record from the `document` of a gs.schema or gs.violation aggregate. The field
+ * `member` holds it as the only element of an array. Returns an empty slice if it is missing. */
 struct gs_slice gs_rules_entry(struct gs_slice document, const char *member);
 
 struct gs_rules {
     struct gs_schema schema;
-    bool counts_gains;          /* some field has a `maxGain` rule */
-    bool compensates;           /* an event that violates the rules after a merge is undone (node/verdicts) */
-    uint32_t volatile_ttl_ms;   /* 0: aggregates of the type are durable */
-    bool at_home;               /* each aggregate has one owner region (node/core/home) */
-    bool personal;              /* its events are sealed, so that an erasure can remove them: write/personal.h */
+    bool counts_gains;        /* some field has a `maxGain` rule */
+    bool compensates;         /* an event that violates the rules after a merge is undone (node/verdicts) */
+    uint32_t volatile_ttl_ms; /* 0: aggregates of the type are durable */
+    bool at_home;             /* each aggregate has one owner region (node/core/home) */
+    /* the values in the type's events are stored so that an erasure can remove them (write/personal.h) */
+    bool personal;
     uint32_t public_s;          /* reads need no token, and may be cached for this many seconds; 0: not public */
     struct gs_access access;    /* what players may do */
-    uint32_t feature_level;     /* the level that a member needs to read the schema (enum gs_form) */
-    const char *feature_member; /* the pointer of the member that needs this level; static storage, or NULL */
+    uint32_t feature_level;     /* the feature level that a region needs to read the schema (enum gs_form) */
+    const char *feature_member; /* the JSON Pointer of the schema's part that needs `feature_level`; static, or NULL */
     struct gs_slice check;      /* the text of a function in Lua, or empty */
     struct gs_script *script;   /* the compiled `check`, once the rules are in force (checks.h) */
 };
 
-/* Reads a document of `PUT /schema/{type}`: its fields (gs_schema_read) and what the node adds to them. Errors name the
- * member. */
+/* Parses the body of `PUT /schema/{type}`: the field rules (gs_schema_read), and the settings of the whole type, such
+ * as `access` and `check`. On an error, the problem points to the offending part. */
 int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_rules *ret_rules,
                   struct gs_problem *problem);
 
-/* The same for the `state` document of an aggregate of GS_SCHEMA_TYPE, with inherited names and without indexes. */
+/* Parses the rules from `state`, the document of a gs.schema aggregate. The result includes the field renames inherited
+ * from earlier schemas, but no index declarations. The errors are those of gs_rules_read. */
 int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct gs_rules *ret_rules,
                          struct gs_problem *problem);
 
-/* Reads the rules that a state of gs.schema/TYPE holds into `arena`; the check is not compiled. `*ret_readable` is
- * false if it holds none, or rules that only a later version understands. 0 or GS_ENOMEM. */
+/* Parses the rules in a gs.schema aggregate into `arena`, without compiling the Lua check. Sets `*ret_readable` to
+ * false if the aggregate has no rules, or rules that only a later release understands. Returns 0 or GS_ENOMEM. */
 int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
                   bool *ret_readable);
 
@@ -72,17 +75,19 @@ void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visi
 /* Calls `visit` for each type that has rules, in no order; stops at the first non-zero result and returns it. */
 typedef int (*gs_rules_fn)(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules);
 int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);
-/* Call after each change of a cell. Reloads the rules if the cell holds a schema. Returns 0 or GS_ENOMEM. */
+/* Call after each change of an aggregate. If the aggregate holds a type's schema, this reloads that type's rules.
+ * Returns 0 or GS_ENOMEM. */
 int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
-/* To be called for each delta that is applied: counts gains that rules cap. 0 or GS_ENOMEM. */
+/* Records the delta's counter increases if the aggregate's type has a `maxGain` rule. Call for each applied delta.
+ * Returns 0 or GS_ENOMEM. */
 int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
                    const struct gs_delta *delta);
 /* Checks the invariant that the rules in force match the schema aggregates. */
 bool gs_rules_are_current(const struct gs_core *core);
 void gs_rules_close(struct gs_core *core);
 
-/* Appends to `violations` the rules that a client's delta would break. `rehearsed` has additional gains that are not
- * applied yet, or is NULL. Returns 0 or GS_ENOMEM. */
+/* Appends to `violations` the rules that a client's delta would break. `rehearsed` has counter increases that are not
+ * applied yet but must count toward `maxGain` limits, or is NULL. Returns 0 or GS_ENOMEM. */
 int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
                    const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
                    struct gs_violations *violations);
@@ -94,7 +99,7 @@ int gs_contradictions_command(struct gs_core *core, struct gs_command *command, 
 
 /* True if any schema declares its type as personal. */
 bool gs_rules_have_personal_types(const struct gs_core *core);
-/* Returns the recent gains that `maxGain` limits. */
+/* Returns the table of recent counter increases, against which `maxGain` rules are checked. */
 const struct gs_gains *gs_rules_gains(const struct gs_core *core);
 
 #endif

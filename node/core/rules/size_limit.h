@@ -10,8 +10,9 @@
 
 struct gs_core;
 
-/* For a player's change to a type that has rules. `default_bytes` applies without `access.maxBytes`. Returns 0,
- * GS_ENOMEM, or GS_ETOOBIG with the result's `problem` and `exceeds_budget`. Sets the result's `added_bytes`. */
+/* Checks that a player's change does not grow the aggregate beyond its size limit. The type must have a schema. The
+ * limit is the schema's `access.maxBytes`, or else `default_bytes`. Always sets `result->added_bytes`. Returns 0,
+ * GS_ENOMEM, or GS_ETOOBIG after setting the result's `problem` and `exceeds_budget`. */
 int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                         struct gs_write_result *result);

@@ -18,12 +18,13 @@ struct gs_report {
 /* Returns `count` items that are filled with zeros. */
 void *gs_report_array(struct gs_report *report, size_t count, size_t size);
 struct gs_slice gs_report_slice(struct gs_report *report, struct gs_slice bytes);
-/* Returns NULL for NULL. */
+/* Copies the string into the report's arena. Returns NULL if `text` is NULL, or when out of memory. */
 const char *gs_report_text(struct gs_report *report, const char *text);
 struct gs_origin_label gs_report_origin(const struct gs_report *report, const gs_origin *origin);
-/* Copies a vector with its origins' names. Omits the origins whose closing every live member has applied. */
+/* Copies a version vector into the report's arena, with names instead of origin ids. Omits an origin if it is closed
+ * (it writes no more events) and every live member has applied its closing. */
 struct gs_named_vector gs_report_vector(struct gs_report *report, const struct gs_vector *vector);
-/* The vector clock of an aggregate. */
+/* Copies an aggregate's vector clock from `context` into the report's arena, with names instead of origin ids. */
 struct gs_named_vector gs_report_context(struct gs_report *report, const struct gs_context *context);
 
 #endif

@@ -17,7 +17,7 @@ struct gs_trouble {
     char code[24];                       /* a stable identifier, such as "held" or "peer_dead" */
     char region[GS_REGION_NAME_MAX + 1]; /* the affected region; "" for this one */
     uint32_t number;                     /* distinguishes conditions that have the same code and no region */
-    bool unready;                        /* the node should get no requests while it lasts */
+    bool unready;                        /* the node should get no requests while the condition lasts */
     bool harmless;        /* the condition does not affect health, and is listed only if it is about another region */
     uint64_t patience_ms; /* the delay before the condition is shown and logged; `unready` applies at once */
     uint64_t since_ms;    /* the wall clock when the condition began; set by the runtime */
@@ -27,9 +27,9 @@ struct gs_trouble {
 
 /* Reports up to `max` current health conditions, and returns their number. */
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max);
-/* True once a region that started empty has stored all events of `aim`, or if all linked regions are empty too. Pass an
- * empty `aim` at first. The function sets it to a linked region's vector, and sets it again if no linked region has
- * those events any more. */
+/* True once a region that started empty has caught up, or if all connected peers are empty too. `aim` is the version
+ * vector that the region must have stored: pass an empty one at first, and reuse it in later calls. The function sets
+ * it to a peer's vector, and replaces it if no connected peer has its events any more. */
 bool gs_core_has_joined(const struct gs_core *core, struct gs_vector *aim);
 
 #endif

@@ -1,4 +1,4 @@
-/* Formats the texts of a health condition. A text that exceeds its member is truncated. */
+/* Formats the detail or the remedy of a health condition like snprintf, truncated to fit in `size` bytes. */
 #ifndef GS_NODE_CORE_SHOW_TROUBLE_TEXT_H
 #define GS_NODE_CORE_SHOW_TROUBLE_TEXT_H
 

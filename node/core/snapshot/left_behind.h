@@ -1,10 +1,10 @@
-/* A region that others' logs no longer reach.
+/* Recovers a region that lacks events which the other regions have already removed from their logs.
  *
- * Such a region is *stale* (core->left_behind->is_stale) if a snapshot can repair it: it is not ready, and neither
- * clients nor the node itself write, so that the other regions come to have all of its log. It stays stale after its
- * log was put aside, because only an empty region is given a snapshot; a note carries that over the reload. A peer that
- * is unreachable never makes a region stale, and of two regions that each lack what the other's log has lost, neither
- * is stale. */
+ * If a snapshot can repair the region, it becomes *stale* (gs_left_behind_is_stale): it reports that it is not ready,
+ * and stops all writes, including internal ones, so that the other regions can receive its whole log. It then sets its
+ * log aside and reloads, because only an empty region is given a snapshot. A metadata file (GS_NOTE_STALE) keeps it
+ * stale across the reload. An unreachable peer never makes a region stale. If each of two regions lacks events that the
+ * other has removed, neither becomes stale. */
 #ifndef GS_NODE_CORE_SNAPSHOT_LEFT_BEHIND_H
 #define GS_NODE_CORE_SNAPSHOT_LEFT_BEHIND_H
 
@@ -18,18 +18,23 @@ struct gs_core;
 struct gs_peer_state;
 struct gs_update;
 
-/* A core that starts with the note stays stale until it has caught up with a peer. */
+/* The progress of a region that restarted while it needed a snapshot. The region rejects writes until it has caught up
+ * with a peer, or has made no progress for a while. */
 struct gs_rejoin {
     bool active;
     uint64_t position;         /* the log position when the log last grew */
-    uint64_t progress_mono_ms; /* when that was; 0: not observed yet */
+    uint64_t progress_mono_ms; /* when progress was last observed; 0: not yet */
 };
 
-/* Decides whether this region is stale, and whether its log is to be put aside now (must_set_aside). 0 or GS_ENOMEM. */
+/* Checks whether this region lacks events that its peers have removed from their logs. If so, decides whether it must
+ * stop writing (`is_stale`), and whether it must now set its log aside to load a snapshot (`must_set_aside`). Returns 0
+ * or GS_ENOMEM. */
 int gs_left_behind_consider(struct gs_core *core, struct gs_update *update);
-/* A linked region that lacks some of this region's log, and so delays the snapshot; or NULL. Borrowed. */
+/* Returns a connected peer that lacks part of this region's log, or NULL. This region cannot replace its log with a
+ * snapshot while there is one. The result is borrowed. */
 const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core);
-/* Rejects the command because the region is stale. Sets its problem, and returns GS_EBUSY. */
+/* Rejects the command because this region must first load a snapshot. Sets the command's problem, and returns
+ * GS_EBUSY. */
 int gs_left_behind_refuse(struct gs_command *command);
 
 /* True if this region accepts no writes, because only a snapshot can bring it up to date. */

@@ -5,7 +5,7 @@
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/snapshot/left_behind.h"
 
-/* The state of the module bootstrap.h. */
+/* The state of a snapshot download, by which an empty region gets its data (bootstrap.h). */
 struct gs_bootstrap {
     bool active;
     bool over; /* this core will not start another snapshot transfer */
@@ -14,46 +14,50 @@ struct gs_bootstrap {
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
     uint64_t session;
-    struct gs_snapshot root; /* its vector is owned */
+    struct gs_snapshot root; /* the message with the root of the snapshot's hash tree; its vector is owned */
     gs_hash root_hash;
     struct gs_staged staged;
     uint64_t staged_bytes;
-    struct gs_bootstrap_node *nodes; /* a stack; owned */
+    struct gs_bootstrap_node *nodes; /* owned: a stack of the hash tree nodes that remain to be fetched */
     uint32_t node_count, node_capacity;
-    /* The request that awaits its response. */
+    /* The current request to the snapshot's sender. `asked` is true until the response arrives. */
     bool asked;
     enum gs_snapshot_op question;
     struct gs_bootstrap_node asked_nodes[GS_SNAPSHOT_OPEN_MAX];
     uint32_t asked_count;
     uint64_t asked_mono_ms, retry_mono_ms;
-    /* The chunks that are requested behind that request, oldest first. They keep a link with high latency busy. */
+    /* The snapshot chunks that were requested before the current request got its response, oldest first. This
+     * pipelining keeps a link with high latency busy. */
     struct gs_bootstrap_node ahead[GS_SNAPSHOT_AHEAD];
     uint32_t ahead_count;
     struct gs_buffer besides; /* owned: the parts of the checkpoint that have arrived */
     uint32_t parts;
-    bool in_parts;         /* asked_nodes[0] is one leaf that comes in parts */
-    struct gs_buffer leaf; /* owned: the parts of that leaf that have arrived */
+    bool in_parts;         /* the requested tree node is one aggregate that arrives in several parts */
+    struct gs_buffer leaf; /* owned: the parts received so far of an aggregate that arrives in parts */
     uint32_t leaf_parts;
     gs_hash parts_hash;
-    /* The confirmation of the digest root by a second member. */
+    /* True once a member other than the sender has confirmed the snapshot's digest. */
     bool confirmed;
-    bool second_asked; /* its response is pending; a repeated request would restart its rebuild */
+    /* A second member was asked to confirm the digest, and has not responded. Asking again would restart its
+     * computation. */
+    bool second_asked;
     uint64_t second_link, second_session, second_mono_ms;
     uint32_t second_tries;
     char second_region[GS_REGION_NAME_MAX + 1];
     gs_public_key avoided[GS_BOOTSTRAP_AVOIDED]; /* the members that have sent wrong data */
     uint32_t avoided_count, failures;
-    uint64_t done_leaves, bytes, chunks; /* the finished leaves of this root, and all received bytes and chunks */
-    uint64_t rate, began_mono_ms;        /* `rate` is the limit in bytes per second, or 0 */
-    char trouble[160];                   /* the last error */
+    /* The finished leaves of the current snapshot's hash tree, and the totals of received bytes and chunks. */
+    uint64_t done_leaves, bytes, chunks;
+    uint64_t rate, began_mono_ms; /* `rate` is the limit in bytes per second, or 0 */
+    char trouble[160];            /* the last error */
 };
 
-/* The state of the module left_behind.h. */
+/* Tracks whether this region has fallen so far behind that it needs a snapshot (left_behind.h). */
 struct gs_left_behind {
     uint64_t since_mono_ms; /* since when no peer can bring this region up to date; 0: one can */
     uint64_t gone_mono_ms;  /* since when a member reports missing events as purged; 0: none does */
-    bool is_stale;          /* that is confirmed, and the region accepts no writes */
-    bool must_set_aside;    /* the store has to set the log aside */
+    bool is_stale;          /* the region accepts no writes, because it needs a snapshot to catch up */
+    bool must_set_aside;    /* the store must set the log aside, so that a snapshot can replace it */
     struct gs_rejoin rejoin;
 };
 

@@ -15,72 +15,92 @@
 struct gs_core;
 struct gs_update;
 
-/* gs_warm.check_seq of an aggregate that is erased, or that the batch erases. */
+/* The value of gs_warm.check_seq if the aggregate is already erased, or if the batch being validated erases it. */
 #define GS_CHECK_SEQ_ERASED UINT64_MAX
 
-/* The part of a cell that exists only while its aggregate is in memory. */
+/* The bookkeeping of an aggregate that exists only while its state is in memory. The rest is in struct gs_cell. */
 struct gs_warm {
-    struct gs_cell *cell;  /* the cell that owns this struct */
-    uint64_t last_own_seq; /* this node's newest event on the aggregate, which may still be in the open batch */
-    struct gs_view *view;  /* the cached view of the current version, or NULL; cells with one form the list below */
+    struct gs_cell *cell; /* the cell that owns this struct */
+    /* The sequence number of this node's newest event on the aggregate. The event may not be committed yet. */
+    uint64_t last_own_seq;
+    /* The cached view (rendered JSON) of the current version, or NULL. `shown_older` and `shown_newer` link the cells
+     * that have one. */
+    struct gs_view *view;
     struct gs_cell *shown_older, *shown_newer;
-    uint64_t changed; /* digest.c: the number of its last change, which orders the list below; 0: none */
+    /* The serial number that digest.c gave to the aggregate's last change, or 0. It orders the list of `changed_older`
+     * and `changed_newer`. */
+    uint64_t changed;
     struct gs_cell *changed_older, *changed_newer;
-    struct gs_cell *dirty_older, *dirty_newer;     /* digest.c: a queue of cells whose leaves are out of date */
-    size_t counted_bytes;                          /* its share of stats.aggregate_bytes */
-    struct gs_cell *unclean_older, *unclean_newer; /* compact.c: the list of cells to compact, by last change */
-    /* keep.c: the queue of cells that have changed since their checkpoint, ordered by the first such change. */
-    uint64_t behind_position; /* the log position before its first event that is not checkpointed */
+    /* The links in a queue of aggregates whose hashes in the digest are out of date (digest.c). */
+    struct gs_cell *dirty_older, *dirty_newer;
+    size_t counted_bytes; /* the aggregate's size as last counted in stats.aggregate_bytes */
+    /* The links in the list of aggregates to compact, which is ordered by last change (compact.c). */
+    struct gs_cell *unclean_older, *unclean_newer;
+    /* The `behind_` members queue the aggregates that have changed since their last checkpoint, ordered by their oldest
+     * unsaved change (keep.c). */
+    uint64_t behind_position; /* the log position before the aggregate's first event that is in no checkpoint */
     uint64_t behind_changes;
     uint64_t behind_mono_ms;
     struct gs_cell *behind_older, *behind_newer;
-    uint64_t kept_version; /* the version of its checkpointed state */
-    uint64_t kept_in;      /* the number of that checkpoint (cold.h); 0: an earlier core wrote it */
+    uint64_t kept_version; /* the aggregate's version in its last checkpoint */
+    uint64_t kept_in;      /* the number of the aggregate's last checkpoint (cold.h); 0: it predates this core */
     uint64_t check_round;  /* the call of gs_events_check for which `check_seq` is valid */
-    uint64_t check_seq;    /* the seq that the batch's next event on this aggregate must name as previous */
-    /* The cell's entry in the eviction queues (cold.h). */
+    /* While a batch is validated: the sequence number that its next event on this aggregate must name as its
+     * predecessor. */
+    uint64_t check_seq;
+    /* The aggregate's entry in the queues that select states to evict from memory (cold.h). */
     struct gs_evict_entry recent;
     uint64_t loaded_mono_ms; /* when the state was loaded; 0: it was not loaded, or has been used since */
-    uint32_t kept_bytes;     /* the size of its checkpointed state */
-    uint16_t dirty_kib;      /* digest.c: its share of the backlog */
-    bool is_deferred;        /* digest.c: which queue it is in */
-    uint8_t level;           /* the cache level from which the state was loaded */
+    uint32_t kept_bytes;     /* the size of the aggregate's state in its last checkpoint */
+    uint16_t dirty_kib;      /* the cost of rehashing the aggregate, as counted in gs_digest.backlog_kib */
+    bool is_deferred;        /* the aggregate awaits rehashing in the digest's `deferred` queue, not in `prompt` */
+    uint8_t level;           /* where the state was loaded from: 2 for Redis, 3 for the store */
 };
 
-/* One aggregate. Cells stay in memory when their states are evicted, so members that only a loaded state needs belong
- * in struct gs_warm. */
+/* A cell is one aggregate's entry in the table of all aggregates. It stays in memory when the aggregate's state is
+ * evicted, so members that only a loaded state needs belong in struct gs_warm. */
 struct gs_cell {
     struct gs_table_entry entry;    /* key: "type/id" */
     struct gs_aggregate *aggregate; /* owned, like `warm`; both are NULL while the state is evicted (cold.h) */
     struct gs_warm *warm;
-    uint64_t version;       /* the number of events applied */
-    gs_hlc updated;         /* the greatest clock of the applied events */
-    uint64_t last_group;    /* the commit group of the newest change, which is visible once that group is stored */
-    uint64_t kept_position; /* the log position of its checkpointed state */
-    uint8_t kept_hash[GS_KEEP_HASH_SIZE]; /* gs_keep_state_hash of that state; zeros: unknown */
-    uint32_t expiry;                      /* its index in an expiry heap plus 1; 0: not scheduled */
-    uint32_t moves; /* the number of events since this core started that only transferred rights */
+    uint64_t version; /* the number of events applied */
+    gs_hlc updated;   /* the greatest clock of the applied events */
+    /* The number of the group commit with the aggregate's newest change. The change is visible once that commit is on
+     * disk. */
+    uint64_t last_group;
+    uint64_t kept_position;               /* the log position of the aggregate's last checkpoint */
+    uint8_t kept_hash[GS_KEEP_HASH_SIZE]; /* gs_keep_state_hash of the checkpointed state; zeros: unknown */
+    uint32_t expiry; /* 1 + the aggregate's index in a heap of expiry times (expiry.h); 0: not scheduled */
+    uint32_t moves;  /* the number of events since this core started that only transferred rights */
     uint8_t type_length;
-    uint8_t spender;                         /* follow.h: the region that last created it or spent from it, or 0 */
-    bool listed : 1;                         /* the cell is in core->cells.listed */
-    bool behind : 1, dirty : 1, unclean : 1; /* the cell is in the list of that name (struct gs_warm) */
-    /* The flags of gs_keep_marks at the time of eviction. For a cell in memory, `leaves_rights` may be a false
-     * positive. */
+    /* The region that last created the aggregate or spent from its bounded counters, or 0 (home/follow.h). */
+    uint8_t spender;
+    bool listed : 1; /* the aggregate exists for clients, and so is in core->cells.listed */
+    /* True while the aggregate is queued for a checkpoint (`behind`), for rehashing (`dirty`), or for compaction
+     * (`unclean`). */
+    bool behind : 1, dirty : 1, unclean : 1;
+    /* Whether the aggregate has rights of bounded counters, and whether removed counters still have unspent rights.
+     * Both are recorded when the state is evicted (gs_keep_marks). While the state is in memory, `leaves_rights` may be
+     * a false positive. */
     bool has_rights : 1, leaves_rights : 1;
-    bool is_passing : 1;        /* the state has not been written since it was loaded */
-    bool asked : 1;             /* a load of the state was requested */
-    bool asked_by_index : 1;    /* only an index build needs that load */
-    bool unreadable : 1;        /* the stored state is missing or damaged; work continues without it where possible */
-    bool is_restored : 1;       /* allocated in core->cells.restored */
-    bool has_fingerprint : 1;   /* the cell is in digest.fingerprinted */
-    bool expired : 1;           /* expiry.h: it is hidden from readers and writers */
-    bool expiry_came_late : 1;  /* its expiry time had passed when it arrived here */
-    bool has_unaware_write : 1; /* a write arrived after the expiry time, from a region that lacked that time */
-    bool has_tombstone : 1;     /* a tombstone records its deletion on expiry (expiry_races.h) */
-    bool erased : 1;            /* the aggregate is erased (erasure.h); also set while the cell is cold */
-    bool may_have_grants : 1;   /* its home record may have to follow the spender (follow.h) */
+    bool is_passing : 1;       /* the state has not been written since it was loaded */
+    bool asked : 1;            /* a load of the state was requested */
+    bool asked_by_index : 1;   /* only an index build needs the requested load of the state */
+    bool unreadable : 1;       /* the stored state is missing or damaged; work continues without it where possible */
+    bool is_restored : 1;      /* the cell was allocated at startup, in the arena core->cells.restored */
+    bool has_fingerprint : 1;  /* the aggregate is hashed in parts, and is listed in gs_digest.fingerprinted */
+    bool expired : 1;          /* the aggregate has expired, and is hidden from readers and writers (expiry.h) */
+    bool expiry_came_late : 1; /* the expiry time had already passed when this region received it */
+    /* A write arrived after the aggregate had expired, from a region that did not know the expiry time. */
+    bool has_unaware_write : 1;
+    bool has_tombstone : 1; /* a tombstone records that the aggregate was deleted on expiry (expiry_races.h) */
+    bool erased : 1;        /* the aggregate is erased (erasure.h); also valid while its state is evicted */
+    /* The aggregate has a bounded counter, or its schema declares one. The permission to draw its grants may therefore
+     * have to move to the region that last spent from it (home/follow.h). */
+    bool may_have_grants : 1;
     bool follow_queued : 1;
-    bool spender_holds : 1; /* the spender is known to hold the home record */
+    /* The region in `spender` is known to hold the aggregate's home record, which lets it draw the grants. */
+    bool spender_holds : 1;
     char name[];
 };
 
@@ -88,24 +108,27 @@ struct gs_cell {
  * bytes per millisecond. It then takes about 1% of the time. */
 enum { GS_LARGE_BYTES = 1024 * 1024, GS_LARGE_BYTES_A_MS = 500 };
 
-/* Background work on an aggregate's parts (globalstate/parts.h) runs in steps of a few milliseconds, with pauses. */
+/* A large aggregate is hashed and encoded in parts (globalstate/parts.h). These limits divide that background work into
+ * steps of a few milliseconds, with pauses. */
 enum { GS_PARTS_STEP_BYTES = 256 * 1024, GS_PARTS_BYTES_A_MS = 64 * 1024 };
 
-/* The memory of aggregates that one step of a background task processes, which takes a millisecond or two. A step ends
- * with the aggregate that exceeds it. */
+/* The bytes of aggregates that a background task processes in one step, which takes a millisecond or two. The step ends
+ * after the aggregate that exceeds this limit. */
 enum { GS_STEP_BYTES = 640 * 1024 };
 
 /* Updates the memory statistics and the eviction policy with the present size of the cell's aggregate. */
 void gs_cell_recount(struct gs_core *core, struct gs_cell *cell);
-/* The same for an aggregate that is new or has changed, which may then be packed (packing.h). */
+/* Updates the memory statistics for an aggregate that is new or has changed, and queues it for conversion to a compact
+ * form in memory (packing.h). */
 void gs_cell_account(struct gs_core *core, struct gs_cell *cell);
-/* gs_aggregate_refresh, with the memory accounted for. */
+/* Updates the cached parts in which a large aggregate is hashed and encoded, and then the memory statistics. Adds the
+ * encoded bytes to `*spent`, and stops when it reaches `most`. Returns 0, GS_EBUSY if work remains, or GS_ENOMEM. */
 int gs_cell_refresh(struct gs_core *core, struct gs_cell *cell, size_t most, size_t *spent);
 
 /* True if the aggregate is large and `due_mono_ms` has not come, so that background work on it must wait. */
 bool gs_cell_waits(const struct gs_core *core, const struct gs_cell *cell, uint64_t due_mono_ms);
-/* Records that the whole aggregate is being processed. If it is large, sets the time at which the next large one may
- * be. */
+/* Throttles a background task that processes the whole aggregate. If the aggregate is large, sets `*due_mono_ms` to the
+ * earliest time at which the task may process another large one. */
 void gs_cell_looked(const struct gs_core *core, const struct gs_cell *cell, uint64_t *due_mono_ms);
 
 static inline struct gs_slice gs_cell_type(const struct gs_cell *cell) {
@@ -121,14 +144,16 @@ enum { GS_CELL_KEY_MAX = 2 * GS_ID_BYTES_MAX + 1 };
 /* All aggregates of the replica. */
 struct gs_cells {
     struct gs_table table;
-    struct gs_arena restored;     /* the cells that a start has loaded: there may be millions, and none is freed */
-    struct gs_order listed;       /* the cells whose aggregates exist, by name */
-    uint64_t unlisted_group;      /* the group of the newest deletion; a list is returned once that is stored */
+    struct gs_arena restored; /* holds the cells loaded at startup; there may be millions, and none is freed singly */
+    struct gs_order listed;   /* the cells whose aggregates exist, by name */
+    /* The number of the group commit with the newest deletion. Responses that list aggregates wait until it is on
+     * disk. */
+    uint64_t unlisted_group;
     struct gs_cell *shown_oldest; /* the list of cells that cache a view */
     struct gs_cell *shown_newest;
     size_t shown_bytes;
     struct gs_packer packer;
-    uint64_t packed_mono_ms;    /* when the packer's queue was last empty */
+    uint64_t packed_mono_ms;    /* when the queue of aggregates to pack (packing.h) was last empty */
     bool names_changed;         /* cached views contain outdated names of origins, fields or owner regions */
     struct gs_aggregate *empty; /* stands for any aggregate that was never written */
 };
@@ -136,58 +161,66 @@ struct gs_cells {
 /* Writes "type/id" to `ret_key`, which must be large enough. Both names must be valid, and so contain no slash. */
 struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *ret_key);
 
-/* Creates a cell that belongs to no core, and takes the aggregate. Returns NULL when out of memory or if `aggregate` is
- * NULL. */
+/* Creates a cell (an aggregate's table entry) without adding it to a table. Takes ownership of `aggregate`, even on
+ * failure. Returns NULL when out of memory or if `aggregate` is NULL. */
 struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_aggregate *aggregate);
 void gs_cell_free(struct gs_cell *cell); /* the cell must not be in any table or list */
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Finds or creates a cell. Returns NULL when out of memory, or if a name is invalid. */
+/* Returns the aggregate's table entry, which is created with an empty state if there is none. Returns NULL when out of
+ * memory, or if the type or id is invalid. */
 struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Gives a cold cell its state, and takes `aggregate`. Returns 0, or GS_ENOMEM after freeing the aggregate. */
+/* Attaches a loaded state to a table entry that has none in memory, and takes ownership of `aggregate`. Returns 0, or
+ * GS_ENOMEM after freeing the aggregate. */
 int gs_cell_warm_up(struct gs_cell *cell, struct gs_aggregate *aggregate);
-/* Frees the cell's state, which makes the cell cold. */
+/* Frees the aggregate's state in memory and `cell->warm`. The table entry itself remains. */
 void gs_cell_cool(struct gs_cell *cell);
-/* Creates cold cells for checkpointed states, whose names must be valid. Returns 0, GS_ENOMEM, or GS_EINVAL if a cell
- * already exists. */
+/* Adds a table entry for each checkpointed aggregate in `states`, without loading its state. The names must be valid.
+ * Returns 0, GS_ENOMEM, or GS_EINVAL if an entry already exists. */
 int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, uint32_t count,
                       struct gs_cell **ret_cells);
-/* Joins a delta into a cell and counts the event; the cell is marked as touched by the open group. */
+/* Applies an event's delta to an aggregate in memory, and increments its version. Records the change as part of the
+ * next group commit. */
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta);
 void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell);
-/* Returns a reference to a view of the current state, or NULL when out of memory. Pass a NULL `cell` for an aggregate
- * that was never written. */
+/* Returns a reference to a view (the rendered JSON and ETag) of the aggregate's current state, or NULL when out of
+ * memory. Pass a NULL `cell` for an aggregate that was never written. */
 struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id);
-/* Like gs_cell_view, but with only the selected fields. */
+/* Returns a view (rendered JSON) of the aggregate like gs_cell_view, but with only the selected fields. */
 struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
                              const struct gs_view_fields *fields);
-/* Like gs_cell_view, but the view omits the document, which may be large, and is not shared. */
+/* Returns a new, unshared view with the aggregate's version and ETag but without its JSON document, which may be large.
+ * Returns NULL when out of memory. */
 struct gs_view *gs_cell_tag(const struct gs_core *core, const struct gs_cell *cell);
-/* Replaces the cell's state and version, and takes `aggregate`. All changes of the cell must already be stored. */
+/* Replaces an aggregate's state and version, and takes ownership of `aggregate`. All earlier changes of the aggregate
+ * must already be on disk. */
 int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *aggregate, uint64_t version,
                     struct gs_update *update);
-/* Updates the digest, the bookkeeping and the lists. Call after each change of a cell's aggregate. Returns 0 or
- * GS_ENOMEM. */
+/* Updates the digest, the bookkeeping and the list of existing aggregates. Call it after each change of an aggregate's
+ * state. Returns 0 or GS_ENOMEM. */
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell);
-/* Updates only the lists and indexes, according to whether clients can see the aggregate. The state of a cell that is
- * marked `expired` need not be in memory. Returns 0 or GS_ENOMEM. */
+/* Updates the aggregate's entries in the indexes and in the list of existing aggregates, or removes them if it is
+ * deleted or expired. The state must be in memory unless `cell->expired` is set. Returns 0 or GS_ENOMEM. */
 int gs_cell_relist(struct gs_core *core, struct gs_cell *cell);
-/* The same if `delta` is the only change of the state; NULL: anything may have changed. */
+/* Updates the indexes and the list of existing aggregates like gs_cell_relist, given that `delta` is the aggregate's
+ * only change since the last update. Pass NULL if anything may have changed. */
 int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]);
-/* Drops all cached views, because the origin names in them have changed. */
+/* Drops the cached JSON views of all aggregates. Call it when the origin names in them have changed. */
 void gs_cells_forget_views(struct gs_core *core);
-/* Removes a cell that was created for a rejected batch, and to which no event was ever applied. */
+/* Removes an aggregate's table entry that was created for a rejected batch. No event may have been applied to it. */
 void gs_cell_discard(struct gs_core *core, struct gs_cell *cell);
-/* Frees a table with the cells in it. */
+/* Frees a table of aggregates, including its entries and their states. */
 void gs_cells_free(struct gs_table *cells);
 void gs_cells_close(struct gs_core *core);
 
 /* Marks all cached views as outdated, because a name, an owner region or an access rule in them has changed. */
 void gs_cells_invalidate_views(struct gs_core *core);
-/* Takes the cells of a snapshot, and leaves their table empty. The core must have no cells yet. */
+/* Moves a snapshot's aggregates from `cells` into the core, and leaves `cells` empty. The core must have no aggregates
+ * yet. */
 void gs_cells_adopt(struct gs_core *core, struct gs_table *cells);
-/* Lists an existing aggregate whose state the start left on disk. Returns 0 or GS_ENOMEM. */
+/* Adds an aggregate to the sorted list of existing aggregates at startup, without loading its state from disk. Returns
+ * 0 or GS_ENOMEM. */
 int gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell);
 
 #endif

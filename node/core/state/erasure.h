@@ -17,16 +17,17 @@ struct gs_cell;
 struct gs_core;
 struct gs_update;
 
-/* How long a region that has caught up waits for the gs.erase event of an erased aggregate. */
+/* How long a region that has caught up waits for the missing gs.erase event of an erased aggregate, before it writes
+ * the event itself. */
 enum { GS_ERASURE_REPEAT_MS = 15000 };
 
-/* A list that holds a cell at most once for each event on it, so the log bounds its size. */
+/* A list of erased aggregates. Each appears at most once for each of its events, so the log bounds the list's size. */
 struct gs_erased_cells {
     struct gs_cell **cells; /* the array is owned */
     uint32_t count, capacity;
 };
 
-/* An erasure that a fork decision has removed from the log. */
+/* An erasure whose event was removed from the log when a fork was resolved. */
 struct gs_cut_erasure {
     struct gs_erasure_record erasure; /* its slices are in gs_erasures.arena */
     struct gs_slice name;             /* "type/id" */
@@ -34,38 +35,44 @@ struct gs_cut_erasure {
 
 /* Functions that return an int return 0 or GS_ENOMEM. */
 
-/* erasure.c */
+/* True if the aggregate has been erased. */
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* True if the log has a gs.erase event for the aggregate. */
 bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* True if every erased aggregate is known to have such an event. A call does a bounded amount of work. */
+/* True if the log is known to have a gs.erase event for every erased aggregate. One call checks a limited number of
+ * aggregates, and the next call continues from there. */
 bool gs_erasures_are_recorded(struct gs_core *core);
 /* True if a region at this version vector has certainly erased every aggregate that this region has erased. Otherwise
  * the two digests may differ at that vector, because the earlier states of an erased aggregate cannot be rebuilt. */
 bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector);
 /* Returns GS_EERASED, with a problem that names the aggregate, if the write changes an erased aggregate. */
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem);
-/* Call when the state of a cell in memory has changed to the erased state. */
+/* Marks an aggregate as erased, and queues it for the next checkpoint if necessary. Call it when the aggregate's state
+ * in memory has become the erased state. */
 int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell);
-/* A start has found a cold cell whose aggregate does not exist. Its digest leaf tells whether it is erased. */
+/* Call at startup for a checkpointed aggregate that no longer exists and is not loaded. Marks it as erased if `leaf`,
+ * its hash in the digest, is the hash of the erased state. */
 int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
-/* A checkpoint with the state of this erased cell is stored. */
+/* Call when a checkpoint with this erased aggregate is on disk. Queues a report of that for the runtime, unless the
+ * aggregate has changed since. */
 int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell);
-/* At the end of a step: removes what the core has derived from newly erased aggregates, and reports them. */
+/* Removes the conflict ledger's data and the volatile states of newly erased aggregates, and reports their names in
+ * `update`. Runs at the end of each step of the core. */
 int gs_erasures_step(struct gs_core *core, struct gs_update *update);
 void gs_erasures_close(struct gs_core *core);
 
-/* state/erasure_repeat.c */
-/* Finds the erasures in a note that holds records which a fork decision has removed from the log. */
+/* The next two functions restore lost gs.erase events (erasure_repeat.c). */
+/* Collects the erasures among the log records that were removed when a fork was resolved, so that they can be written
+ * again. `name` and `bytes` are a stored metadata file, which is ignored unless it holds removed records. */
 int gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
-/* Writes the events of erasures that have none. 0 or a failure of the core. */
+/* Writes a new gs.erase event for the erasures whose events are missing from the log. Returns 0 or a fatal error. */
 int gs_erasures_tick(struct gs_core *core, struct gs_update *update);
 
 /* True if any aggregate is erased. */
 bool gs_erasures_exist(const struct gs_core *core);
 /* True if an erased aggregate waits for the next checkpoint. */
 bool gs_erasures_need_checkpoint(const struct gs_core *core);
-/* Removes one such aggregate from the queue and returns it. */
+/* Dequeues and returns one erased aggregate that waits for the next checkpoint. */
 struct gs_cell *gs_erasures_take_for_checkpoint(struct gs_core *core);
 
 #endif

@@ -31,10 +31,11 @@ struct gs_tombstone;
 struct gs_update;
 
 enum {
-    /* How much longer each successive region waits before it deletes. It is less if the allowed clock skew is below 32
-     * s. */
+    /* Regions try to delete an expired aggregate one after another, at this interval. The interval is shorter if the
+     * allowed clock skew is below 32 s. */
     GS_EXPIRY_SLOT_MS = 2000,
-    GS_EXPIRY_HIDE_PER_STEP = 1024 /* the limit of aggregates hidden in one step, unless it serves a list */
+    /* The most expired aggregates that one step of the core hides, unless the step serves a list request. */
+    GS_EXPIRY_HIDE_PER_STEP = 1024
 };
 
 struct gs_due {
@@ -51,47 +52,57 @@ struct gs_expiry_heap {
 struct gs_tombstones {
     struct gs_table table;
     struct gs_tombstone *oldest, *newest; /* owned */
-    struct gs_tombstone *queued;          /* the tombstones that have late writes to delete */
+    struct gs_tombstone *queued;          /* the tombstones of aggregates with concurrent writes still to be deleted */
     uint64_t prune_mono_ms;
 };
 
-/* expiry_schedule.c */
-/* The one place that decides whether a time has passed for expiry. It goes by peers/removal_time.h, as the heaps do. */
+/* The following functions schedule expiry and hide expired aggregates (expiry_schedule.c). */
+/* True if the expiry time `at_ms` has passed; always false during recovery. All expiry decisions use this function.
+ * Like the expiry schedule, it uses the clock of peers/removal_time.h, which guards against a wrong wall clock. */
 bool gs_expiry_has_passed(const struct gs_core *core, uint64_t at_ms);
-/* The expiry of a cell that is in memory; false if it has none. A time without an aggregate is due at once. */
+/* Gets the expiry time of an aggregate in memory, or returns false if it has none. If the aggregate was deleted and
+ * only its expiry time remains, the reported time is already due. */
 bool gs_expiry_find(const struct gs_cell *cell, struct gs_expiry *ret_expiry);
-/* Returns the expiry time of a cell in memory, or 0 if it never expires. */
+/* Returns the expiry time of an aggregate in memory, or 0 if it never expires. */
 uint64_t gs_expiry_at(const struct gs_cell *cell);
-/* An aggregate has changed: it is scheduled again, and is no longer hidden unless it is still expired. The caller
- * updates lists and indexes. 0 or GS_ENOMEM, as all functions of this file that return an int. */
+/* Reschedules the expiry of an aggregate that has changed, and makes it visible again if it is no longer expired. The
+ * caller updates lists and indexes. Returns 0 or GS_ENOMEM, like all int functions of expiry_schedule.c. */
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);
-/* The same for a hidden aggregate that has not changed, with lists and indexes: the clock may have changed. */
+/* Rechecks an aggregate that is hidden as expired, because the clock may have been corrected. If it is no longer
+ * expired, makes it visible again, also in lists and indexes. */
 int gs_expiry_review(struct gs_core *core, struct gs_cell *cell);
-/* Schedules the cell: a visible one is hidden at `at_ms`, a hidden one is considered for deletion then. */
+/* Schedules the next stage of the aggregate's expiry for `at_ms`. At that time, a visible aggregate is hidden from
+ * clients, and an already hidden one is considered for deletion. */
 int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
-/* Takes the cell out of the schedule. */
+/* Removes the aggregate from the expiry schedule, if it is scheduled. */
 void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell);
-/* Hides up to `limit` aggregates whose time has passed, or shows them again if it has not after all. */
+/* Hides up to `limit` expired aggregates from clients. If the clock has gone back, also makes aggregates visible again
+ * that were hidden too early. */
 int gs_expiry_advance(struct gs_core *core, uint32_t limit);
-/* Hides this aggregate if its time has passed. `cell` may be NULL, or not in memory. */
+/* Hides the aggregate from clients if its expiry time has passed. `cell` may be NULL, and its state need not be in
+ * memory. */
 int gs_expiry_check(struct gs_core *core, struct gs_cell *cell);
-/* A gs.expired event was applied: hides the aggregate if only rights of bounded counters are left of it. */
+/* Hides the aggregate from clients if only unspent rights of bounded counters remain in it. Call it after applying the
+ * gs.expired event that deletes the aggregate. */
 int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell);
-/* True if an aggregate may be hidden or due; false makes gs_expiry_check unnecessary. */
+/* True if any aggregate is hidden as expired, or is due to be hidden. Otherwise callers can skip gs_expiry_check. */
 bool gs_expiry_any(const struct gs_core *core);
 
-/* expiry.c */
-/* Delays deletions after a start, so that peers have time to deliver postponements. */
+/* The following functions delete expired aggregates (expiry.c). */
+/* Delays the deletion of expired aggregates after startup, so that peers can first deliver writes that postpone an
+ * expiry. */
 void gs_expiry_start(struct gs_core *core);
-/* True shortly after a start, until this node has applied what its peers have: a postponement may be on its way. */
+/* True in the first seconds after startup, until this node has applied its peers' events. One of them might postpone an
+ * aggregate's expiry. */
 bool gs_expiry_awaits_peers(const struct gs_core *core);
-/* False while this node writes no events. */
+/* True if this node may write the events that delete expired aggregates now. It may not while, for example, its store
+ * is unavailable or its region is drained. */
 bool gs_expiry_may_delete(const struct gs_core *core);
-/* Deletes an aggregate that is in memory by a gs.expired event; with `base` (borrowed, and changed), only what that
- * state holds. 0; GS_EBUSY: call again when the open group is stored; GS_EINVAL: the state does not allow it; else a
- * failure of the core. */
+/* Writes a gs.expired event that deletes an aggregate in memory. If `base` is not NULL, deletes only the data that
+ * `base` contains; `base` is borrowed and is modified. Returns 0, GS_EBUSY (call again after the next commit),
+ * GS_EINVAL if the state does not allow the deletion, or a fatal error. */
 int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *base);
-/* Deletes the aggregates that are due. Returns 0 or a failure of the core. */
+/* Deletes a limited number of the expired aggregates that are due for deletion. Returns 0 or a fatal error. */
 int gs_expiry_tick(struct gs_core *core, struct gs_update *update);
 /* Returns the monotonic time of the next expiry work, or UINT64_MAX if there is none. */
 uint64_t gs_expiry_deadline(const struct gs_core *core);

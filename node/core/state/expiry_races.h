@@ -28,16 +28,20 @@ struct gs_expiry;
 
 enum { GS_TOMBSTONES_MAX = 65536 };
 
-/* Before the events of another region's batch are applied; their aggregates are in memory. 0; GS_EGAP: the batch has to
- * wait, and the causal queue is tried again soon; else a failure of the core. */
+/* Call before applying another region's batch, whose aggregates must be in memory. If the batch deletes an expired
+ * aggregate but misses writes or rights of this region, writes a local deletion first. Returns 0, GS_EGAP if the batch
+ * must wait (a retry is scheduled), or a fatal error. */
 int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
-/* gs_cell_apply for one change of an event of that batch, or of the log at a start. 0 or GS_ENOMEM. */
+/* Applies one change of a batch that was received from a peer or is replayed at startup. In addition to gs_cell_apply,
+ * it tracks deletions of expired aggregates and the writes that are concurrent with them. Returns 0 or GS_ENOMEM. */
 int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_batch_head *head,
                     const struct gs_event *event, const struct gs_delta *delta);
-/* The event `seq` of `by` has deleted the aggregate, which had this expiry. 0 or GS_ENOMEM. */
+/* Records that event `seq` of the origin `by` deleted an expired aggregate, so that concurrent writes can be removed
+ * when they arrive. `expiry` is the expiry that the aggregate had. Returns 0 or GS_ENOMEM. */
 int gs_tombstone_add(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry, const gs_origin *by,
                      uint64_t seq);
-/* In each step: deletes the late writes that have arrived, and drops old tombstones. 0 or a failure of the core. */
+/* Deletes newly arrived writes that were concurrent with the deletion of an expired aggregate, and drops old
+ * tombstones. Runs in each step of the core. Returns 0 or a fatal error. */
 int gs_tombstones_step(struct gs_core *core);
 void gs_tombstones_close(struct gs_core *core);
 

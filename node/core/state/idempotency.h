@@ -1,13 +1,12 @@
-/* The idempotency keys of executed requests.
+/* Records the idempotency keys of executed requests, with one entry for each write.
  *
- * The newest `idempotency_max` entries are in memory. Older ones are passed to the runtime in runs of `idempotency_run`
- * (update.requests). The runtime stores them, and attaches the matching entry to a write (gs_write_request.recalled).
- * An entry is evicted once the runtime has stored it, or if the runtime is several runs behind. Fork imports
- * (node/core/forks/fork_import.c) consult only the entries in memory.
+ * The newest `idempotency_max` entries are in memory. The core passes older ones to the runtime (update.requests) in
+ * *runs* of `idempotency_run` entries. The runtime stores them, and attaches the matching entry to a retried write
+ * (gs_write_request.recalled). An entry leaves memory once it is stored, or if storage lags by several runs. Fork
+ * imports (node/core/forks/fork_import.c) consult only the entries in memory.
  *
- * With `idempotency_spare`, that many more entries stay in memory, and so in the checkpoints, until the runtime has
- * them. When half of the spare is used, writes with a key are rejected. The other half is for the keys of other
- * regions. */
+ * If storage lags, up to `idempotency_spare` additional entries stay in memory, and so in the checkpoints. When half of
+ * this reserve is used, writes with a key are rejected. The other half is for the keys of other regions. */
 #ifndef GS_NODE_CORE_STATE_IDEMPOTENCY_H
 #define GS_NODE_CORE_STATE_IDEMPOTENCY_H
 
@@ -18,18 +17,21 @@ struct gs_core;
 struct gs_keep_entries;
 struct gs_update;
 
-/* The old entries that are being passed to the runtime for storage. */
+/* The old idempotency entries that the core is passing to the runtime, which stores them so that they can leave
+ * memory. */
 struct gs_leaving_requests {
     struct gs_idempotency_entry *next; /* the oldest entry not yet added to `entries`; NULL: the list's oldest */
     struct gs_buffer entries;
     uint32_t count;
-    /* The number of the newest entry in `entries`. `handed_out` is that of the newest one passed to the runtime. */
+    /* The serial number of the newest idempotency entry that was encoded into `entries`. `handed_out` is the number of
+     * the newest entry that was passed to the runtime. */
     uint64_t last;
     uint64_t handed_out;
-    /* The runtime has stored all entries up to this number, and attaches them to all writes from `sure_mono_ms` on. */
+    /* The runtime has stored all idempotency entries up to this number. From `sure_mono_ms` on, every write that
+     * reaches the core has been looked up among them. */
     uint64_t elsewhere;
     uint64_t sure_mono_ms;
-    bool under_way; /* the runtime has not confirmed the last run yet */
+    bool under_way; /* the runtime has not yet confirmed that it stored the entries last passed to it */
 };
 
 struct gs_idempotency_entry {
@@ -37,7 +39,7 @@ struct gs_idempotency_entry {
     struct gs_idempotency_entry *newer;
     uint64_t number; /* entries are numbered consecutively from 1 */
     uint32_t version_count;
-    uint8_t name[20]; /* the key followed by the big-endian item number */
+    uint8_t name[20]; /* the idempotency key, then the write's big-endian index in its request */
     uint8_t request[16];
     gs_origin origin;
     uint64_t seq;
@@ -49,15 +51,18 @@ struct gs_idempotency_entry {
  * nothing. It names an aggregate of this type, whose id is the response: the error's name or "ok". */
 #define GS_REQUEST_TYPE "gs.request"
 
-/* True if the entry records only a response (GS_REQUEST_TYPE), whose code is then in `*ret_error`. `*ret_guard` is the
- * index, among all ops of the write, of the `require` whose reason it returned, or UINT32_MAX. */
+/* True if the entry belongs to a request that was rejected or changed nothing. `*ret_error` is then the request's error
+ * code, or 0. If the response gave the reason of a failed `require` operation, `*ret_guard` is its index among the
+ * write's operations; otherwise it is UINT32_MAX. */
 bool gs_idempotency_is_answer(const struct gs_idempotency_entry *entry, int *ret_error, uint32_t *ret_guard);
-/* Encodes a response as an id of GS_REQUEST_TYPE, in `ret_name`. A `guard` other than UINT32_MAX needs
+/* Builds, in `ret_name`, the id of the gs.request aggregate that records the outcome of a request that changed nothing.
+ * `guard` is the index of a failed `require` operation, or UINT32_MAX. An index needs the feature level
  * GS_FORM_NAMES. */
 struct gs_slice gs_idempotency_name_answer(int error, uint32_t guard, char ret_name[GS_ID_BYTES_MAX]);
 
 struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, const struct gs_idempotency *key);
-/* Returns the entry for one write of the command, from memory or from those that the runtime attached, or NULL. */
+/* Looks up the idempotency key of the command's write `index`, first in memory and then among the stored entries that
+ * the runtime attached to the command. Returns NULL if the key is unknown. */
 const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *core, const struct gs_command *command,
                                                         uint32_t index);
 /* Records the key of an applied event. `versions` are those of the changed aggregates, in order. Returns 0 or
@@ -66,15 +71,18 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
                        const uint64_t *versions);
 /* Returns the upper limit of entries in memory. */
 uint64_t gs_idempotency_most(const struct gs_core *core);
-/* True if the write must be rejected because it has a key and the runtime is too far behind in storing old entries. */
+/* True if the write must be rejected because it has an idempotency key, and too many older keys still wait in memory to
+ * be stored. */
 bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command *command);
 int gs_idempotency_tick(struct gs_core *core, struct gs_update *update);
-/* Adds a complete run of old entries to the update, if the previous run is stored. Returns 0 or GS_ENOMEM. */
+/* Passes old idempotency entries to the runtime for storage, in `update->requests`. Does nothing until
+ * `idempotency_run` entries are collected and the previous ones are stored. Returns 0 or GS_ENOMEM. */
 int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update);
-/* Handles the runtime's result of storing a run. */
+/* Call when the runtime has tried to store the entries from gs_idempotency_hand_out. After an error, they are collected
+ * and passed to it again. */
 void gs_idempotency_handed_out(struct gs_core *core, int error);
 
-/* Encodes an entry as a canonical value. */
+/* Appends the entry's canonical binary encoding to `out`. */
 void gs_idempotency_write(const struct gs_idempotency_entry *entry, struct gs_buffer *out);
 /* Decodes an entry and adds it to the core. Returns 0, GS_ENOMEM, or a decoding error. */
 int gs_idempotency_restore(struct gs_core *core, struct gs_reader *reader);
@@ -84,15 +92,18 @@ struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struc
 void gs_idempotency_name(const struct gs_idempotency *key, uint8_t ret_name[20]);
 void gs_idempotency_close(struct gs_core *core);
 
-/* Encodes the entries for a checkpoint, whose predecessor ended with number `after`. If `newest` is not 0, it encodes
- * that many of the newest entries instead, for a snapshot. */
+/* Encodes into `journal` the idempotency entries that are in no checkpoint yet. `after` is the number of the last entry
+ * in the previous checkpoint. For a snapshot, pass a nonzero `newest` to encode that many of the newest entries
+ * instead. */
 void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, uint32_t newest,
                                   struct gs_keep_entries *journal);
-/* As gs_idempotency_restore, for the entry of a checkpoint with this number. */
+/* Decodes an idempotency entry from a checkpoint, and adds it to the core with the serial number `number`. Returns 0,
+ * GS_ENOMEM, or a decoding error. */
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader);
 /* Records that a checkpoint contains all entries. */
 void gs_idempotency_note_checkpoint(struct gs_core *core);
-/* Makes the entries after number `stored` due again, because their checkpoint failed. */
+/* Call after a checkpoint has failed. The next checkpoint then includes all idempotency entries with numbers above
+ * `stored`. */
 void gs_idempotency_undo_checkpoint(struct gs_core *core, uint64_t stored);
 /* Returns the number of the newest entry that was ever added. */
 uint64_t gs_idempotency_last_number(const struct gs_core *core);

@@ -8,7 +8,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 
-/* The state of the module idempotency.h. */
+/* The idempotency keys that are in memory (idempotency.h). */
 struct gs_idempotency_keys {
     struct gs_table table;
     struct gs_idempotency_entry *oldest;
@@ -18,7 +18,7 @@ struct gs_idempotency_keys {
     struct gs_leaving_requests leaving;
 };
 
-/* The state of the module ledger.h. */
+/* The conflict ledger (ledger.h). */
 struct gs_ledger {
     struct gs_ledger_entry *oldest, *newest; /* owned */
     uint32_t count;
@@ -26,38 +26,43 @@ struct gs_ledger {
     uint64_t recorded; /* the number of conflicts that were ever recorded */
 };
 
-/* The state of the module expiry.h. */
+/* The schedule for hiding and deleting expired aggregates (expiry.h). */
 struct gs_expiries {
     struct gs_expiry_heap upcoming; /* visible aggregates, by expiry time */
-    struct gs_expiry_heap overdue;  /* hidden aggregates, by the time of the next attempt to delete them */
-    uint64_t hidden;                /* cells that are marked `expired` */
-    uint64_t hidden_until_ms;       /* no expiry time in `overdue` is later; 0: none was hidden since the last review */
-    uint64_t not_before_mono_ms;    /* the earliest retry after a due aggregate could not be deleted */
-    uint64_t started_mono_ms;       /* when this node began to take writes */
+    struct gs_expiry_heap overdue;  /* expired aggregates, by the time of the next attempt to delete them */
+    uint64_t hidden;                /* the number of aggregates that are hidden because they have expired */
+    /* An upper bound of the expiry times of hidden aggregates. If the clock goes back before it, they are all
+     * rechecked. It is 0 if none was hidden since the last recheck. */
+    uint64_t hidden_until_ms;
+    uint64_t not_before_mono_ms; /* the earliest retry after a due aggregate could not be deleted */
+    uint64_t started_mono_ms;    /* when this node began to take writes */
     struct gs_tombstones tombstones;
 };
 
-/* The state of the module erasure.h. */
+/* The erased aggregates, and the work that remains to be done for them (erasure.h). */
 struct gs_erasures {
-    struct gs_erased_cells all;    /* every erased cell, once */
-    struct gs_erased_cells unkept; /* the erased cells that are due for the next checkpoint */
-    struct gs_erased_cells kept;   /* the erased cells that the next update reports as checkpointed */
-    uint32_t reported;             /* the number of cells in `all` that an update has reported */
-    uint32_t recorded;             /* the number of cells in `all` that are known to have an erasure record */
-    uint32_t awaited;              /* the index in `all`, plus 1, of the cell whose record is awaited */
-    uint64_t repeat_mono_ms;       /* when this node writes the missing records */
-    struct gs_vector horizon;      /* owned: a vector that covers the events of the first `recorded` */
-    bool has_started;              /* the first update after the recovery has been made */
-    struct gs_cut_erasure *cut;    /* owned; bounded by the notes that hold the removed records */
+    struct gs_erased_cells all;    /* all erased aggregates, without duplicates */
+    struct gs_erased_cells unkept; /* the erased aggregates that the next checkpoint must include */
+    struct gs_erased_cells kept;   /* the erased aggregates whose checkpoint is yet to be reported to the runtime */
+    uint32_t reported;             /* the number of aggregates in `all` that were reported to the runtime */
+    uint32_t recorded;             /* the number of aggregates in `all` that are known to have a gs.erase event */
+    uint32_t awaited;              /* 1 + the index in `all` of the aggregate whose gs.erase event is awaited */
+    uint64_t repeat_mono_ms;       /* when this node writes the missing gs.erase events itself */
+    /* An owned version vector that includes the gs.erase events of the first `recorded` aggregates in `all`. */
+    struct gs_vector horizon;
+    bool has_started; /* the erasures found at startup have been reported to the runtime */
+    /* The erasures that were removed from the log when a fork was resolved. The array is owned, and the metadata files
+     * with the removed records bound its size. */
+    struct gs_cut_erasure *cut;
     uint32_t cut_count, cut_capacity;
     struct gs_arena arena;
 };
 
-/* The cells that have changed since their last compaction, ordered by their last change. */
+/* The queue of aggregates that have changed since their last compaction, ordered by their last change. */
 struct gs_compaction {
     struct gs_cell *oldest, *newest;
     uint64_t mono_ms;       /* the earliest time of the next compaction */
-    uint64_t large_mono_ms; /* the same for a large aggregate */
+    uint64_t large_mono_ms; /* the earliest time of the next compaction of a large aggregate */
 };
 
 #endif

@@ -9,8 +9,8 @@
 
 struct gs_core;
 
-/* Appends the record without the values of erased aggregates, if it has any. A record that cannot be decoded counts as
- * unchanged. 0 or GS_ENOMEM. */
+/* If the log record contains values of erased aggregates, appends a copy without them to `out`, and sets
+ * `*ret_changed`. A record that cannot be decoded counts as unchanged. Returns 0 or GS_ENOMEM. */
 int gs_strip_record(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out, bool *ret_changed);
 
 #endif

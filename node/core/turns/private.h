@@ -4,7 +4,7 @@
 
 #include "node/core/turns/turns.h"
 
-/* The state of the module turns.h. */
+/* The rollback turns (locks between regions) that this region holds or waits for (turns.h). */
 struct gs_turns {
     struct gs_turn *list; /* owned */
     uint32_t count, capacity;

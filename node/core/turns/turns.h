@@ -44,48 +44,61 @@ struct gs_trust_entry;
 struct gs_update;
 
 enum {
-    GS_TURNS_MAX = 4096,        /* the limit of aggregates whose turn this region has or waits for */
-    GS_TURN_WAIT_MS = 20000,    /* a command is rejected after this wait, which exceeds a silent link's timeout */
-    GS_TURN_PATIENCE_MS = 5000, /* the wait for another region's claim, plus two round trips of the slowest link */
-    GS_TURN_LINGER_MS = 500,    /* longer than GS_WAIT_RETRY_MS, so a command that waits for rights retains the turn */
+    GS_TURNS_MAX = 4096, /* the most aggregates whose rollback lock this region holds or waits for */
+    /* A rollback is rejected after waiting this long for its lock. This exceeds the timeout of an unresponsive link. */
+    GS_TURN_WAIT_MS = 20000,
+    /* A region waits this long, plus two round trips of the slowest link, before it overrides another region's claim to
+     * a rollback lock. */
+    GS_TURN_PATIENCE_MS = 5000,
+    /* How long an unused rollback lock is retained. This exceeds GS_WAIT_RETRY_MS, so a command that waits for rights
+     * keeps its lock between retries. */
+    GS_TURN_LINGER_MS = 500,
     GS_TURN_ID_SIZE = 33
 };
 
-/* This region's interest in the turn of one aggregate. It is not stored, so a restart ends every claim. */
+/* A turn that this region holds or waits for. A turn is the lock that lets one region at a time roll back an aggregate.
+ * This struct is not stored, so a restart ends every claim to a turn. */
 struct gs_turn {
-    char id[GS_TURN_ID_SIZE]; /* the id of the turn record */
+    char id[GS_TURN_ID_SIZE]; /* the id of the internal aggregate that records the claims to this lock */
     gs_origin origin;         /* the origin that wrote the claim */
-    uint64_t seq;             /* the sequence number of the claim; 0: there is no claim */
+    uint64_t seq;             /* the sequence number of the event that claims the lock; 0: there is no claim */
     bool is_void;
-    uint64_t blocked_mono_ms; /* since when this region has waited for the newest claim of another; 0: it has not */
-    uint64_t until_mono_ms;   /* the entry is released then, unless a command needs it again */
+    uint64_t blocked_mono_ms; /* when this region began to wait for another region's newest claim, or 0 */
+    uint64_t until_mono_ms;   /* when the lock is released, unless a command needs it again */
 };
 
-/* turns.c: the state. These functions write no event. */
+/* The following functions track the rollback locks, and write no events (turns.c). */
 
-/* The id of an aggregate's turn record. */
+/* Computes the id of the turn record: the internal aggregate in which regions claim the lock for rolling back
+ * `type`/`id`. */
 void gs_turn_id(struct gs_slice type, struct gs_slice id, char ret_id[GS_TURN_ID_SIZE]);
-/* NULL if there is no entry. The pointer is valid until an entry is added or removed. */
+/* Returns the rollback lock with this id (see gs_turn_id), or NULL if this region neither holds nor awaits it. The
+ * pointer is valid until a lock is added or removed. */
 struct gs_turn *gs_turns_find(const struct gs_core *core, struct gs_slice record_id);
-/* True if this region has a claim that is not void. */
+/* True if this region has claimed the rollback lock, and no other region has overridden the claim. */
 bool gs_turn_is_claimed(const struct gs_core *core, const struct gs_turn *turn);
 /* True if the region is another live member that has a link to this one, or that responds through other members. */
 bool gs_turns_is_linked(const struct gs_core *core, const struct gs_trust_entry *trusted);
-/* The name of a linked region that has not confirmed the claim, or NULL. There must be a claim. */
+/* Returns the name of a reachable region that has not yet confirmed this region's claim to the rollback lock, or NULL.
+ * The claim must have been written. */
 const char *gs_turn_find_unconfirmed(const struct gs_core *core, const struct gs_turn *turn);
-/* A delta was applied to the cell. Voids this region's claim, and schedules the confirmation of another region's. */
+/* Call for each applied delta. If the delta overrides this region's claim to a rollback lock, marks that claim as void.
+ * If the delta is another region's claim, schedules its confirmation. */
 void gs_turns_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_delta *delta);
 uint64_t gs_turns_deadline(const struct gs_core *core);
 void gs_turns_close(struct gs_core *core);
 
-/* claim.c: the events. */
+/* The following functions claim and release rollback locks by writing events (claim.c). */
 
-/* Must precede every attempt to carry out a write command, in the same step. Sets `*ret_taken` if the command must not
- * be carried out now: it then waits, or has been rejected with GS_EOVERLOADED. 0 or a failure of the core. */
+/* Acquires the rollback locks that a write command needs, if any. Call it before every attempt to execute the command,
+ * in the same step of the core. Sets `*ret_taken` if the caller must not execute the command, because it now waits or
+ * was rejected with GS_EOVERLOADED. Returns 0 or a fatal error. */
 int gs_turns_await(struct gs_core *core, struct gs_command *command, bool *ret_taken, struct gs_update *update);
-/* The command has its results. Its turns are released, unless it met a version conflict. */
+/* Releases the rollback locks of a command that has been executed. After a version conflict, they are retained briefly
+ * for a retry. */
 void gs_turns_finish(struct gs_core *core, const struct gs_command *command);
-/* Releases the claims that are void or no longer needed. 0 or a failure of the core. */
+/* Releases this region's claims to rollback locks that were overridden or are no longer needed. Returns 0 or a fatal
+ * error. */
 int gs_turns_tick(struct gs_core *core, struct gs_update *update);
 
 #endif

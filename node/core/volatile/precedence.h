@@ -1,26 +1,28 @@
-/* Decides which of two states of a volatile aggregate wins, so that a player's writes cannot undo a removal.
+/* Decides which of two states of a volatile aggregate wins, so that a player whose access was removed cannot regain it
+ * by a concurrent write.
  *
- * States are ordered by (access clock, clock, origin). The *access clock* is the clock of the last write in which a
- * server changed the players that the access rules name. Other writes inherit it. Such a change therefore wins over all
- * writes that were made without it, except for a later change of the same kind. The order is total and does not depend
- * on the schema, so regions converge.
+ * States are ordered by (access clock, clock, origin). The *access clock* is the timestamp of the last write in which a
+ * game server changed which players have access. Other writes inherit it. A change of access therefore wins over all
+ * writes that were made without it, except for a later change of access. The order is total and does not depend on the
+ * schema, so regions converge.
  *
- * An access clock of 0 stands for the state's own clock. If the type has no pointer rule, or a member lacks
- * GS_FORM_ACCESS_CLOCKS, every write has that value, and the latest write wins. */
+ * An access clock of 0 stands for the state's own clock. Every write has 0, so that the latest write wins, if no access
+ * rule of the type takes its players from a field, or if a member lacks the feature level GS_FORM_ACCESS_CLOCKS. */
 #ifndef GS_NODE_CORE_VOLATILE_PRECEDENCE_H
 #define GS_NODE_CORE_VOLATILE_PRECEDENCE_H
 
 #include "gossip/volatile_message.h"
 #include "node/core/volatile/volatile.h"
 
-/* Sets the access clock of a state that was written in this region, just before gs_volatile_put. 0 or GS_ENOMEM. */
+/* Sets `state->access_clock`, the time at which a game server last changed which players may access the aggregate. Call
+ * it for a locally written state, just before gs_volatile_put. Returns 0 or GS_ENOMEM. */
 int gs_volatile_set_access_clock(const struct gs_core *core, bool by_player, struct gs_volatile_state *state);
 
 static inline gs_hlc gs_volatile_access_clock(gs_hlc access_clock, gs_hlc clock) {
     return access_clock != 0 ? access_clock : clock;
 }
 
-/* True if a received state replaces that of `cell`, which may be NULL. */
+/* True if the received state `item` wins over the local state in `cell`, or if `cell` is NULL. */
 static inline bool gs_volatile_supersedes(const struct gs_volatile_item *item, const struct gs_volatile_cell *cell) {
     if (cell == NULL) {
         return true;

@@ -4,19 +4,21 @@
 
 #include "node/core/volatile/volatile.h"
 
-/* The state of the module volatile.h. */
+/* All volatile aggregates of this node, and the timers for their replication (volatile.h). */
 struct gs_volatile {
     struct gs_table cells;
     struct gs_order listed; /* the cells whose aggregates exist */
     struct gs_volatile_cell *oldest, *newest;
-    struct gs_volatile_cell **due; /* owned: a heap, the earliest first */
+    struct gs_volatile_cell **due; /* owned: a heap of the aggregates, by the time of their next expiry check */
     uint32_t due_capacity;
-    struct gs_volatile_cell *gone; /* the cells removed since the last step, whose names may still be read */
+    /* The entries of just expired aggregates. They are freed in the core's next step, because its output still refers
+     * to their names. */
+    struct gs_volatile_cell *gone;
     uint64_t changes;
     size_t bytes;
     gs_hlc clock;          /* the clock of this node's newest volatile write */
     uint64_t send_mono_ms; /* when the next messages leave; 0: nothing is to be sent */
-    uint64_t look_mono_ms; /* the next check for live members without a link */
+    uint64_t look_mono_ms; /* when to check next whether a live member has no direct link to this node */
     bool lacks_link;
     uint64_t refused; /* the number of states from peers that were rejected */
 };

@@ -51,16 +51,16 @@ struct gs_volatile_cell {
     uint64_t version;               /* the number of writes that led to this state */
     gs_hlc clock;                   /* the clock of the last write */
     gs_origin origin;               /* the origin of the last write */
-    gs_hlc access_clock;            /* the clock of a server's last change of access (precedence.h) */
+    gs_hlc access_clock;            /* when a game server last changed which players have access (precedence.h) */
     uint64_t until_mono_ms;         /* when the aggregate expires */
     uint64_t due_mono_ms;           /* when its expiry is checked next; at most `until_mono_ms` */
-    uint32_t place;                 /* its index in gs_volatile.due */
-    bool published;                 /* request threads may have a view of it */
+    uint32_t place;                 /* the aggregate's index in the expiry heap gs_volatile.due */
+    bool published;                 /* request threads may have cached the aggregate's rendered JSON */
     uint64_t from;                  /* the link by which the state came; 0: it was written here */
-    uint64_t change;                /* the number of its last change, which orders the list below */
+    uint64_t change;                /* the serial number of the last change, which orders the `older`/`newer` list */
     struct gs_volatile_cell *older, *newer;
     struct gs_buffer sent; /* the cached encoding for peers; empty if not needed since the last change */
-    size_t bytes;          /* its share of gs_volatile.bytes */
+    size_t bytes;          /* the aggregate's memory, as counted in gs_volatile.bytes */
     char name[];
 };
 
@@ -78,7 +78,7 @@ struct gs_volatile_link {
     uint64_t lacking;       /* the number of earlier messages that this node did not receive */
     bool confirms;          /* an acknowledgment is due */
     bool relays;            /* the peer has requested the states that other regions wrote */
-    bool asked;             /* this node has requested those states from the peer */
+    bool asked;             /* this node has asked the peer to relay the states that other regions wrote */
     struct {
         size_t size;
         uint64_t before;                 /* the last change number sent before this message */
@@ -90,14 +90,16 @@ struct gs_volatile_link {
  * rights of bounded counters. It never appears in the log. */
 extern const gs_origin gs_volatile_writer;
 
-/* The ttl of a type's aggregates, or 0: they are durable. */
+/* Returns the time to live of a volatile type's aggregates, or 0 if the type is durable. */
 uint32_t gs_volatile_ttl_ms(const struct gs_core *core, struct gs_slice type);
 
-/* Checks whether a schema may give the type this TTL (0: durable). Returns GS_EVOLATILE if aggregates of the other kind
- * exist, or GS_EOLDREGION if some region could not read them. */
+/* Checks whether a schema may give the type this time to live (0: durable). Returns 0, GS_ENOMEM, GS_EVOLATILE if the
+ * type would switch between durable and volatile while it has aggregates, or GS_EOLDREGION if a region does not support
+ * volatile types. */
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem);
 
-/* cells.c */
+/* Returns the table entry of a volatile aggregate, or NULL if there is none. A deleted aggregate keeps its entry until
+ * it expires. */
 struct gs_volatile_cell *gs_volatile_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* A new state that replaces an aggregate's current one. */
 struct gs_volatile_state {
@@ -110,39 +112,44 @@ struct gs_volatile_state {
     uint32_t left_ms;
     uint64_t from;
 };
-/* Installs the state, and takes its aggregate even on failure. Returns 0 or GS_ENOMEM. */
+/* Makes `state` the current state of its volatile aggregate. Takes ownership of `state->aggregate`, even on failure.
+ * Returns 0 or GS_ENOMEM. */
 int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update);
 /* Treats the state as locally written, so that it is sent to all peers. */
 void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell);
 /* Removes the expired aggregates at the beginning of each step. Returns 0 or GS_ENOMEM. */
 int gs_volatile_expire(struct gs_core *core, struct gs_update *update);
-/* Returns a reference to a view of the current state, or NULL when out of memory. */
+/* Returns a reference to a view (the rendered JSON and ETag) of a volatile aggregate, or NULL when out of memory or if
+ * a name is invalid. `cell` is NULL for an unknown aggregate. */
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
                                  struct gs_slice id);
 /* Computes the ETag, which identifies the last write. */
 void gs_volatile_etag(const struct gs_volatile_cell *cell, char ret_etag[GS_ETAG_SIZE]);
-bool gs_volatile_is_counted(const struct gs_core *core); /* checks the bookkeeping, as an invariant (check.h) */
+/* True if the counts, lists and expiry heap of the volatile aggregates are consistent. This is an invariant
+ * (check.h). */
+bool gs_volatile_is_counted(const struct gs_core *core);
 void gs_volatile_close(struct gs_core *core);
 
-/* write.c */
-/* The first is true if the write changes a volatile aggregate, and the second if all writes of the command do. */
+/* The following functions execute writes to volatile aggregates (write.c). */
+/* gs_volatile_concerns is true if the write changes a volatile aggregate. gs_volatile_is_all is true if every write of
+ * the command changes one. */
 bool gs_volatile_concerns(const struct gs_core *core, const struct gs_write *write);
 bool gs_volatile_is_all(const struct gs_core *core, const struct gs_command *command);
 /* Executes a command whose writes are all volatile, and responds to it. */
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Executes one volatile write of a mixed command, whose results must be allocated. A rejection is reported in the
- * write's result. Returns 0 or a failure of the core. */
+/* Executes the volatile write `index` of a command that also has durable writes. The command's results must be
+ * allocated. A rejection is reported in the write's result. Returns 0 or a fatal error. */
 int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t index, struct gs_update *update);
 
-/* spread.c */
-/* Schedules the next messages to the peers. */
+/* The following functions replicate volatile aggregates (spread.c). */
+/* Schedules the next messages that send changed volatile aggregates to the peers. */
 void gs_volatile_send_soon(struct gs_core *core);
 int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update);
-/* Forwards the states recently received on a closed link, because the peer may have failed before it sent them to
- * others. */
+/* Call when the link to `peer` has closed. Forwards the volatile states recently received from it to the other peers,
+ * because it may have failed before it reached them. */
 void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *peer);
-/* At the end of each step: sends what is due. */
+/* Sends the volatile states and acknowledgments that are due to the peers. Runs at the end of each step of the core. */
 int gs_volatile_step(struct gs_core *core, struct gs_update *update);
 /* Returns the time of the next expiry or replication work, or UINT64_MAX if there is none. */
 uint64_t gs_volatile_deadline(const struct gs_core *core);
@@ -151,7 +158,8 @@ uint64_t gs_volatile_deadline(const struct gs_core *core);
 void gs_volatile_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 /* Returns the volatile aggregates that exist, ordered by name. */
 const struct gs_order *gs_volatile_listed(const struct gs_core *core);
-/* Schedules an immediate check for regions without a direct link. */
+/* Call when a peer connects. Schedules an immediate check for regions without a direct link, whose volatile states the
+ * peers must relay. */
 void gs_volatile_note_new_link(struct gs_core *core);
 
 #endif

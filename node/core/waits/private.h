@@ -4,7 +4,7 @@
 
 #include "node/core/waits/waits.h"
 
-/* The state of the module waits.h. */
+/* The commands that wait for other regions (waits.h). */
 struct gs_waits {
     struct gs_wait *list; /* owned, as are the vectors in it; oldest first */
     uint32_t count, capacity;

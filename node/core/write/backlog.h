@@ -7,7 +7,8 @@
 struct gs_core;
 struct gs_update;
 
-/* Takes and queues the command. When out of memory, responds to it with an error. */
+/* Takes ownership of a write command, and queues it until a commit has space for it. When out of memory, responds to it
+ * with an error. */
 int gs_backlog_push(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 struct gs_command *gs_backlog_pop(struct gs_core *core);
 void gs_backlog_unpop(struct gs_core *core, struct gs_command *command);

@@ -7,14 +7,15 @@
 
 struct gs_core;
 
-/* Fills in `result->stored_ops` if the change has `once` increments, and `result->skipped` too unless `delta` is NULL.
- * `aggregate` is what the change is applied to. Results live in `arena`, the command's. 0 or GS_ENOMEM. */
+/* Reports which of the change's `once` increments were skipped as duplicates; does nothing if it has no `once`
+ * increments. Copies the operations to `result->stored_ops` and, unless `delta` is NULL, sets a flag for each in
+ * `result->skipped`. `aggregate` is the change's target, and `arena` must be the command's. Returns 0 or GS_ENOMEM. */
 int gs_counted_report(const struct gs_core *core, const struct gs_write_change *change,
                       const struct gs_aggregate *aggregate, const struct gs_delta *delta, struct gs_arena *arena,
                       struct gs_change_result *result);
 
-/* Fills in `result->skipped` by comparing the `count` ops of `result->stored_ops` with the delta that they became. Uses
- * no core, so any thread that owns the command may call it. 0 or GS_ENOMEM. */
+/* Flags in `result->skipped` the `once` increments that were skipped as duplicates: those among the `count` operations
+ * of `result->stored_ops` that `delta` lacks. Any thread that owns the command may call it. Returns 0 or GS_ENOMEM. */
 int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_arena *arena,
                        struct gs_change_result *result);
 

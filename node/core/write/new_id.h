@@ -22,13 +22,14 @@
 
 struct gs_core;
 
-/* Sets the IDs of a write command if it has `new_id`. A later call changes the IDs of a write only if its idempotency
- * key has become known meanwhile. */
+/* Chooses the IDs of new aggregates if the write command asks the node to do so (`new_id`). A repeated call changes a
+ * write's IDs only if its idempotency key has meanwhile shown it to be a retry. */
 void gs_new_id_choose(const struct gs_core *core, struct gs_command *command);
 
-/* What an idempotency entry stores for the change `index` of the event, which led to `version`. */
+/* Returns the value that an idempotency entry stores for the event's change `index`. It is the aggregate's new
+ * `version`, with the suffix of a node-chosen ID, if there is one, in the top bits. */
 uint64_t gs_new_id_pack_version(const struct gs_event *event, uint32_t index, uint64_t version);
-/* The version in such a value. */
+/* Extracts the aggregate's version from a result of gs_new_id_pack_version. */
 uint64_t gs_new_id_unpack_version(uint64_t packed);
 
 #endif

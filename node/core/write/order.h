@@ -4,7 +4,8 @@
 
 #include "node/model/command.h"
 
-/* True if the command must be returned untouched, because its predecessor has not been carried out. Sets its error. */
+/* True if a pipelined write must be rejected because the client's previous write has not been applied. The command's
+ * error is then set to GS_EOVERLOADED. */
 static inline bool gs_write_order_rejects(struct gs_command *command) {
     struct gs_write_order *order = &command->request.write.order;
     order->is_early = order->applied != NULL && *order->applied < order->after;
@@ -12,9 +13,9 @@ static inline bool gs_write_order_rejects(struct gs_command *command) {
     return order->is_early;
 }
 
-/* After the first attempt at a command: lets its successor pass if all of its writes are in the state now. A command
- * that waits may write later, the service may repeat a rejected one, and it reads the state again for a replayed one.
- */
+/* Call after the first attempt to execute a pipelined command. If all of its writes were applied, allows the client's
+ * next command to run. Other outcomes do not count: a waiting command may write later, the service may repeat a
+ * rejected one, and it rereads the state for an idempotent retry. */
 static inline void gs_write_order_note(const struct gs_command *command) {
     const struct gs_write_order *order = &command->request.write.order;
     const struct gs_write_result *items = command->result.write.items;

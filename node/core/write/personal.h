@@ -1,7 +1,8 @@
-/* Writes to types whose schema says "personal": their events are sealed (gossip/sealed.h).
+/* Handles writes to types whose schema says "personal". Their events are *sealed*: the signed batch has only hashes of
+ * the values, so that an erasure can remove the values (gossip/sealed.h).
  *
- * Only the schema waits for GS_FORM_PERSONAL. Once it is in force, every write is sealed, even if a region with an
- * older version joins later. That region quarantines such batches until it is upgraded. */
+ * The feature level GS_FORM_PERSONAL is checked only when the schema is written. From then on every write is sealed,
+ * even if a region with an older version joins. That region quarantines sealed batches until it is upgraded. */
 #ifndef GS_NODE_CORE_WRITE_PERSONAL_H
 #define GS_NODE_CORE_WRITE_PERSONAL_H
 
@@ -9,14 +10,15 @@
 
 struct gs_core;
 
-/* How the change is written. An erasure has no values, so it is never sealed. */
+/* Returns GS_SEAL_OPEN if the change's type is personal, so that its values must be stored outside the signed batch,
+ * where they can be erased. Returns GS_SEAL_NONE for other types, and for an erasure, which has no values. */
 enum gs_seal gs_personal_seal(const struct gs_core *core, const struct gs_write_change *change);
 
-/* The idempotency data with a salted request hash, and without `has_salt`. */
+/* Returns a copy of `plain` whose request hash is salted with `plain->salt`. The copy's `has_salt` is false. */
 struct gs_idempotency gs_personal_add_salt(const struct gs_idempotency *plain);
 
-/* The write's idempotency data as an event records it. If the write changes a personal type, the request hash is salted
- * with the Idempotency-Key, which no region stores. */
+/* Returns the idempotency data to record in the write's event. If the write changes a type with personal data, the
+ * request hash is salted with the Idempotency-Key, which no region stores. */
 struct gs_idempotency gs_personal_idempotency(const struct gs_core *core, const struct gs_write *write);
 
 /* True if `recorded` is the write's request hash, salted or not: the schema may have changed since the first try. */

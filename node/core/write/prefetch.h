@@ -5,8 +5,9 @@
 struct gs_core;
 struct gs_core_event;
 
-/* For the writes at the front of a GS_CORE_COMMAND event. Changes no state. With many aggregates, each write follows a
- * chain of pointers that all miss the cache; following the chains of many writes in lockstep overlaps the misses. */
+/* Prefetches into the CPU cache the memory that the leading write commands of a GS_CORE_COMMAND event will need.
+ * Changes no state. With many aggregates, each write follows a chain of pointers that all miss the cache. Following
+ * many chains in lockstep overlaps the misses. */
 void gs_write_prefetch(const struct gs_core *core, const struct gs_core_event *event);
 
 #endif

@@ -18,7 +18,7 @@ struct gs_write_scratch;
 /* A write that has been resolved into an event, but not applied. */
 struct gs_prepared {
     struct gs_event event;  /* its changes are in the arena */
-    struct gs_cell **cells; /* the cell of each change; NULL for an aggregate that does not exist yet */
+    struct gs_cell **cells; /* the aggregate of each change; NULL for one that does not exist yet */
     bool has_changes;       /* false: PUT or DELETE that finds nothing to do */
 };
 
@@ -27,37 +27,44 @@ struct gs_prepared {
 int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_aggregate *aggregate,
                          const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count, struct gs_problem *problem);
-/* Adjusts the ops derived from comparing a document with `seen`, so that they preserve each field that has an initial
- * value. `schema` may be NULL. Returns 0 or GS_ENOMEM. */
+/* Adjusts the operations that turn the state `seen` into a client's document, so that they preserve each field to which
+ * the schema gives an initial value. `schema` may be NULL. Returns 0 or GS_ENOMEM. */
 int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
                         const struct gs_op **ops, uint32_t *count);
-/* The ops that a client sent, with the paths under which `aggregate` stores the fields; they borrow from the change and
- * the schema. 0 or GS_ENOMEM. */
+/* Sets `*ret_ops` to the change's operations, with the paths of renamed fields translated to the names under which
+ * `aggregate` stores them. The result borrows from the change and the schema. Returns 0 or GS_ENOMEM. */
 int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops);
-/* Adapts the ops to the feature levels of all live members. While a member lacks one-time increments, a client's `once`
- * op is rejected (GS_EOLDREGION, at PREFIX/N/once), and a counter's rollback is a plain increment. A reset is rejected
- * while a member lacks seasons. A rollback releases no names while a member would still treat them as used. */
+/* Ensures that every live member's feature level supports the operations. A client's unsupported operation, such as a
+ * `once` increment or a leaderboard reset, is rejected with GS_EOLDREGION and a problem that points to it. A rollback
+ * is adapted instead: where necessary, it uses plain increments, and does not free `once` names for reuse. */
 int gs_readable_admit(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
                       const struct gs_op **ops, uint32_t *count, struct gs_problem *problem);
-/* Checks the feature level of the resulting delta, because `once` on a bounded counter needs a level of its own. */
+/* Returns GS_EOLDREGION if a member's feature level is too low for `delta`, which was built from `ops`. Only the delta
+ * shows the fields' types, and whether a `once` increment targets a bounded counter, which needs a higher level. */
 int gs_readable_check(const struct gs_core *core, const struct gs_write_change *change, const struct gs_op *ops,
                       uint32_t count, const struct gs_delta *delta, struct gs_problem *problem);
-/* The value of gs_stamp.records_attempts: true for a client's ops on a durable type, if every member reads attempts. */
+/* True if the change's delta should also record *attempts*: operations that have no effect now, such as a `max` below
+ * the current value. This applies to a client's operations on a durable type, if every member's feature level allows
+ * it. The result is for gs_stamp.records_attempts. */
 bool gs_readable_records_attempts(const struct gs_core *core, const struct gs_write *write,
                                   const struct gs_write_change *change);
-/* For a named change, gives the stamp its name. GS_EOLDREGION while a member cannot read such names. */
+/* Copies the change's `once` name, if any, to `stamp`, the metadata from which its delta is built. Returns 0, or
+ * GS_EOLDREGION if there is a name and a member does not support named changes. */
 int gs_write_admit_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp,
                         struct gs_problem *problem);
-/* True if the change has a name that is used in `aggregate`, so that nothing is written and nothing else is checked. */
+/* True if a change with the same `once` name was already applied to `aggregate`. The change is then neither validated
+ * nor written. */
 bool gs_write_is_applied(const struct gs_write_change *change, const struct gs_aggregate *aggregate);
-/* The same for the current state of a durable aggregate that is in memory. */
+/* True if the write is a single named change whose `once` name is already used in its aggregate. Considers only durable
+ * aggregates that are in memory. */
 bool gs_write_finds_name(const struct gs_core *core, const struct gs_write *write);
 /* The state against which a change is prepared. */
 struct gs_write_target {
     const struct gs_aggregate *aggregate; /* borrowed */
     const struct gs_write *write;         /* borrowed; the write that contains the change */
-    const struct gs_gains *rehearsed;     /* gains of the earlier writes of an atomic batch, or NULL; borrowed */
+    /* The amounts that earlier writes of the same atomic batch added to fields, or NULL. Borrowed. */
+    const struct gs_gains *rehearsed;
     uint64_t version;
     char etag[GS_ETAG_SIZE]; /* the current ETag, set if the precondition needs it; "": there is none */
 };
@@ -72,37 +79,42 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
 int gs_write_check(const struct gs_write *write, struct gs_problem *problem);
 int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, const struct gs_write *write,
                      struct gs_arena *arena, struct gs_prepared *ret_prepared, struct gs_write_result *result);
-/* Executes the writes on copies of the aggregates. Returns 0 if all would be accepted, or GS_EBUSY if they do not fit
- * in the open group. Otherwise returns the error of the first rejected write, with its index in `ret_failed`. */
+/* Dry-runs the command's writes on copies of the aggregates. Returns 0 if all would be accepted, or GS_EBUSY if they do
+ * not fit in the next group commit. Otherwise returns the error of the first rejected write, with its index in
+ * `ret_failed`. */
 int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct gs_arena *arena, uint32_t *ret_failed);
 /* The outcome of writes if this region held all rights of their bounded counters, as a single node does. */
 struct gs_write_trial {
     struct gs_event *events;              /* one for each write, if none is rejected; in the arena */
     uint32_t failed;                      /* the number of the rejected write in the command */
     struct gs_write_result result;        /* the rejected write's result; its `error` is 0 if none was rejected */
-    const struct gs_write_change *change; /* with GS_EBOUND: the change and the counter that has too little */
+    const struct gs_write_change *change; /* after GS_EBOUND: the change that overspends the counter at `path` */
     struct gs_path path;
 };
-/* Rehearses the writes from `first` to `end` as if this region held all rights. The command's results do not change.
- * Returns 0 or GS_ENOMEM. */
+/* Dry-runs the command's writes in [first, end) as if this region held all rights of their bounded counters, and
+ * reports the outcome in `ret_trial`. The command's results do not change. Returns 0 or GS_ENOMEM. */
 int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, struct gs_arena *arena,
                  struct gs_write_trial *ret_trial);
-/* Returns NULL unless gs_write_try began the rehearsal. */
+/* Returns the struct that collects the outcome of the dry run in `scratch`, or NULL unless gs_write_try began that dry
+ * run. */
 struct gs_write_trial *gs_scratch_trial(const struct gs_write_scratch *scratch);
 const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *scratch,
                                                 const struct gs_write_change *change, uint64_t *ret_version);
 const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch);
-/* Builds a separate event of about `bytes` encoded bytes from the write's first removals. The event has no changes if
- * all removals together are smaller. Returns 0, GS_ENOMEM, or the error from resolving the ops. */
+/* Splits a write that is too large for one event: builds an event of about `bytes` encoded bytes from its first
+ * operations that remove data. The event has no changes if all removals together are smaller. Returns 0, GS_ENOMEM, or
+ * the error from resolving the operations. */
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,
                           struct gs_event *ret_event);
 
 /* True if an event that is too large for a batch can be split, because its removals cause its size. */
 bool gs_write_has_parts(const struct gs_event *event);
-/* Writes removals as separate events until the rest of the write fits in one. With `may_wait`, writes only one event.
- * Returns 0, GS_EBUSY (continue in the next group), GS_ETOOBIG (nothing can be split off), or a failure of the core. */
+/* Shrinks an oversized write by writing its removals of data as separate events, until the rest fits in one event. With
+ * `may_wait`, writes only one event for each call. Returns 0, GS_EBUSY (continue after the next commit), GS_ETOOBIG
+ * (nothing can be split off), or a fatal error. */
 int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_wait);
-/* Applies a local event that is already in the open group. Returns 0 or a failure of the core. */
+/* Applies a local event to the aggregates. The event must already have been added to the next group commit. Returns 0
+ * or a fatal error. */
 int gs_write_apply(struct gs_core *core, const struct gs_event *event);
 
 #endif

@@ -5,7 +5,7 @@
 #include "node/core/write/backlog.h"
 #include "node/core/write/spend.h"
 
-/* The state of the module backlog.h. */
+/* The queue of writes that wait for space in a commit (backlog.h). */
 struct gs_backlog {
     struct gs_command **ring; /* owned array */
     uint32_t head;
@@ -13,7 +13,7 @@ struct gs_backlog {
     uint32_t capacity;
 };
 
-/* The state of the module spend.h. */
+/* The aggregates in which this region may still have to spend rights of removed bounded counters (spend.h). */
 struct gs_spend {
     struct gs_spend_note *notes; /* owned list */
     bool again; /* all aggregates have to be scanned, because rights of others may have passed to this region */

@@ -18,7 +18,7 @@ struct gs_core;
 struct gs_stamp;
 struct gs_update;
 
-/* An aggregate in which this region may still hold rights of a dropped counter. */
+/* A queue entry for an aggregate in which this region may still hold rights of a removed bounded counter. */
 struct gs_spend_note {
     struct gs_spend_note *next;
     size_t type_length, id_length;
@@ -30,40 +30,48 @@ int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change
                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
                         uint32_t *ret_count);
 
-/* If the change may remove counters, replaces `*ops` and `*count` with ops that also spend their rights.
- * `*ret_numbers`, if not NULL, maps each new op to the index of the original. `stamp` is the change's stamp. Returns 0
- * or GS_ENOMEM. */
+/* If the change may remove bounded counters, replaces `*ops` and `*count` with operations that also spend their rights.
+ * `*ret_numbers` then maps each new operation to the index of the original, and is NULL otherwise. `stamp` has the
+ * event's origin, sequence number and time. Returns 0 or GS_ENOMEM. */
 int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                        const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
                        const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers);
 
-/* True if the change may drop counters, and asks the other regions for their shares. */
+/* True if the change may remove bounded counters, and would first request the other regions' rights in order to spend
+ * them. */
 bool gs_spend_is_asking(const struct gs_write_change *change);
-/* Makes the change spend only this region's share of the counters that it drops. False if that changes nothing. */
+/* Makes a change that removes bounded counters spend only this region's rights, instead of requesting those of other
+ * regions. Returns false if it would not have requested any. */
 bool gs_spend_stop_asking(struct gs_write_change *change);
 
-/* Ops that spend what this region still holds of counters that are dropped already, in `arena`. 0 or GS_ENOMEM. */
+/* Builds operations, in `arena`, that spend this region's remaining rights of the aggregate's removed bounded counters.
+ * Returns 0 or GS_ENOMEM. */
 int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,
                          const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count);
-/* The same for a cell in memory. Also records in gs_keepers.left whether a pool remains for another region to spend. */
+/* Builds operations, in `arena`, that spend this region's remaining rights of removed bounded counters. The aggregate
+ * in `cell` must be in memory. Sets gs_keepers.left if a pool remains that this region may not spend. Returns 0 or
+ * GS_ENOMEM. */
 int gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
                           const struct gs_op **ret_ops, uint32_t *ret_count);
 
 /* True if one of the ops names the path, or a path above or below it. */
 bool gs_spend_is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path);
 
-/* Queues the aggregate if this region may still hold rights of a counter that the applied delta removed. Returns 0 or
- * GS_ENOMEM. */
+/* Call for each applied delta. If this region may now hold rights of a removed bounded counter, queues the aggregate so
+ * that gs_spend_tick spends them. Returns 0 or GS_ENOMEM. */
 int gs_spend_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
-/* Like gs_spend_notice, for a cell that a start has restored. */
+/* Call for each aggregate that is restored at startup. If it has unspent rights of removed bounded counters, queues it
+ * for gs_spend_tick. Returns 0 or GS_ENOMEM. */
 int gs_spend_restored(struct gs_core *core, struct gs_cell *cell);
-/* Spends the leftover rights in the queued aggregates. Returns 0 or a failure of the core. */
+/* Writes events that spend this region's remaining rights of removed bounded counters, in the queued aggregates.
+ * Returns 0 or a fatal error. */
 int gs_spend_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_spend_deadline(const struct gs_core *core);
 void gs_spend_close(struct gs_core *core);
 
-/* Schedules a scan of all aggregates, because rights of other regions may have passed to this one. */
+/* Schedules a scan of all aggregates for unspent rights of removed bounded counters. Call it when another region's
+ * rights may have passed to this one. */
 void gs_spend_request_scan(struct gs_core *core);
 
 #endif

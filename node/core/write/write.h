@@ -9,17 +9,17 @@ struct gs_update;
 
 /* Starts the timeouts of a command that has just arrived. */
 void gs_write_begin(const struct gs_core *core, struct gs_command *command);
-/* True if the idempotency keys of all the command's writes are known. gs_write_command then replays it, in any
- * condition of the node. */
+/* True if the idempotency keys of all the command's writes are already recorded. gs_write_command then responds with
+ * the recorded outcome, even while the node accepts no new writes. */
 bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *command);
 /* Executes or resumes the command, or queues it if it has to wait. */
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Executes as many queued writes as fit in the open commit group. */
+/* Executes as many queued writes as fit in the next group commit. */
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update);
 /* Allocates empty results for all writes of the command. Returns 0 or GS_ENOMEM. */
 int gs_write_allocate_results(struct gs_command *command);
-/* Writes an internal event, which has no response. Returns 0, GS_EBUSY if there is no space for it now, GS_EINVAL if
- * the state does not allow it, or a failure of the core. */
+/* Executes a write that the node itself makes, which needs no response. Returns 0, GS_EBUSY if the next commit has no
+ * space for it, GS_EINVAL if the state does not allow it, or a fatal error. */
 int gs_write_own(struct gs_core *core, const struct gs_write *write);
 
 #endif

@@ -8,19 +8,20 @@
 
 #include "node/core/write/prepare.h"
 
-/* Deletes the expired aggregates that the writes from `first` to `end` change; their states are in memory. 0;
- * GS_EBUSY: the command has to try again shortly; else a failure of the core. */
+/* Deletes the expired aggregates that the command's writes in [first, end) are about to change. Their states must be in
+ * memory. Returns 0, GS_EBUSY if the command must be retried shortly, or a fatal error. */
 int gs_write_delete_expired(struct gs_core *core, const struct gs_command *command, uint32_t first, uint32_t end);
 
-/* For a hidden aggregate of which only rights are left: the state that it will have when the other regions have spent
- * theirs. A change that is prepared against it is valid for the real state, because a region writes only its own part
- * of a bounded counter. The caller frees `*ret_state`. 0; GS_ENOMEM; GS_EOVERLOADED with `problem` if the aggregate
- * could not be deleted. */
+/* Predicts the state of an expired and deleted aggregate after the other regions have spent their remaining rights of
+ * its bounded counters. A change that is prepared against the prediction is valid for the real state, because a region
+ * writes only its own part of a counter. The caller frees `*ret_state`. Returns 0, GS_ENOMEM, or GS_EOVERLOADED with
+ * `problem` if the aggregate is not deleted yet. */
 int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
                           struct gs_aggregate **ret_state, struct gs_problem *problem);
 
-/* Rejects a PUT whose base state has expired and was not replaced. Merging it with the deletion would leave the changed
- * fields without an expiry time. Returns 0, or GS_EVERSIONCONFLICT with `result`. */
+/* Rejects a PUT with a Base-Version if the aggregate has expired since that version and was not created again. Merging
+ * the PUT with the deletion would leave the changed fields without an expiry time. Returns 0, or GS_EVERSIONCONFLICT
+ * with details in `result`. */
 int gs_write_check_base(const struct gs_core *core, const struct gs_write_change *change,
                         const struct gs_write_target *target, struct gs_write_result *result);
 

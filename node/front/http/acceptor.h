@@ -21,18 +21,21 @@ struct gs_http_listener {
 };
 
 struct gs_http_acceptor {
-    struct gs_http_server *server;        /* NULL: it has not been started, or has been stopped */
+    struct gs_http_server *server;        /* NULL while the acceptor is not running */
     struct gs_http_listener listeners[4]; /* two addresses, each with IPv4 and IPv6 */
     uint32_t count;
     uv_timer_t pause;
 };
 
-/* Listens on `where`, which was parsed from `text`, and replaces a port of 0 in it. Returns 0, GS_EBUSY or GS_EIO. */
+/* Listens on the address `where`, which was parsed from `text`. Replaces a port of 0 in `where` with the actual port.
+ * With `is_stream_only`, the address serves only WebSockets. Returns 0, GS_EBUSY or GS_EIO. */
 int gs_http_acceptor_listen(struct gs_http_acceptor *acceptor, struct gs_listen *where, const char *text,
                             bool is_stream_only, struct gs_problem *problem);
-/* Begins to accept. The first loop's thread must not be running yet. Returns 0 or GS_EIO. */
+/* Begins to accept connections on the server's first event loop, whose thread must not be running yet. Returns 0 or
+ * GS_EIO. */
 int gs_http_acceptor_start(struct gs_http_server *server);
-/* Closes the sockets; may be repeated. On the first loop's thread, if that is running. */
+/* Closes the listening sockets, and may be called repeatedly. While the server's first event loop runs, only its thread
+ * may call this function. */
 void gs_http_acceptor_close(struct gs_http_acceptor *acceptor);
 /* Accepts the waiting connections, and then closes the sockets like gs_http_acceptor_close. */
 void gs_http_acceptor_stop(struct gs_http_acceptor *acceptor);

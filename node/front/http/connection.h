@@ -29,22 +29,24 @@ struct gs_http_connection {
     struct gs_http_exchange *exchange; /* the request in progress, or NULL */
 
     struct gs_message wake_up;
-    bool suspended; /* `wake_up` will be delivered; the connection must not be closed before that */
+    bool suspended; /* the connection is paused until `wake_up` is delivered, and must not be closed before */
 
     struct gs_ring wait; /* in one of the loop's `waiting` lists, in its `link_queue`, or in no list */
     uint64_t wait_since_ms;
     bool late; /* the time limit of the wait has passed */
 
-    struct gs_slice unread; /* in `input`, or in the loop's buffer until gs_http_connection_settle */
+    /* The received bytes that are not consumed yet. They are in `input`, or in the event loop's shared buffer until
+     * gs_http_connection_settle copies them. */
+    struct gs_slice unread;
     struct gs_buffer input;
     size_t scanned;    /* the bytes of `unread` that gs_http_head_scan has examined */
     uint64_t skipping; /* bytes that may still be discarded */
     struct gs_buffer output;
     size_t output_sent;
-    struct gs_unsent unsent; /* charges `output` to a player's budget */
-    bool streaming;          /* progress does not restart the time limit for output */
+    struct gs_unsent unsent; /* counts `output` toward a player's limit of unsent bytes */
+    bool streaming;          /* the response is a stream, so a partial send does not restart the send timeout */
 
-    bool is_stream_only; /* it was accepted at the stream address */
+    bool is_stream_only; /* the connection was accepted at STREAM_ADDR, which serves only WebSockets */
     bool has_served;     /* the connection has served at least one request */
     bool surplus;        /* it was accepted above the connection limit */
     bool ended;          /* the client sends nothing more */
@@ -52,7 +54,7 @@ struct gs_http_connection {
     bool closes;         /* the connection closes after the current response */
     bool lingers;        /* the client may still be sending when the connection closes */
 
-    uint64_t liveness_ms; /* for gs_liveness_is_dead, while `streaming` */
+    uint64_t liveness_ms; /* when to check next whether the client of a streamed response is dead */
     struct gs_departure departure;
     struct gs_caller caller;
     char peer[INET6_ADDRSTRLEN];
@@ -60,16 +62,17 @@ struct gs_http_connection {
 
 /* Closes the socket. The memory is freed later, by the loop. */
 void gs_http_connection_close(struct gs_http_connection *connection);
-/* Works like gs_http_connection_close, but leaves the socket open for its new owner. */
+/* Ends the HTTP connection, but leaves the socket open for a new owner. The event loop frees the memory later. */
 void gs_http_connection_release(struct gs_http_connection *connection);
-/* Discards all bytes that wait, and marks the connection as broken. The socket stays open. */
+/* Discards the buffered input and output, and marks the connection as broken. The socket stays open. */
 void gs_http_connection_break(struct gs_http_connection *connection);
 
-/* Reads once from the socket, unless GS_HTTP_HEAD_BUFFER bytes are unread. */
+/* Reads once from the socket into `connection->unread`, unless that already holds GS_HTTP_HEAD_BUFFER bytes. */
 void gs_http_connection_receive(struct gs_http_connection *connection);
 void gs_http_connection_consume(struct gs_http_connection *connection, size_t length);
 
-/* Sends both parts with one system call, and copies the bytes that the socket does not take. */
+/* Sends `first` and then `second` with one system call. Bytes that cannot be sent now are buffered in
+ * `connection->output`. */
 void gs_http_connection_send(struct gs_http_connection *connection, struct gs_slice first, struct gs_slice second);
 /* Sends the bytes that are buffered in `output`. */
 void gs_http_connection_flush(struct gs_http_connection *connection);
@@ -78,7 +81,7 @@ static inline bool gs_http_connection_has_output(const struct gs_http_connection
     return connection->output.length > 0;
 }
 
-/* Starts the time limit, unless one is running. */
+/* Starts the connection's timeout for the given kind of wait, unless a timeout is already running. */
 void gs_http_connection_await(struct gs_http_connection *connection, enum gs_http_wait wait);
 void gs_http_connection_end_wait(struct gs_http_connection *connection);
 

@@ -12,24 +12,30 @@
 
 #include <globalstate/memory.h>
 
-/* Eight probes cover the longest wait, and the ninth byte is left for the final check. */
+/* The interval between probes that test whether a half-closed client is still there. Each probe sends one of the nine
+ * bytes of "HTTP/1.1 " early. Eight cover a request's longest wait, and the ninth is reserved for
+ * gs_departure_has_left. */
 enum { GS_DEPARTURE_PROBE_EVERY_MS = 8000 };
 
 #define GS_DEPARTURE_STREAM_PROBE ": \n\n"
 
-/* One for each connection; zero-initialize. */
+/* The state for detecting that one connection's client has disconnected. Zero-initialize it. */
 struct gs_departure {
-    uint8_t sent_ahead; /* bytes of the next response that have been sent as probes */
+    uint8_t sent_ahead; /* the bytes of the next response that were sent early to detect a disconnect */
 };
 
-/* Sends a probe before the response has begun, unless only the last byte is left. The event loop reports the reset. */
+/* Tests whether the client has disconnected, by sending the next byte of "HTTP/1.1 " before the response is ready. A
+ * closed socket responds with a TCP reset, which the event loop reports. The last byte is reserved for
+ * gs_departure_has_left. */
 void gs_departure_probe(struct gs_departure *departure, int socket);
 
-/* The final check before an action for the client: true if the client has left. A half-closed connection is probed, and
- * the function then blocks for a short time until the probe is acknowledged or causes a reset. */
+/* True if the client has disconnected. Call it just before acting for a request that has waited. On a half-closed
+ * connection, it sends one byte of the response early, and blocks briefly until the byte is acknowledged or causes a
+ * TCP reset. */
 bool gs_departure_has_left(struct gs_departure *departure, int socket);
 
-/* The start of a response without the bytes that were sent as probes. Every write to the connection must use it. */
+/* Returns `bytes` without the leading bytes of the response that were already sent to detect a disconnect. Every write
+ * to the connection must use this function. */
 struct gs_slice gs_departure_skip_probes(struct gs_departure *departure, struct gs_slice bytes);
 
 #endif

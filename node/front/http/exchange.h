@@ -11,15 +11,17 @@
 #include "node/front/http/recycler.h"
 
 enum {
-    GS_HTTP_SMALL_BODY_MAX = 32768, /* bytes of a body that can arrive while its request holds no slot */
-    GS_HTTP_DISCARD_MAX = 65536     /* bytes of an unneeded body that are read in order to keep the connection */
+    /* The bytes of a body that can arrive before the request counts toward the limit of concurrent requests
+     * (slots.h). */
+    GS_HTTP_SMALL_BODY_MAX = 32768,
+    GS_HTTP_DISCARD_MAX = 65536 /* bytes of an unneeded body that are read in order to keep the connection */
 };
 
 struct gs_http_exchange {
     struct gs_http_connection *connection;
-    struct gs_ring spare; /* in the loop's spare_exchanges */
+    struct gs_ring spare; /* the link in the event loop's list of reusable exchanges */
     struct gs_recycler recycler;
-    uv_timer_t timer; /* the timer of a cancellable wait */
+    uv_timer_t timer; /* fires when a waiting request's deadline or client must be checked */
     uint64_t next_probe_ms;
 
     struct gs_buffer text; /* the text of the request's head */
@@ -28,20 +30,22 @@ struct gs_http_exchange {
     struct gs_http_body body;
     enum gs_http_lane lane;
     struct gs_slot_wait slot_wait;
-    bool has_slot; /* also true while the connection is suspended and waits for the slot */
+    bool has_slot; /* the request holds or waits for a slot in the limit of concurrent requests (slots.h) */
     bool is_submitted;
     struct gs_request request;
 };
 
-/* Begins an exchange with the first `length` unread bytes as its head, or one that is rejected with `fault_code`. */
+/* Begins to process a request, whose request line and headers are the connection's first `length` unread bytes. If
+ * `fault_code` is not 0, the request is rejected with that error instead. */
 void gs_http_exchange_begin(struct gs_http_connection *connection, size_t length, int fault_code);
 bool gs_http_exchange_submit(struct gs_http_exchange *exchange);
 bool gs_http_exchange_read_body(struct gs_http_exchange *exchange);
 bool gs_http_exchange_resume(struct gs_http_exchange *exchange);
-/* Ends an exchange whose response has been passed to the connection. */
+/* Ends the processing of a request, after its response has been passed to the connection for sending. */
 void gs_http_exchange_end(struct gs_http_exchange *exchange);
 
-/* For a suspended connection: ends a cancellable wait if its deadline has passed or its client has left. */
+/* Checks a request that waits in the service and can be cancelled. Ends the wait if its deadline has passed or its
+ * client has disconnected, and otherwise schedules the next check. The connection must be suspended. */
 void gs_http_exchange_supervise(struct gs_http_exchange *exchange);
 
 void gs_http_exchanges_free(struct gs_http_loop *loop);

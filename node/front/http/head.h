@@ -15,31 +15,32 @@ enum {
     GS_HTTP_HEADERS_MAX = 63
 };
 
-/* All strings point into the parsed text. */
+/* A parsed request line with its header fields. All strings point into the parsed text. */
 struct gs_http_head {
     const char *method; /* NULL if the request line was rejected */
     const char *path;   /* begins with "/", even if the target was an absolute URI */
     const char *query;  /* without "?"; may be NULL */
-    bool is_1_0;        /* otherwise HTTP/1.1 */
+    bool is_1_0;        /* true for HTTP/1.0, false for HTTP/1.1 */
     uint32_t header_count;
     struct gs_header headers[GS_HTTP_HEADERS_MAX];
 };
 
 enum gs_http_scan { GS_HTTP_SCAN_INCOMPLETE, GS_HTTP_SCAN_COMPLETE, GS_HTTP_SCAN_MALFORMED };
 
-/* Searches `bytes` for the end of a head. *scanned is the number of bytes that earlier calls have examined, and 0 at
- * first. After GS_HTTP_SCAN_COMPLETE, it is the length of the head. */
+/* Searches `bytes` for the end of a request's head (its request line and headers). `*scanned` is the number of bytes
+ * that earlier calls have examined, and 0 at first. After GS_HTTP_SCAN_COMPLETE, it is the length of the head. */
 enum gs_http_scan gs_http_head_scan(struct gs_slice bytes, size_t *scanned);
 
-/* Sets the fault for `bytes` after GS_HTTP_SCAN_MALFORMED. Other bytes, or none, stand for a head whose client has
- * stopped sending. Returns the code. */
+/* Describes in `fault` why gs_http_head_scan found the request head in `bytes` malformed. If `bytes` is empty or not
+ * malformed, reports that the client stopped sending before the end of the headers. Returns the error code. */
 int gs_http_head_fail(struct gs_slice bytes, struct gs_fault *fault);
 
 /* Parses a complete head in place. `text` has `length` bytes and a terminating NUL. Returns 0, or the code in `fault`.
  * `head` is valid in both cases and has the parts that precede the error. */
 int gs_http_head_parse(char *text, size_t length, struct gs_http_head *head, struct gs_fault *fault);
 
-/* The head as the service takes it; borrows from `head`. */
+/* Converts a parsed request line and its headers to the struct that the service layer uses. The result borrows from
+ * `head`. */
 static inline struct gs_request_head gs_http_head_for_service(const struct gs_http_head *head) {
     return (struct gs_request_head){.method = head->method,
                                     .path = head->path,

@@ -8,10 +8,11 @@
 enum gs_http_lane {
     GS_HTTP_LANE_CIVETWEB,  /* a CivetWeb worker, which blocks until the response is complete */
     GS_HTTP_LANE_LOOP,      /* the event loop: frequent requests, and those that can wait long or stream */
-    GS_HTTP_LANE_MONITORING /* the event loop, without a request slot: health checks and metrics */
+    GS_HTTP_LANE_MONITORING /* the event loop, exempt from the limit of concurrent requests: health and metrics */
 };
 
-/* `head` has been parsed without a fault. */
+/* Returns which kind of thread serves the request: the event loop or a CivetWeb worker. `head` must have been parsed
+ * without an error. */
 enum gs_http_lane gs_http_lane_of(const struct gs_http_head *head);
 
 #endif

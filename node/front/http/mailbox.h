@@ -8,7 +8,8 @@
 #include <pthread.h>
 #include <uv.h>
 
-/* Its owner keeps it in place, and does not post it again, until it has been delivered. */
+/* A callback that any thread can post to an event loop. A posted message must not be moved, freed or posted again until
+ * it has been delivered. */
 struct gs_message {
     struct gs_mailbox *mailbox;
     void (*deliver)(void *context); /* runs on the loop's thread */
@@ -23,12 +24,15 @@ struct gs_mailbox {
     uv_poll_t poll; /* the owner closes it with uv_close */
 };
 
-/* Returns 0 or GS_EIO; after an error, nothing needs to be closed. */
+/* Opens a mailbox through which other threads pass messages to `loop`. Returns 0 or GS_EIO; after an error, nothing
+ * needs to be closed. */
 int gs_mailbox_open(struct gs_mailbox *mailbox, uv_loop_t *loop);
-/* The `poll` handle must be closed, and all messages must have been delivered. */
+/* Frees the mailbox's resources. Its `poll` handle must already be closed, and all messages must have been
+ * delivered. */
 void gs_mailbox_close(struct gs_mailbox *mailbox);
 
-/* Posts a struct gs_message. Any thread may call this function, with any lock held. */
+/* Queues a struct gs_message in its mailbox, so that the event loop calls its `deliver` function. Any thread may call
+ * this function, with any lock held. */
 void gs_message_post(void *message);
 
 #endif

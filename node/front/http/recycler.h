@@ -17,7 +17,7 @@ struct gs_recycler {
 
 /* Returns the allocator for arenas and buffers. The recycler must not be moved afterward. */
 struct gs_memory *gs_recycler_memory(struct gs_recycler *recycler);
-/* All allocations must have been freed. */
+/* Frees the memory blocks that were retained for reuse. All allocations from the recycler must have been freed. */
 void gs_recycler_close(struct gs_recycler *recycler);
 
 #endif

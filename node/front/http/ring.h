@@ -19,19 +19,19 @@ static inline bool gs_ring_is_linked(const struct gs_ring *ring) {
     return ring->next != ring;
 }
 
-/* The oldest member, or NULL. */
+/* Returns the list's first (oldest) member, or NULL if the list is empty. */
 static inline void *gs_ring_first(const struct gs_ring *list) {
     return list->next->owner;
 }
 
-/* Does nothing if the link is in no list. */
+/* Removes the link from its list. Does nothing if it is in no list. */
 static inline void gs_ring_remove(struct gs_ring *link) {
     link->previous->next = link->next;
     link->next->previous = link->previous;
     link->next = link->previous = link;
 }
 
-/* The link must be in no list. */
+/* Adds `link`, which must be in no list, to the end of `list`. */
 static inline void gs_ring_append(struct gs_ring *list, struct gs_ring *link) {
     link->previous = list->previous;
     link->next = list;

@@ -12,13 +12,16 @@
 void gs_http_session_start(struct gs_http_loop *loop, const struct gs_http_listener *listener, int socket,
                            const struct sockaddr_storage *peer, bool displaces);
 
-/* The functions below run on the loop's thread, and never within another call for a connection. */
+/* The functions below run on the event loop's thread. They must not be called from within another function that is
+ * processing a connection. */
 
-/* Performs all phases that need not wait. This may close the connection. */
+/* Reads, executes and responds to the connection's requests as far as possible without waiting. This may close the
+ * connection. */
 void gs_http_session_advance(struct gs_http_connection *connection);
-/* Ends the connection's wait for its client, after one last attempt to read and write. */
+/* Handles a connection's timeout: makes one last attempt to write and read, and then stops waiting for the client. */
 void gs_http_session_expire(struct gs_http_connection *connection);
-/* Gives up on the client: the connection closes as soon as its request has left the service. */
+/* Aborts the connection and discards its buffered bytes. It closes as soon as the service has finished its current
+ * request. */
 void gs_http_session_abort(struct gs_http_connection *connection);
 
 /* Closes the connection that has been idle longest. Returns false if no connection is idle. */

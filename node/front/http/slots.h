@@ -8,7 +8,8 @@
 
 #include <stdbool.h>
 
-/* An entry of the queue. Its owner keeps it in place until `granted` has been delivered. */
+/* The queue entry of a request that waits because too many requests are in progress. It must not be moved or freed
+ * until the message `granted` has been delivered. */
 struct gs_slot_wait {
     struct gs_slot_wait *next;
     struct gs_message *granted;
@@ -26,8 +27,8 @@ struct gs_slots {
 void gs_slots_open(struct gs_slots *slots, uint32_t count, struct gs_service *service);
 void gs_slots_close(struct gs_slots *slots);
 
-/* Returns true if the caller has a slot now. Otherwise `wait` is queued, and `granted` is posted as soon as it has
- * one. */
+/* Acquires a slot, which permits one request to run. Returns true if one was free. Otherwise queues `wait`, and posts
+ * the message `granted` once the caller has been given a slot. */
 bool gs_slots_acquire(struct gs_slots *slots, struct gs_slot_wait *wait, struct gs_message *granted);
 void gs_slots_release(struct gs_slots *slots);
 uint32_t gs_slots_queued(struct gs_slots *slots);

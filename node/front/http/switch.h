@@ -4,10 +4,12 @@
 
 #include "node/front/http/exchange.h"
 
-/* Returns true if the parsed request must be a handshake, because of its path or its listener. */
+/* True if the request must be a WebSocket handshake, because its path is /stream or it arrived at the port that serves
+ * only WebSockets. */
 bool gs_http_expects_switch(const struct gs_http_exchange *exchange);
 
-/* Returns 0 after it has ended the exchange and the HTTP connection. Otherwise the caller responds with `problem`. */
+/* Checks a WebSocket handshake, and passes its socket to the WebSocket server. On success, ends the exchange and the
+ * HTTP connection, and returns 0. Otherwise returns an error, and the caller responds with `problem`. */
 int gs_http_switch_protocols(struct gs_http_exchange *exchange, struct gs_problem *problem);
 
 #endif

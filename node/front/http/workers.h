@@ -18,11 +18,12 @@
 enum { GS_HTTP_WORKERS_MAX = 32 };
 
 struct gs_http_link {
-    int socket;             /* the loop's end; owned by gs_http_workers */
+    int socket;             /* the event loop's end of the connection to the worker; owned by gs_http_workers */
     atomic_uint local_port; /* the port of `socket`, by which a worker identifies the link */
 
-    /* The loop sets `client` and then stores 0 in `response_length`. The worker may change client.closes, and stores
-     * the length before it writes the response. */
+    /* The client of the forwarded request. The atomic `response_length` orders access between the threads: the event
+     * loop fills in `client` and then stores 0 there. The worker may change client.closes, and then stores the
+     * response's length before it writes the response. */
     struct {
         char peer[INET6_ADDRSTRLEN];
         uint16_t port;
@@ -31,12 +32,12 @@ struct gs_http_link {
     atomic_size_t response_length;
     sem_t has_input; /* posted once for each request, and when the socket is closed */
 
-    /* For the worker. */
+    /* The worker thread uses the next three members. */
     bool is_confirmed;
     struct gs_caller caller;
     struct gs_http_date date;
 
-    /* For the loop (link.h). */
+    /* The event loop's thread uses the remaining members (link.h). */
     struct gs_http_loop *loop; /* NULL: the link is not in use */
     uv_poll_t poll;
     int polled_events;
@@ -46,7 +47,7 @@ struct gs_http_link {
     size_t request_sent, response_received;
 };
 
-/* Zero-initialize. */
+/* The embedded CivetWeb server, and the connections to its worker threads. Zero-initialize it. */
 struct gs_http_workers {
     struct gs_service *service;
     struct mg_context *civetweb;
@@ -56,11 +57,12 @@ struct gs_http_workers {
     struct gs_http_link links[GS_HTTP_WORKERS_MAX];
 };
 
-/* Starts `count` workers and connects their links. On failure, returns GS_EIO with one line in `problem`. */
+/* Starts `count` worker threads, and opens a loopback connection to each. On failure, returns GS_EIO with a one-line
+ * message in `problem`. */
 int gs_http_workers_start(struct gs_http_workers *workers, struct gs_service *service, uint32_t count,
                           struct gs_problem *problem);
-/* Closes the links and joins the threads. It must be called after any call of gs_http_workers_start, and does nothing
- * otherwise. */
+/* Closes the connections to the workers, and joins their threads. Call it even if gs_http_workers_start failed. It does
+ * nothing if that function was never called. */
 void gs_http_workers_stop(struct gs_http_workers *workers);
 
 #endif

@@ -15,14 +15,15 @@ struct gs_arrivals {
 };
 
 void gs_arrivals_open(struct gs_arrivals *arrivals);
-/* The queue must be empty. */
+/* Frees the resources of the queue of new WebSocket connections, which must be empty. */
 void gs_arrivals_close(struct gs_arrivals *arrivals);
 
-/* Queues a copy of the upgrade. Returns GS_EOVERLOADED, GS_ESHUTDOWN or GS_ENOMEM in `problem`. */
+/* Queues a copy of the upgrade request for the WebSocket thread. Returns 0, or sets `problem` and returns
+ * GS_EOVERLOADED, GS_ESHUTDOWN or GS_ENOMEM. */
 int gs_arrivals_add(struct gs_arrivals *arrivals, const struct gs_upgrade *upgrade, struct gs_problem *problem);
-/* Returns the oldest upgrade, which the caller passes to free(), or NULL. */
+/* Dequeues the oldest WebSocket upgrade request, or returns NULL if there is none. The caller passes it to free(). */
 struct gs_upgrade *gs_arrivals_take(struct gs_arrivals *arrivals);
-/* Makes all later additions fail. */
+/* Makes all later calls of gs_arrivals_add fail, so that no more WebSocket connections are queued. */
 void gs_arrivals_stop(struct gs_arrivals *arrivals);
 
 #endif

@@ -28,19 +28,22 @@ struct gs_websockets {
 /* Takes ownership of the socket, and responds to the handshake. */
 void gs_websocket_open(struct gs_websockets *all, const struct gs_upgrade *upgrade);
 
-/* Serves a bounded number of ready connections: sends their messages, and resumes or closes them. Returns true if the
- * loop must make another round without waiting. */
+/* Serves a limited number of the connections that have pending work: sends their messages, and resumes or closes them.
+ * Returns true if the event loop must call it again without waiting for I/O. */
 bool gs_websockets_serve(struct gs_websockets *all);
 
-/* Schedules the connection for gs_websockets_serve. */
+/* Marks the connection `owner` as having pending work, so that gs_websockets_serve processes it. */
 void gs_websocket_wake(void *owner);
-/* Runs once a second. Checks the token and the time limits, and pings an idle client. */
+/* Checks the access token and the timeouts of the connection `owner`, and pings its client if it is idle. Runs once a
+ * second. */
 void gs_websocket_tick(void *owner);
-/* Begins to close with code 1001. Requests get their responses first, for up to five seconds. */
+/* Begins to close the connection `owner` with code 1001 (going away). Pending requests have up to five seconds to get
+ * their responses first. */
 void gs_websocket_shut_down(void *owner);
 /* Schedules the connection to close without a closing handshake. */
 void gs_websocket_abort(void *owner);
-/* Closes the connection and its session before it returns, with code 4002 if the socket takes the frame. */
+/* Immediately closes the connection `owner` and its session, because a newer connection replaces it. Sends close code
+ * 4002 first, if that is possible without waiting. */
 void gs_websocket_replace(void *owner);
 
 #endif

@@ -22,17 +22,18 @@ enum gs_close_code {
     GS_CLOSE_REPLACED = 4002
 };
 
-/* The state that connections share. Zero-initialize it, and do not move it afterward. */
+/* The WebSocket frame encoder and spare parser that all connections share. Zero-initialize it, and do not move it
+ * afterward. */
 struct gs_frame_codec {
     struct gs_frame_parser *spare;
     struct wslay_frame_context *encoder;
     struct gs_buffer *out; /* the output buffer during gs_frame_encode */
 };
 
-/* The input of one connection. It holds no memory between messages. */
+/* The state for decoding one connection's incoming frames. It holds no memory between messages. */
 struct gs_frame_decoder {
     size_t message_max;
-    bool binary;                    /* the type that messages must have */
+    bool binary;                    /* true if messages must be binary, false if they must be text */
     struct gs_frame_parser *parser; /* owned; begins as NULL */
 };
 
@@ -56,7 +57,8 @@ struct gs_frame_event gs_frame_decode(struct gs_frame_codec *codec, struct gs_fr
                                       struct gs_slice *input);
 void gs_frame_decoder_close(struct gs_frame_decoder *decoder);
 
-/* Each appends one frame, and sets out->failed when memory runs out. A long close reason is truncated. */
+/* gs_frame_encode and gs_frame_encode_close append one WebSocket frame to `out`, and set out->failed when out of
+ * memory. A close reason is truncated to fit in a control frame. */
 void gs_frame_encode(struct gs_frame_codec *codec, enum gs_opcode opcode, struct gs_slice payload,
                      struct gs_buffer *out);
 void gs_frame_encode_close(struct gs_frame_codec *codec, int code, const char *reason, struct gs_buffer *out);

@@ -1,4 +1,5 @@
-/* The opening handshake of a WebSocket (RFC 6455 section 4.2), for a request that the HTTP front has parsed. */
+/* Performs the opening handshake of a WebSocket (RFC 6455 section 4.2) for a request that the HTTP server has
+ * parsed. */
 #ifndef GS_NODE_FRONT_WEBSOCKET_HANDSHAKE_H
 #define GS_NODE_FRONT_WEBSOCKET_HANDSHAKE_H
 

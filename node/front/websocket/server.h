@@ -16,12 +16,13 @@ enum { GS_STREAM_CLIENTS_DEFAULT = 16384, GS_STREAM_CLIENTS_MAX = 1000000 };
  * GS_ENOMEM, with one line in `problem`. */
 int gs_stream_server_start(struct gs_service *service, uint32_t clients, struct gs_stream_server **ret_server,
                            struct gs_problem *problem);
-/* The handler stays valid until the server is freed. */
+/* Returns the handler through which the HTTP server passes WebSocket upgrades to `server`. It stays valid until
+ * `server` is freed. */
 struct gs_upgrade_handler gs_stream_server_handler(struct gs_stream_server *server);
-/* Follows gs_service_stop. Rejects further upgrades, sends the responses of requests in progress, closes every
- * connection with code 1001, and waits for the thread. NULL is allowed. */
+/* Rejects further upgrades, sends the responses of requests in progress, closes every connection with code 1001, and
+ * waits for the server's thread to exit. Call it after gs_service_stop. NULL is allowed. */
 void gs_stream_server_stop(struct gs_stream_server *server);
-/* Stops the server if that is still necessary. NULL is allowed. */
+/* Stops the server if it is still running, and frees it. NULL is allowed. */
 void gs_stream_server_free(struct gs_stream_server *server);
 
 #endif

@@ -10,8 +10,9 @@ struct gs_contradictions_request {
     struct gs_slice document; /* the proposed schema, canonical and already validated */
     uint32_t limit;           /* the maximum number of aggregates to scan */
     uint32_t show;            /* the limit of aggregates to return with their violations */
-    bool force;               /* stored values may lose their names: there is no GS_ERENAME */
-    bool is_last;             /* no page follows, so the aggregates after this page are not scanned */
+    /* accept a schema under which stored values lose their field names, instead of failing with GS_ERENAME */
+    bool force;
+    bool is_last; /* no page follows, so the aggregates after this page are not scanned */
 };
 
 struct gs_contradiction {
@@ -20,11 +21,11 @@ struct gs_contradiction {
 };
 
 struct gs_contradictions_result {
-    struct gs_contradiction *items; /* at most `show` */
+    struct gs_contradiction *items; /* the aggregates that violate the schema, up to the request's limit `show` */
     uint32_t count, capacity;
     uint32_t scanned;
-    uint32_t found;        /* aggregates that violate the schema */
-    uint64_t version;      /* the version of the current schema's aggregate */
+    uint32_t found;        /* the number of scanned aggregates that violate the schema */
+    uint64_t version;      /* the version of the aggregate that stores the type's current schema */
     struct gs_slice links; /* the map of renamed fields to store with the schema (node/core/rules/renames.h) */
     struct gs_slice last;  /* the last id that was scanned; empty: the scan is complete */
 };

@@ -9,7 +9,7 @@ struct gs_indexes_request {
 };
 
 struct gs_index_progress {
-    struct gs_slice field; /* its path, as the schema names it */
+    struct gs_slice field; /* the indexed field's path, as the schema names it */
     bool is_ready;
     uint64_t percent;
     const char *problem; /* a static error message, or NULL */

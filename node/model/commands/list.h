@@ -8,16 +8,18 @@ enum { GS_TYPES_MAX = 1000 };
 
 struct gs_list_request {
     struct gs_slice type;
-    struct gs_slice prefix; /* only ids that begin with it */
-    struct gs_slice after;  /* only greater ids; with `where` or `order`, the cursor that the previous page returned */
+    struct gs_slice prefix; /* lists only the ids that begin with this text */
+    /* The page begins after this id. If `where` or `order` is set, it is the cursor that the previous page returned. */
+    struct gs_slice after;
     uint32_t limit;
     struct gs_view_fields fields;
     const struct gs_slice *where; /* filters and order in the API's syntax (node/core/index/where.h) */
     uint32_t where_count;
     struct gs_slice order;
-    bool with_names; /* also return `used_names` */
-    bool count_only; /* return `count`; with an empty `type`, of all types except the internal ones */
-    bool types_only; /* return `types`, without the internal ones */
+    bool with_names; /* also return each aggregate's used `once` names, in `used_names` */
+    /* return only the number of aggregates; if `type` is empty, count all types except the internal ones */
+    bool count_only;
+    bool types_only; /* return only the list of aggregate types, without the internal ones */
 };
 
 struct gs_type_count {
@@ -27,12 +29,12 @@ struct gs_type_count {
 };
 
 struct gs_list_result {
-    struct gs_view **views; /* the page: one reference for each aggregate */
+    struct gs_view **views; /* a counted reference to the rendered state of each aggregate on the page */
     uint32_t view_count;
-    struct gs_slice *used_names; /* for each view, the JSON of gs_aggregate_write_used_names */
-    struct gs_slice next;        /* the `after` of the next page; empty: this is the last page */
+    struct gs_slice *used_names; /* each aggregate's used `once` names, as JSON (gs_aggregate_write_used_names) */
+    struct gs_slice next;        /* the cursor to pass as `after` for the next page, or empty on the last page */
     uint64_t count;
-    struct gs_type_count *types; /* at most GS_TYPES_MAX */
+    struct gs_type_count *types; /* at most GS_TYPES_MAX types, each with its number of aggregates */
     uint32_t type_count;
     bool has_more_types;
 };

@@ -1,4 +1,5 @@
-/* GS_COMMAND_ORIGINS: returns the writers of the log with their names, and the time before which the past is final. */
+/* GS_COMMAND_ORIGINS: returns the log's origins with their names, and a time such that no older event can still
+ * arrive. */
 #ifndef GS_NODE_MODEL_COMMANDS_ORIGINS_H
 #define GS_NODE_MODEL_COMMANDS_ORIGINS_H
 
@@ -11,10 +12,12 @@ struct gs_origin_name {
     gs_origin origin;
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1]; /* the region's name, without an incarnation suffix */
-    char name[GS_REGION_NAME_MAX + 8];   /* as the API prints it: an earlier incarnation is "region~XXXX" */
-    bool is_latest;                      /* this is the region's latest incarnation, whose name has no suffix */
-    bool is_inherited;                   /* the origin has ended, and this region is responsible for its events */
-    uint64_t stable_seq;                 /* GS_COMMAND_ORIGINS: every member has applied its events up to this one */
+    /* the origin's name in the API: "region", or "region~XXXX" for an earlier incarnation */
+    char name[GS_REGION_NAME_MAX + 8];
+    bool is_latest;    /* this is the region's latest incarnation, whose name has no suffix */
+    bool is_inherited; /* the origin has ended, and this region is responsible for its events */
+    /* Every member region has applied the origin's events up to this sequence number. GS_COMMAND_ORIGINS sets it. */
+    uint64_t stable_seq;
 };
 
 struct gs_origins_request {
@@ -22,7 +25,7 @@ struct gs_origins_request {
 };
 
 struct gs_origins_result {
-    const struct gs_origin_name *names; /* sorted by origin */
+    const struct gs_origin_name *names; /* the names of all origins, sorted by origin */
     uint32_t count;
     uint64_t final_ms; /* no event with an earlier timestamp can still arrive */
 };

@@ -6,7 +6,7 @@
 #include "node/model/names.h"
 
 struct gs_quarantine_request {
-    struct gs_slice id; /* empty: all items; otherwise GS_ENOTFOUND if there is no such item */
+    struct gs_slice id; /* The item to return, or empty to list all. An unknown id fails with GS_ENOTFOUND. */
 };
 
 struct gs_quarantine_branch {
@@ -17,29 +17,30 @@ struct gs_quarantine_branch {
 /* A quarantined batch, or the proof of a fork. */
 struct gs_quarantine_item {
     const char *id;
-    int reason; /* an error code */
+    int reason; /* the error code for which the item was quarantined */
     bool is_proof;
     bool is_releasable;
     gs_origin origin;
     struct gs_origin_label region;
     uint64_t size;          /* in bytes */
-    struct gs_slice record; /* the bytes, if the request has an id */
+    struct gs_slice record; /* the encoded batch or proof; set only if the request has an id */
     union {
         struct {
             uint64_t first_seq, last_seq;
             uint64_t held_ms;
-            uint64_t due_ms; /* with GS_ESKEW: when the batch is applied without a release */
+            /* For a batch with a future timestamp (GS_ESKEW), the time at which it is applied automatically. */
+            uint64_t due_ms;
         } batch;
         struct {
             uint64_t applied_seq;
-            struct gs_quarantine_branch *branches; /* NULL: the proof cannot be decoded */
+            struct gs_quarantine_branch *branches; /* the fork's branches, or NULL if the proof cannot be decoded */
             uint32_t branch_count;
         } proof;
     };
 };
 
 struct gs_quarantine_result {
-    struct gs_quarantine_item *items; /* exactly one if the request has an id */
+    struct gs_quarantine_item *items; /* the batches and proofs; exactly one if the request has an id */
     uint32_t count;
 };
 

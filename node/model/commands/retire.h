@@ -7,9 +7,10 @@
 
 struct gs_retire_request {
     struct gs_slice region; /* the name of the region to retire */
-    struct gs_slice heir;   /* the region that receives its rights of bounded counters; empty: this one */
-    struct gs_slice reason; /* a canonical text, or empty */
-    struct gs_slice actor;  /* the subject that decided */
+    /* the region that receives the retired region's rights of bounded counters, or empty for the local region */
+    struct gs_slice heir;
+    struct gs_slice reason; /* the operator's reason, as a canonical text, or empty */
+    struct gs_slice actor;  /* the subject of the operator's token */
 };
 
 struct gs_retire_result {

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 struct gs_rewrite_request {
-    struct gs_buffer records; /* owned by the command */
+    struct gs_buffer records; /* the replacement log records; owned by the command */
     bool scrub;
 };
 

@@ -14,7 +14,9 @@ struct gs_stability_request {
 struct gs_stability_holder {
     struct gs_origin_label region;
     bool is_linked;
-    struct gs_named_vector needed, shown; /* both list only the origins with unacknowledged events */
+    /* The events that the region must acknowledge, and those that it has acknowledged. Both vectors list only the
+     * origins with unacknowledged events. */
+    struct gs_named_vector needed, shown;
 };
 
 struct gs_stability_result {

@@ -18,12 +18,12 @@ struct gs_peer_report {
     const char *region, *address;
     enum gs_peer_life life;
     enum gs_peer_reach reach;
-    const char *via; /* the region that relays its responses */
+    const char *via; /* the region that relays the peer's responses */
     bool is_linked;
     bool was_heard;
     bool is_retired;
-    bool ignores_schemas;   /* it runs a version without schemas */
-    uint64_t round_trip_ms; /* valid if `is_linked` is set */
+    bool ignores_schemas;   /* the peer runs a release that does not support schemas */
+    uint64_t round_trip_ms; /* the round-trip time to the peer; valid if `is_linked` is set */
     uint64_t silent_ms;     /* the time since the last contact; valid if `was_heard` is set */
     const char **addresses; /* the addresses that the peer advertises */
     uint32_t address_count;
@@ -36,14 +36,14 @@ struct gs_peer_report {
 struct gs_acknowledged {
     const char *region;
     bool was_heard;
-    uint64_t lacks; /* the number of events stored here that it has not acknowledged */
+    uint64_t lacks; /* the number of events stored here that the region has not acknowledged */
     struct gs_named_vector vector;
 };
 
 struct gs_status_origin {
     gs_origin origin;
     struct gs_origin_label label;
-    bool is_closed; /* every region has all its events, so it is in no vector */
+    bool is_closed; /* the origin has ended and every region has all its events, so version vectors omit it */
 };
 
 struct gs_status_counter {

@@ -19,9 +19,9 @@ struct gs_sync_request {
     enum gs_sync_ask ask;
     /* The parameters of GS_SYNC_START. */
     enum gs_sync_mode mode;
-    const struct gs_slice *regions; /* none: all other regions */
+    const struct gs_slice *regions; /* the regions to synchronize with; an empty list means all other regions */
     uint32_t region_count;
-    const struct gs_slice *types; /* at most GS_JOB_TYPES_MAX; none: all */
+    const struct gs_slice *types; /* at most GS_JOB_TYPES_MAX aggregate types to synchronize; an empty list means all */
     uint32_t type_count;
     bool dry_run;
     uint64_t rate; /* the limit for incoming events, in bytes per second; 0: unlimited */
@@ -30,7 +30,7 @@ struct gs_sync_request {
 };
 
 struct gs_sync_result {
-    /* The jobs in the JSON form in which they are stored: all of them, newest first, for GS_SYNC_LIST, and otherwise
+    /* The stored JSON documents of sync jobs. GS_SYNC_LIST returns all jobs, newest first, and other requests return
      * one. */
     struct gs_slice *documents;
     uint32_t count;

@@ -5,7 +5,8 @@
 
 #include <stdbool.h>
 
-/* `entry` is NAME=VALUE, as in `environ`. No setting may have a name for which this returns true. */
+/* Returns true if `entry` (NAME=VALUE, as in `environ`) looks like a variable that Kubernetes or Docker adds for a
+ * service. No setting may have a name for which this returns true. */
 bool gs_variable_is_injected(const char *entry);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include <globalstate/memory.h>
 
-/* Returns NULL, or a static phrase such as "is enclosed in quotes". The phrase never contains the value, which may be a
- * secret. */
+/* Looks for accidental characters in a setting's value. Returns a static description such as "is enclosed in quotes",
+ * or NULL if there are none. The description never contains the value, which may be a secret. */
 const char *gs_stray_describe(struct gs_slice value);
 
 #endif

@@ -19,32 +19,35 @@ enum {
 
 struct gs_bans;
 
-/* Returns NULL when out of memory; NULL may be freed. */
+/* Returns an empty table of bans, or NULL when out of memory. gs_bans_free accepts NULL. */
 struct gs_bans *gs_bans_new(void);
 void gs_bans_free(struct gs_bans *bans);
 
-/* Replaces the entry for `id` with `ban`. After GS_ENOMEM, the table is unchanged. */
+/* Stores a copy of `ban` under `id` (gs_ban_id), replacing any earlier entry. A lifted ban removes the entry. Returns
+ * 0, or GS_ENOMEM without changing the table. */
 int gs_bans_put(struct gs_bans *bans, struct gs_slice id, const struct gs_ban *ban, uint64_t now_ms);
-/* The loop calls this with the `update` of each step. `starts` marks the core's first step, after which all bans are
- * reloaded. If memory runs out, they are reloaded after the next step. */
+/* Copies the bans that changed in `update` from the core into the table. The node's event loop calls this after each
+ * step of the core. `starts` marks the core's first step, which reloads all bans. If memory runs out, the next call
+ * reloads them all. */
 void gs_bans_follow(struct gs_bans *bans, const struct gs_core *core, const struct gs_update *update, bool starts,
                     uint64_t now_ms);
 
-/* Returns the table's generation, which is never 0. Read it before gs_bans_until, whose result is valid until the
- * generation changes. */
+/* Returns a nonzero number that changes whenever the table does. Read it before calling gs_bans_until, whose result can
+ * be cached until the number changes. */
 unsigned gs_bans_generation(const struct gs_bans *bans);
 /* Returns the end of the subject's ban, which may be in the past or GS_BAN_FOR_EVER, or 0 if there is no ban. */
 uint64_t gs_bans_until(struct gs_bans *bans, struct gs_slice subject);
 
-/* Lists a page of the bans in force at `now_ms`, in the order of their ids, after the id `after` (empty: from the
- * first). `limit`: 1 to GS_BANS_PAGE_MAX. Copies them into the arena; `ret_more`: there are others after them. Returns
- * 0 or GS_ENOMEM. */
+/* Copies a page of the bans in force at `now_ms` into the arena, sorted by id. The page begins after the id `after`, or
+ * at the first ban if `after` is empty. `limit` must be 1 to GS_BANS_PAGE_MAX. Sets `*ret_more` if more bans follow.
+ * Returns 0 or GS_ENOMEM. */
 int gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, uint64_t now_ms, struct gs_arena *arena,
                  struct gs_ban **ret_bans, uint32_t *ret_count, bool *ret_more);
 /* Finds the subject's ban, if one is in force at `now_ms`. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
 int gs_bans_find(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                  struct gs_ban *ret_ban);
-/* The same for `player:PLAYER_ID`, but this also finds the ban of that player's `player:SUB`. It scans the table. */
+/* Finds a ban in force at `now_ms` for a `subject` of the form `player:PLAYER_ID`. It scans the whole table, so it also
+ * finds a ban that names the player by token subject, as `player:SUB`. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
 int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                               struct gs_ban *ret_ban);
 /* Returns true if GS_BANS_MAX bans are in force. */

@@ -22,11 +22,12 @@ struct gs_origin_name;
 enum { GS_CURSOR_LOG_SIZE = 4, GS_CURSOR_MAX = GS_CAUSAL_TOKEN_MAX + 64, GS_CURSOR_ANNEX_MAX = 1400 };
 
 struct gs_cursor {
-    uint64_t position; /* the record's position, starting at 1 */
+    uint64_t position; /* the position of a record in the log, starting at 1 */
     uint64_t event;
     bool has_cut;
     uint8_t log[GS_CURSOR_LOG_SIZE];
-    struct gs_causal_token cut; /* the events before the cursor, without the annex */
+    /* the causal token for the events before the cursor, without the entries that encode `annex` */
+    struct gs_causal_token cut;
     uint32_t annex_length;
     uint8_t annex[GS_CURSOR_ANNEX_MAX];
 };
@@ -36,43 +37,49 @@ struct gs_cursor_log {
     uint8_t id[GS_CURSOR_LOG_SIZE];
     const struct gs_origin_name *origins; /* the result of GS_COMMAND_ORIGINS; borrowed */
     uint32_t origin_count;
-    struct gs_shard shard; /* the shard with which the cursors' tokens are marked */
+    struct gs_shard shard; /* the shard that this log's cursors name in their causal tokens */
 };
 
-/* The log of `region`, whose newest origin is among `origins`. */
+/* Returns the identity of the log of `region`, for writing and resolving cursors. `origins` must include the region's
+ * newest origin, and the result borrows it. */
 struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count,
                                       struct gs_gateway *gateway);
 
-/* Returns false if the text is not a cursor. */
+/* Parses `text` into `ret_cursor`. Returns false if the text is not a cursor. */
 bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor);
 /* Returns true if the cursor was issued by another shard than `own`. A cursor without a token names no shard. */
 bool gs_cursor_is_foreign(struct gs_slice text, struct gs_shard own);
-/* Appends a cursor. `token` is empty if the events before the position are unknown. */
+/* Appends the text of a cursor to `out`. `token` is the causal token for the events before the position, or empty if
+ * they are unknown. */
 void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_log *log, struct gs_slice token,
                      struct gs_buffer *out);
 
-/* Stores `annex` in a token that is about to be written into a cursor. If the token would become too long, origins are
- * left out, so that it stands for less. GS_ETOOBIG: the annex has more than GS_CURSOR_ANNEX_MAX bytes. */
+/* Embeds `annex`, extra bytes that refine a cursor's position, in the causal token for that cursor. If the token would
+ * become too long, origins are omitted, so it covers fewer events. Returns GS_ETOOBIG if the annex has more than
+ * GS_CURSOR_ANNEX_MAX bytes. */
 int gs_cursor_add_annex(struct gs_causal_token *token, struct gs_slice annex);
 
-/* Returns true if the cursor belongs to this log. Otherwise the region must have all events of `cut` before it calls
- * gs_cursor_find. */
+/* Returns true if the cursor was issued for this log or names no log. Otherwise this region must have all events of the
+ * cursor's causal token (`cut`) before it calls gs_cursor_find. */
 bool gs_cursor_is_of(const struct gs_cursor *cursor, const struct gs_cursor_log *log);
-/* Returns true if the cursor covers events that will never arrive, because their origin was closed before them or this
- * node has no peer that could send them. Waits for the core. Returns false if that cannot be determined now. */
+/* Returns true if the cursor covers events that will never arrive, because their origin ended at an earlier event or
+ * this node has no peer that could send them. Returns false if the result cannot be determined now. The call blocks
+ * until the core responds. */
 bool gs_cursor_is_lost(const struct gs_cursor *cursor, struct gs_gateway *gateway);
 /* Finds the position at which to continue in the log of `reader`. Returns GS_EGONE if retention has removed later
  * events, or GS_EINVAL if the cursor is beyond the log's end; other errors are GS_ECORRUPT, GS_EIO and GS_ENOMEM. */
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
                    uint64_t *ret_position, uint64_t *ret_event);
-/* Works like gs_cursor_find for a reader of selected types, whose events are all retained after the record at `floor`
- * (gs_base_floor). Records from the result up to the log's base may be missing. */
+/* Finds the log position at which a cursor continues, like gs_cursor_find, for a caller that reads only some aggregate
+ * types. All events of those types must be retained after the position `floor` (gs_base_floor). The result can precede
+ * the log's truncation point, and records of other types may be missing up to that point. */
 int gs_cursor_find_above(const struct gs_cursor *cursor, const struct gs_cursor_log *log,
                          struct gs_history_reader *reader, uint64_t floor, uint64_t *ret_position, uint64_t *ret_event);
 
 /* Returns the origin's last sequence number that the token covers, or 0. */
 uint64_t gs_causal_token_seq(const struct gs_causal_token *token, const gs_origin *origin);
-/* Extends the token to cover this event. A new origin is ignored if the token already has GS_CAUSAL_ORIGINS_MAX. */
+/* Extends the token to cover the events of `origin` up to `seq`. A new origin is ignored if the token already has
+ * GS_CAUSAL_ORIGINS_MAX origins. */
 void gs_causal_token_raise(struct gs_causal_token *token, const gs_origin *origin, uint64_t seq);
 void gs_causal_token_text(const struct gs_causal_token *token, char ret_text[GS_CAUSAL_TOKEN_MAX + 1]);
 

@@ -7,10 +7,11 @@
 
 struct gs_gateway;
 
-/* The oldest request in the HTTP front's queue arrived at `since_ms` (CLOCK_MONOTONIC); 0: the queue is empty. */
+/* Reports when the oldest request in the HTTP server's queue arrived (CLOCK_MONOTONIC), so that its delay counts toward
+ * overload. Pass 0 if the queue is empty. */
 void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms);
 
-/* No delay counts as overload during the next `duration_ms`. */
+/* Makes overload detection ignore all request delays during the next `duration_ms`. */
 void gs_gateway_excuse_delays(struct gs_gateway *gateway, uint32_t duration_ms);
 
 #endif

@@ -14,22 +14,22 @@
 enum {
     GS_GATHER_MS = 3,
     GS_GATHER_CALLERS_MIN = 8,
-    GS_GATHER_EVENTS_MAX = 128 /* a larger commit saves little more */
+    GS_GATHER_EVENTS_MAX = 128 /* the most events to wait for; a larger commit saves little more */
 };
 
 struct gs_gather {
     uint32_t wanted; /* the number of queued events that wakes the loop; with 0, any command does */
-    uint32_t queued; /* events since the queue was empty, up to GS_GATHER_EVENTS_MAX */
-    bool paces;      /* only paced writes wait */
+    uint32_t queued; /* the events queued since the queue was empty, up to GS_GATHER_EVENTS_MAX */
+    bool paces;      /* only writes that qualify for pacing (pacing.h) may wait in the queue */
     bool woken;      /* the loop has been woken, and has not emptied the queue since */
 };
 
 /* Counts a command that was queued. Returns true if the caller must wake the loop. */
 bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command, bool may_be_paced);
-/* Sets the threshold for a number of active callers; 0 without `paces` ends the gathering. Returns true if the caller
- * must wake the loop. */
+/* Derives from the number of active callers how many queued events wake the event loop. With 0 callers and `paces`
+ * false, every command wakes it. Returns true if the caller must wake the loop now. */
 bool gs_gather_expect(struct gs_gather *gather, uint64_t callers, bool paces);
-/* The loop has emptied the queue. */
+/* Resets the count of queued events. Call it when the event loop has emptied the command queue. */
 void gs_gather_emptied(struct gs_gather *gather);
 
 #endif

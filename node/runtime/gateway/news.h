@@ -21,7 +21,7 @@ struct gs_news;
 
 enum { GS_NEWS_NAMES_BYTES_MAX = 4 * 1024 * 1024 };
 
-/* Returns NULL when out of memory; NULL may be freed. */
+/* Returns NULL when out of memory. gs_news_free accepts NULL. */
 struct gs_news *gs_news_new(void);
 void gs_news_free(struct gs_news *news);
 
@@ -29,7 +29,7 @@ void gs_news_free(struct gs_news *news);
 void gs_news_tell(struct gs_news *news);
 /* Records a change of the volatile aggregate "type/id". Call it before the corresponding gs_news_tell. */
 void gs_news_name(struct gs_news *news, struct gs_slice key);
-/* Closes the signal, which ends all waits. */
+/* Ends all current and future waits for change notifications, by closing their signal. */
 void gs_news_shut(struct gs_news *news);
 
 /* Returns the number of notifications so far. */
@@ -37,46 +37,51 @@ uint64_t gs_news_count(struct gs_news *news);
 /* Returns the borrowed signal that counts the notifications. gs_news_shut closes it. */
 struct gs_signal *gs_news_signal(struct gs_news *news);
 
-/* Publishes the value of gs_core_strike_epoch. The loop sets it before it acknowledges the commit. */
+/* Publishes gs_core_strike_epoch to other threads. That number changes when a `strike` operation removes a member from
+ * a leaderboard, which can outdate cached seasons. The event loop sets it before it acknowledges the commit. */
 void gs_news_set_strike_epoch(struct gs_news *news, uint64_t epoch);
 uint64_t gs_news_strike_epoch(struct gs_news *news);
 
-/* The commits behind the notifications (commit_feed.h). The result is borrowed. */
+/* Returns the queue that passes copies of stored commits to live streams (commit_feed.h). The result is borrowed. */
 struct gs_commit_feed *gs_news_commits(struct gs_news *news);
 
 /* Sets the listener, or removes it if the callback is NULL. The previous listener is not called afterward. */
 void gs_news_listen(struct gs_news *news, void (*heard)(void *context), void *context);
-/* Replaces `ret_names` with the names recorded since the last call, each followed by a NUL. Returns true if some names
- * were dropped. */
+/* Replaces `ret_names` with the names ("type/id") of the volatile aggregates that have changed since the last call,
+ * each followed by a NUL. Returns true if some names were dropped. */
 bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names);
 
 /* Records changes of read permissions (node/model/readers.h). The loop calls it before any later change can be read. */
 void gs_news_add_reader_changes(struct gs_news *news, const struct gs_buffer *changes);
-/* Hands over the changes since the last call; the caller closes the buffer. Its `failed` is set if some are missing. */
+/* Returns the changes of read permissions since the last call, in a buffer that the caller closes. The buffer's
+ * `failed` is set if some changes are missing. */
 struct gs_buffer gs_news_take_reader_changes(struct gs_news *news);
-/* Returns the notification count that covers all changes up to the last reported loss of access to a volatile
- * aggregate. */
+/* Returns the number (see gs_news_count) of the change notification that follows the last write by which a player lost
+ * read access to a volatile aggregate. Returns 0 if there was no such write. */
 uint64_t gs_news_volatile_loss_count(struct gs_news *news);
 
 /* The reported changes of one player's read access to one aggregate. */
 struct gs_loss_record {
-    bool is_lost; /* a write has removed the player; `loss` describes the first */
+    bool is_lost; /* a write has revoked the player's read access; `loss` describes the first such write */
     struct gs_access_loss loss;
-    uint64_t rule_changes;   /* the number of changes of the type's rules; missing reports count as several */
-    uint64_t schema_version; /* the schema's version after the last such change */
+    uint64_t rule_changes;   /* how often the type's access rules have changed; a gap in the reports adds 2 */
+    uint64_t schema_version; /* the schema's version after the last change of its access rules */
 };
 
-/* Maintains a gs_loss_record for a stream that does not use the listener. */
+/* Tracks whether one player loses read access to one aggregate. It serves streams that do not receive their
+ * notifications through gs_news_listen. */
 struct gs_loss_watch {
     struct gs_slice type, id, player; /* borrowed; `player` is the player id. The other members start at zero. */
     struct gs_loss_record record;
     LIST_ENTRY(gs_loss_watch) of_player;
 };
 
-/* Any thread may call these three. The watch is borrowed until gs_news_unwatch_loss. */
+/* Starts recording changes of the player's read access in `watch`, which is borrowed until gs_news_unwatch_loss. Any
+ * thread may start, read or end a watch. */
 void gs_news_watch_loss(struct gs_news *news, struct gs_loss_watch *watch);
 void gs_news_unwatch_loss(struct gs_news *news, struct gs_loss_watch *watch);
-/* A copy of the record. Its state is borrowed from the watch. */
+/* Returns a copy of what the watch has recorded about the player's read access. The copy's `loss.state` is borrowed
+ * from the watch. */
 struct gs_loss_record gs_news_read_watch(struct gs_news *news, const struct gs_loss_watch *watch);
 
 #endif

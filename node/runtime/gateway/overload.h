@@ -11,11 +11,12 @@
 enum {
     GS_OVERLOAD_INTERVAL_MS = 1000,
     GS_OVERLOAD_HOLD_MS = 500,
-    /* An overload begins only if this many calls are waiting. The 16 allow for the node's own calls. */
+    /* An overload begins only if this many calls are waiting for the core. The extra 16 leave room for the node's
+     * internal calls. */
     GS_OVERLOAD_CALLS_MIN = GS_ADMISSION_ALWAYS + 16
 };
 
-/* Times are CLOCK_MONOTONIC. */
+/* The state of overload detection. All times are CLOCK_MONOTONIC. */
 struct gs_overload {
     bool is_late; /* the delay exceeded its limit in the last sample */
     int64_t sampled_ms;
@@ -24,8 +25,9 @@ struct gs_overload {
     int64_t excused_until_ms; /* set by the owner: delays before this time are ignored */
 };
 
-/* Takes a sample, and returns true if a new call must be rejected. `processor_ms`: how long threads wait for a
- * processor. `front_ms`: how long the oldest request has waited in a front's queue. */
+/* Samples the current delays, and returns true if a new call must be rejected because of overload. `processor_ms` is
+ * how long threads wait for a processor. `front_ms` is how long the oldest request has waited in the HTTP server's
+ * queue. */
 bool gs_overload_sample(struct gs_overload *overload, const struct gs_admission *admission, uint64_t processor_ms,
                         uint64_t front_ms, int64_t now_ms);
 

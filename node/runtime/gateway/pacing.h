@@ -17,22 +17,23 @@
 enum { GS_PACING_QUIET_MS = 15, GS_PACING_REACTION_US = 1000, GS_PACING_SUSPENSION_MS = 250 };
 
 struct gs_pacing {
-    uint32_t credit; /* intervals without a gain until pacing is suspended; 0: pacing is off */
-    bool overlapped; /* a write overlapped another command in this interval */
-    bool gained;     /* a write met condition 3 in this interval */
+    uint32_t credit; /* how many more intervals without `gained` suspend pacing; 0 while pacing is off */
+    bool overlapped; /* in this commit interval, a write arrived while another command was in progress */
+    bool gained;     /* an overlapping write arrived at least GS_PACING_REACTION_US into this commit interval */
     uint64_t begun_us, suspended_until_us;
 };
 
-/* Returns true if the connection was quiet long enough for pacing (condition 1). `previous_us` is the time of its
- * previous request, or 0. */
+/* Returns true if a connection was quiet long enough that its write may be delayed to share a commit. `previous_us` is
+ * the time of the connection's previous request, or 0 if there was none. */
 static inline bool gs_pacing_applies(uint64_t previous_us, uint64_t now_us) {
     return previous_us != 0 && now_us >= previous_us + (GS_PACING_QUIET_MS * UINT64_C(1000));
 }
 
-/* A write that meets condition 1 has arrived while another command is unanswered. */
+/* Records that a write from a quiet connection (see gs_pacing_applies) has arrived while another command is in
+ * progress. */
 void gs_pacing_note_overlap(struct gs_pacing *pacing, uint64_t now_us);
-/* Ends an interval, at a commit or after a wait in which no write arrived. Returns true if the next writes should
- * wait. */
+/* Ends one interval of observing writes. Call it at each commit, and after a wait in which no write arrived. Returns
+ * true if the next writes should be delayed so that they share a commit. */
 bool gs_pacing_end_interval(struct gs_pacing *pacing, uint64_t now_us);
 
 #endif

@@ -4,12 +4,14 @@
 
 #include "node/runtime/gateway/admission.h"
 
-/* The submitter owns it, and keeps it in place until `done` is called. */
+/* Tracks a submitted command until it completes. The submitter owns this struct, and must not move or free it until
+ * `done` is called. */
 struct gs_pending_command {
-    /* Called once, usually on the core's thread, when the command is the submitter's again. It must not block. */
+    /* Called once, usually on the core's thread, when the command has completed and the submitter owns it again. It
+     * must not block. */
     void (*done)(void *context);
     void *context;
-    bool may_be_paced; /* the result of gs_pacing_applies */
+    bool may_be_paced; /* the write may be delayed to share a commit (see gs_pacing_applies) */
 
     /* The remaining members are private to the gateway. */
     struct gs_admission_call waiting;

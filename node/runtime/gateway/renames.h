@@ -12,7 +12,7 @@
 
 struct gs_rename_table;
 
-/* Returns NULL when out of memory; NULL may be freed. */
+/* Returns NULL when out of memory. gs_rename_table_free accepts NULL. */
 struct gs_rename_table *gs_rename_table_new(void);
 void gs_rename_table_free(struct gs_rename_table *table);
 
@@ -30,10 +30,12 @@ struct gs_spellings {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     uint32_t index;
 };
-/* Advances to the next spelling; false after the last. A path outside renamed fields has one spelling: itself. */
+/* Sets spellings->path to the next variant of the path under old and new field names. Returns false if none is left. A
+ * path without renamed fields has itself as its only variant. */
 bool gs_spellings_next(struct gs_spellings *spellings);
 
-/* The loop calls this after `event` has produced `update`. If memory runs out, the next call tries again. */
+/* Updates the table of renamed fields if a schema has changed. The event loop calls this after the core has turned
+ * `event` into `update`. If memory runs out, the next call tries again. */
 void gs_rename_table_follow(struct gs_rename_table *table, const struct gs_core *core, enum gs_core_event_type event,
                             const struct gs_update *update);
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Owned by the caller, who keeps it in place while it is registered. */
+/* A callback that waits for a gs_signal. The caller owns it, and must not move or free it while it is registered. */
 struct gs_watcher {
     /* Runs on the raising thread with the signal's lock held: it must only schedule work. */
     void (*wake)(void *context);
@@ -22,11 +22,11 @@ struct gs_signal {
     pthread_mutex_t lock;
     uint64_t count;
     bool closed;
-    struct gs_watcher *first, **end; /* oldest first */
+    struct gs_watcher *first, **end; /* the list of registered watchers, oldest first */
 };
 
 void gs_signal_init(struct gs_signal *signal);
-/* No watcher may be registered. */
+/* Destroys the signal, which must have no registered watchers. */
 void gs_signal_destroy(struct gs_signal *signal);
 
 /* Increments the count, and wakes and removes all watchers. */

@@ -10,7 +10,8 @@ struct gs_backup_watch;
 
 /* `data_dir` is borrowed until the watch has closed. Returns NULL if memory is exhausted. */
 struct gs_backup_watch *gs_backup_watch_new(uv_loop_t *loop, const char *data_dir);
-/* Returns the time that was last read, or 0, and starts another read if one is due. `now_ms` is monotonic. */
+/* Returns the time of the last known backup in milliseconds since 1970, or 0 if none is known. Rereads the backup
+ * record in the background if that is due. `now_ms` is monotonic. */
 uint64_t gs_backup_watch_poll(struct gs_backup_watch *watch, uint64_t now_ms);
 /* Waits for a read in progress, frees `watch`, and calls `closed`. NULL is allowed. */
 void gs_backup_watch_close(struct gs_backup_watch *watch, void (*closed)(void *context), void *context);

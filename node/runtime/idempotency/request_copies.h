@@ -10,12 +10,13 @@
 #include "node/runtime/idempotency/old_requests.h"
 #include "node/store/shared.h"
 
-/* Downloads up to `files_max` files that `requests` lacks, and removes the local files that have expired in the
- * database. `*ret_more` tells whether others are left. */
+/* Downloads up to `files_max` idempotency files that `requests` lacks, and removes the local files that have expired in
+ * the database. Sets `*ret_more` if more files remain to be downloaded. */
 int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *shared, uint32_t files_max,
                             bool *ret_more, struct gs_problem *problem);
 
-/* Uploads the files that the database lacks, and removes the files that have expired in `requests` from it. */
+/* Uploads the idempotency files that the database lacks. Also deletes the database's copies of files that have expired
+ * locally. */
 int gs_request_copies_push(struct gs_old_requests *requests, struct gs_shared *shared, struct gs_problem *problem);
 
 #endif

@@ -9,13 +9,14 @@
 
 struct gs_request_keeper;
 
-/* Borrows `requests` and `shared` until the writer is closed. The callback runs on the loop once for each file, with 0
- * or the write error. Unless `shared` is NULL, each file is also uploaded, with retries until that succeeds. Returns
- * NULL when out of memory. */
+/* Creates the background writer of idempotency files, which borrows `requests` and `shared` until it is closed. `kept`
+ * runs on the event loop once for each file, with 0 or the write error. Unless `shared` is NULL, each file is also
+ * uploaded to the database, with retries until that succeeds. Returns NULL when out of memory. */
 struct gs_request_keeper *gs_request_keeper_new(uv_loop_t *loop, struct gs_old_requests *requests,
                                                 struct gs_shared *shared, void (*kept)(void *context, int error),
                                                 void *context);
-/* Takes ownership of the entries. The caller must wait for the callback before it passes more. */
+/* Writes the idempotency entries to a file in the background, and takes ownership of them. The caller must wait for the
+ * `kept` callback before it passes more. */
 void gs_request_keeper_put(struct gs_request_keeper *keeper, struct gs_buffer *entries);
 /* Suppresses the pending callback, because the core that requested the write no longer exists. */
 void gs_request_keeper_forget(struct gs_request_keeper *keeper);

@@ -9,12 +9,14 @@
 
 struct gs_request_prefetch;
 
-/* Starts polling the database. `requests` is borrowed until the prefetch is closed. Returns NULL when out of memory. */
+/* Starts polling the database for new idempotency files, and downloads them into `requests`, which is borrowed until
+ * the prefetch is closed. Returns NULL when out of memory. */
 struct gs_request_prefetch *gs_request_prefetch_new(uv_loop_t *loop, struct gs_old_requests *requests,
                                                     const char *database_url);
 /* Ends the polling, and disconnects after the current download. NULL is allowed. */
 void gs_request_prefetch_stop(struct gs_request_prefetch *prefetch);
-/* Waits for the current download, frees, then calls `closed`. NULL is allowed: `closed` is called at once. */
+/* Waits for the current download, frees `prefetch`, and calls `closed`. If `prefetch` is NULL, calls `closed` at
+ * once. */
 void gs_request_prefetch_close(struct gs_request_prefetch *prefetch, void (*closed)(void *context), void *context);
 
 #endif

@@ -1,6 +1,6 @@
-/* Keeps an identity provider's key set current, on a thread of its own. The owner parses the text.
+/* Keeps an identity provider's key set current, on a thread of its own. The `accept` callback parses the set.
  *
- * The set is fetched at the start, every `refresh_ms`, when a standby takes over, and on request. After a failure, the
+ * The set is fetched at startup, every `refresh_ms`, when a standby takes over, and on request. After a failure, the
  * last set stays in use and the fetch is repeated. A set from a URL is saved (saved_keys.h) before it is used. */
 #ifndef GS_NODE_RUNTIME_JOBS_KEY_FETCHER_H
 #define GS_NODE_RUNTIME_JOBS_KEY_FETCHER_H
@@ -34,8 +34,9 @@ struct gs_key_fetcher_status {
     char reason[GS_PROBLEM_DETAIL_MAX]; /* the reason for the last failure */
 };
 
-/* A file is read at once, and an invalid one is an error. With a URL, the saved copy is installed, and the call waits
- * briefly for the first download, so that a restarted node rejects no valid token. */
+/* Starts fetching the identity provider's key set. If the source is a file, it is read at once, and invalid contents
+ * are an error. If it is a URL, the saved copy of the set is installed, and the call waits briefly for the first
+ * download, so that a restarted node rejects no valid token. */
 int gs_key_fetcher_new(const struct gs_key_fetcher_config *config, struct gs_key_fetcher **ret_fetcher,
                        struct gs_problem *problem);
 /* NULL is allowed. */
@@ -43,9 +44,10 @@ void gs_key_fetcher_free(struct gs_key_fetcher *fetcher);
 
 /* Any thread may call the remaining functions. */
 
-/* A token names an unknown key: fetches the set as soon as GS_KEY_FETCH_PAUSE_MS allows. Does not wait. */
+/* Schedules a fetch of the key set as soon as GS_KEY_FETCH_PAUSE_MS allows, and does not wait. Call it when a token
+ * names an unknown key. */
 void gs_key_fetcher_request(struct gs_key_fetcher *fetcher);
-/* Fetches the set now. Waits briefly for the result if the source is a file. */
+/* Fetches the identity provider's key set now. Waits briefly for the result if the source is a file. */
 void gs_key_fetcher_reload(struct gs_key_fetcher *fetcher);
 void gs_key_fetcher_get_status(struct gs_key_fetcher *fetcher, struct gs_key_fetcher_status *ret_status);
 

@@ -19,21 +19,22 @@ enum {
     GS_PURGE_GATHER_MS = 50,
     GS_PURGE_KEYS_MAX = 10000,
     GS_PURGE_CALL_BYTES_MAX = 4000, /* the size of one call's keys; caches accept header fields of 8 KB */
-    GS_PURGE_CALL_KEYS_MAX = 256,   /* Fastly's limit */
-    GS_PURGE_REPEAT_MS = 5000,      /* the longest fetch of deploy/varnish.vcl */
+    GS_PURGE_CALL_KEYS_MAX = 256,   /* the most keys that the Fastly CDN accepts in one call */
+    GS_PURGE_REPEAT_MS = 5000, /* the delay until a key is purged again; deploy/varnish.vcl allows no longer fetch */
     GS_PURGE_RETRY_AFTER_MAX_S = 600,
     GS_PURGE_TIMEOUT_MS = 5000,
     GS_PURGE_PAUSE_MS = 100, /* the delay after a failure, which doubles with each further one */
     GS_PURGE_PAUSE_MAX_MS = 5000
 };
 
-/* `header` is a line "NAME: VALUE" for every call, or NULL. Both are copied. Returns NULL when there is no memory or no
- * thread. */
+/* Starts the thread that posts cache purges to `url`. `header` is an HTTP header ("NAME: VALUE") to send with each, or
+ * NULL. Both strings are copied. Returns NULL if memory runs out or the thread cannot start. */
 struct gs_purger *gs_purger_new(const char *url, const char *header);
-/* Aborts any call in progress within a second. NULL is allowed. */
+/* Frees the purger, and aborts any HTTP request in progress within a second. NULL is allowed. */
 void gs_purger_free(struct gs_purger *purger);
 
-/* Queues the key TYPE or TYPE/ID without waiting for a call. Does nothing if `purger` is NULL. */
+/* Queues the key TYPE or TYPE/ID to be purged from the HTTP cache, and does not wait. Does nothing if `purger` is
+ * NULL. */
 void gs_purger_put(struct gs_purger *purger, struct gs_slice key);
 
 #endif

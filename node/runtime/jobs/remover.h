@@ -33,7 +33,7 @@ struct gs_remover_config {
     const struct gs_note_place *notes;
     const struct gs_key_pair *keys;
     gs_cluster cluster;
-    struct gs_redis *redis; /* NULL: there is none */
+    struct gs_redis *redis; /* NULL if no Redis cache is configured */
     /* True if no metadata file and no row of a reporting table is waiting to be written. */
     bool (*writers_are_idle)(void *context);
     void *context;
@@ -51,9 +51,11 @@ int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, co
  * gs_remover_add. NULL is allowed. */
 void gs_remover_detach(struct gs_remover *remover);
 
-/* Detaches, and calls `closed` when no work is left on the thread pool. NULL is allowed. */
+/* Drops all pending removals like gs_remover_detach, and calls `closed` when no work is left on the thread pool. NULL
+ * is allowed. */
 void gs_remover_close(struct gs_remover *remover, void (*closed)(void *context), void *context);
-/* To be called after `closed`, when the store thread and the connection to Redis have ended. NULL is allowed. */
+/* Frees the remover. Call it after gs_remover_close has called back, and after the store thread and the connection to
+ * Redis have ended. NULL is allowed. */
 void gs_remover_free(struct gs_remover *remover);
 
 #endif

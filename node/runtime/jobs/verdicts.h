@@ -11,7 +11,8 @@ struct gs_verdicts;
 
 /* `gateway` is borrowed. Returns NULL when out of memory. */
 struct gs_verdicts *gs_verdicts_new(uv_loop_t *loop, struct gs_gateway *gateway);
-/* Waits for the current round, frees the job, and calls `closed` on the loop. With NULL, it calls `closed` at once. */
+/* Waits for a background validation in progress, frees `verdicts`, and calls `closed` on the event loop. If `verdicts`
+ * is NULL, calls `closed` at once. */
 void gs_verdicts_close(struct gs_verdicts *verdicts, void (*closed)(void *context), void *context);
 
 #endif

@@ -10,7 +10,7 @@
 #include "node/core/show/trouble.h"
 #include "node/runtime/lease/policy.h"
 
-/* All pointers are borrowed. */
+/* The settings in which a standby must match the active process to take over. All pointers are borrowed. */
 struct gs_profile {
     gs_cluster cluster;
     const char *region;
@@ -21,14 +21,16 @@ struct gs_profile {
 
 struct gs_fitness {
     enum gs_lease_fitness level;
-    char reason[GS_TROUBLE_DETAIL_MAX]; /* empty if the standby is fit */
-    const char *remedy;                 /* static */
+    char reason[GS_TROUBLE_DETAIL_MAX]; /* why the standby is unfit to take over; empty if it is fit */
+    const char *remedy;                 /* a static text that tells the operator what to do */
 };
 
-/* The caller frees the text. Returns NULL if there is no memory. */
+/* Returns the profile as lines of `NAME VALUE`, or NULL when out of memory. The caller frees the text. */
 char *gs_profile_format(const struct gs_profile *profile);
 
-/* `rehearsal` and `cause` are the result and the message of the lease store's last `rehearse`. */
+/* Decides whether this standby could take over, by comparing its settings (`own_profile`) with the active process's
+ * settings in `row`. `rehearsal` and `cause` are the error code and message of the last dry run of a takeover
+ * (gs_lease_store_methods.rehearse). */
 struct gs_fitness gs_fitness_assess(const char *own_profile, const struct gs_lease_row *row, int rehearsal,
                                     const char *cause);
 

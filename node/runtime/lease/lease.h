@@ -16,68 +16,76 @@ struct gs_lease;
 enum gs_role {
     GS_ROLE_STANDBY,
     GS_ROLE_SUCCESSOR, /* a standby to which a hand-over is in progress */
-    GS_ROLE_ACTIVE     /* final, even if the lease is lost */
+    GS_ROLE_ACTIVE     /* the process keeps this role until it exits, even if it loses the lease */
 };
 
 enum gs_lease_offer { GS_OFFER_PENDING, GS_OFFER_MADE, GS_OFFER_NO_STANDBY };
 
 struct gs_lease_status {
     enum gs_role role;
-    bool is_connected;  /* the last read succeeded, and is recent */
-    bool is_valid;      /* this process may act as the holder now */
-    bool is_eligible;   /* it is fit to take over, and has not been replaced */
+    bool is_connected;  /* the last read of the lease succeeded, and is recent */
+    bool is_valid;      /* this process may act as the lease holder now */
+    bool is_eligible;   /* this process is fit to take over, and has not been replaced */
     bool is_recovering; /* the event loop is blocked by a recovery */
-    bool is_draining;   /* it is handing over, and new requests should go to its successor */
+    bool is_draining;   /* this process is handing over, and new requests should go to its successor */
     bool has_stood_by;  /* this process was a standby while another process was active */
     enum gs_lease_offer offer;
     uint64_t epoch;
     uint64_t takeovers; /* the number of takeovers by this process: 0 or 1 */
-    uint64_t backup_ms; /* as in gs_lease_row */
+    uint64_t backup_ms; /* the time of the region's last backup, or 0 if there is none */
     uint32_t standbys;
-    char holder[GS_LEASE_HOLDER_MAX];    /* empty: the lease is vacant or was never read */
-    char failure[GS_PROBLEM_DETAIL_MAX]; /* why the process must exit; empty: it need not */
+    char holder[GS_LEASE_HOLDER_MAX];    /* the lease holder's name; empty if the lease is vacant or was never read */
+    char failure[GS_PROBLEM_DETAIL_MAX]; /* why the process must exit; empty if it may continue */
 };
 
-/* Fences the process (node/store/lease.h), so it must precede all other use of the database. It does not connect. If
- * the store belongs to another shard than `shard`, the process never claims the lease, and status.failure is set.
- * Returns GS_EINVAL if the engine has no lease, GS_ENOMEM. */
+/* Creates the lease handle without connecting. From then on, the process can open other database connections only while
+ * it holds the lease (node/store/lease.h), so call this before any other use of the database. If the store does not
+ * belong to `shard`, the process never claims the lease, and status.failure is set. Returns 0, GS_ENOMEM, or GS_EINVAL
+ * if the storage engine supports no lease. */
 int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard shard, struct gs_lease **ret_lease,
                  struct gs_problem *problem);
-/* Copies the profile of this process. Call it before gs_lease_start, and after each change. Returns 0 or GS_ENOMEM. */
+/* Copies this process's profile: the settings in which a standby must match the active process. Call it before
+ * gs_lease_start, and whenever they change. Returns 0 or GS_ENOMEM. */
 int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile, struct gs_problem *problem);
-/* Starts the thread. From then on, the process counts as a standby. Returns 0 or GS_ENOMEM. */
+/* Starts the thread that polls the lease. From then on, the process counts as a standby. Returns 0 or GS_ENOMEM. */
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
 /* Releases the lease if the process holds it and the database responds, ends the thread and frees `lease`. NULL is
  * allowed. */
 void gs_lease_close(struct gs_lease *lease);
 
-/* The thread calls `changed`, with a lock held, when the status may have changed. NULL removes the callback. */
+/* Sets the callback that the lease's thread calls, with a lock held, when the lease's status may have changed. NULL
+ * removes the callback. */
 void gs_lease_watch(struct gs_lease *lease, void (*changed)(void *context), void *context);
 void gs_lease_get_status(struct gs_lease *lease, struct gs_lease_status *ret_status);
-/* Returns whether this process is an unfit standby. If so, `ret_trouble` is its health condition. */
+/* Returns true if this process is a standby that is unfit to take over, and then describes that health condition in
+ * `ret_trouble`. */
 bool gs_lease_get_trouble(struct gs_lease *lease, struct gs_trouble *ret_trouble);
-/* Members of the status that are read without a lock. */
+/* These functions return `role` and `is_valid` of gs_lease_status without taking a lock. */
 enum gs_role gs_lease_role(const struct gs_lease *lease);
 bool gs_lease_is_valid(const struct gs_lease *lease);
-/* Raised when the role changes. The result is borrowed. */
+/* Returns the signal that is raised when the process's role changes. The result is borrowed. */
 struct gs_signal *gs_lease_role_signal(struct gs_lease *lease);
 
-/* The event loop calls this several times a second. Without it, the lease is neither claimed nor renewed. */
+/* Records a heartbeat of the event loop, which must call this several times a second. Without heartbeats, the lease is
+ * neither claimed nor renewed. */
 void gs_lease_beat(struct gs_lease *lease);
-/* The event loop will not beat for up to `ms`, or until a recovery ends. The next beat ends the exemption. */
+/* gs_lease_exempt lets the event loop count as responsive for `ms` without a heartbeat. GS_LEASE_RECOVERY as `ms` sets
+ * no time limit, for use during a recovery. The next gs_lease_beat ends the exemption. */
 #define GS_LEASE_RECOVERY UINT64_MAX
 void gs_lease_exempt(struct gs_lease *lease, uint64_t ms);
 
-/* The holder cannot open the store because of `cause`, which is copied. Until it is active, it reports itself as an
- * unfit standby, and holds no requests. */
+/* Records that this process holds the lease but cannot open the store because of `cause`, which is copied. Until the
+ * process is active, it reports itself as an unfit standby, and rejects requests instead of suspending them. */
 void gs_lease_report_blocked(struct gs_lease *lease, const char *cause);
-/* The process has read the log with its profile, so standbys are compared with that profile from now on. */
+/* Makes this process's settings (gs_lease_set_profile) the ones that standbys must match. Call it once the process has
+ * read the log successfully with them. */
 void gs_lease_confirm_profile(struct gs_lease *lease);
-/* The process has recovered from the store and serves requests. */
+/* Sets the role to GS_ROLE_ACTIVE. Call it when the process has recovered its state from the store and serves
+ * requests. */
 void gs_lease_activate(struct gs_lease *lease);
-/* Begins a hand-over: a standby becomes the successor, and status.offer has the result. */
+/* Begins a hand-over by offering the lease to a standby. The result appears later in gs_lease_status.offer. */
 void gs_lease_offer(struct gs_lease *lease);
-/* Sets status.is_draining. */
+/* Sets gs_lease_status.is_draining, which announces that new requests should go to this process's successor. */
 void gs_lease_drain(struct gs_lease *lease);
 
 #endif

@@ -6,10 +6,11 @@
 #include "node/core/core.h"
 #include "node/store/store.h"
 
-enum { GS_GAINS_READ_EVENTS_MAX = 1000000 /* the approximate limit; the newest events are read */ };
+enum { GS_GAINS_READ_EVENTS_MAX = 1000000 /* about this many of the newest events are reread at most */ };
 
-/* Call this after the replay and before START. It calls `beat` for each record, and reads nothing if no schema has a
- * `maxGain`. Unreadable records do not prevent the start, so it returns 0 or GS_ENOMEM. */
+/* Restores the core's totals for `maxGain` rules from recent log records, and reads nothing if no schema has such a
+ * rule. Call it after the log is replayed and before the core is started. It calls the heartbeat `beat` for each
+ * record. Returns 0 or GS_ENOMEM, because unreadable records must not prevent startup. */
 int gs_gains_read(struct gs_store *store, struct gs_core *core, void (*beat)(void *context), void *context);
 
 #endif

@@ -14,15 +14,17 @@
 
 struct gs_last_run;
 
-/* Opens the key's file in `folder`, which must be on tmpfs. On failure, returns NULL and sets `ret_reason` to a static
- * text. */
+/* Opens the file that records the last sequence number assigned by the region with this key. `folder` must be on tmpfs.
+ * On failure, returns NULL and sets `ret_reason` to a static text. */
 struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *key, const gs_cluster *cluster,
                                      struct gs_shard shard, const char **ret_reason);
 /* Derives an id for this machine from /etc/machine-id. Leaves `machine` unchanged if there is no such id. */
 void gs_last_run_name_machine(gs_instance *machine);
-/* Returns the recorded value, which is valid until the next call, or NULL if there is none. */
+/* Returns the record of the node's last assigned sequence number, or NULL if there is none. The result is valid until
+ * the next call. */
 const struct gs_numbered *gs_last_run_read(const struct gs_last_run *last_run);
-/* Records the value if it has changed. A failed write erases the record, so that no stale value remains. */
+/* Records the node's last assigned sequence number if it has changed. A failed write erases the record, so that no
+ * stale value remains. */
 void gs_last_run_write(struct gs_last_run *last_run, const struct gs_numbered *numbered);
 /* Empties and closes the file. Later calls read and write nothing. NULL is allowed. */
 void gs_last_run_erase(struct gs_last_run *last_run);

@@ -4,9 +4,9 @@
 
 #include "node/store/store.h"
 
-/* Compares the store's shard with the configured one, and records the latter if the store has none. A store that has a
- * log but no recorded shard, such as one of an earlier release, belongs to the shard whose cluster id its log has.
- * GS_ECLUSTER, or an error of the store. */
+/* Checks that the store belongs to the `configured` shard, and records that shard if the store has none. If a store has
+ * a log but no recorded shard, as in earlier releases, the log's cluster id determines its shard. Returns 0,
+ * GS_ECLUSTER if the shards differ, or an error of the store. */
 int gs_store_shard_bind(struct gs_store *store, const char *cluster_name, struct gs_shard configured,
                         struct gs_problem *problem);
 

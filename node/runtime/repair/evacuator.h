@@ -11,17 +11,19 @@
 
 struct gs_evacuator;
 
-/* Borrows both. Returns NULL when out of memory. */
+/* Creates an evacuator, which sends a damaged store's log to the peers. It borrows `store` and `transport`. Returns
+ * NULL when out of memory. */
 struct gs_evacuator *gs_evacuator_new(struct gs_store_thread *store, struct gs_transport *transport);
 /* The store's thread must have ended. NULL is allowed. */
 void gs_evacuator_free(struct gs_evacuator *evacuator);
 
-/* Borrows the bytes, and ignores all messages but version vectors. */
+/* Handles a peer's message, and borrows `bytes`. If it is a version vector, the peer is sent the batches that it lacks.
+ * Other messages are ignored. */
 void gs_evacuator_message(struct gs_evacuator *evacuator, uint64_t link, struct gs_slice bytes);
 void gs_evacuator_link_down(struct gs_evacuator *evacuator, uint64_t link);
-/* Returns true if a linked peer has stored the whole log, and so has every other one that has sent a vector and does
- * not need a snapshot itself. A peer that reports a fork, or has other batches under the same numbers, does not have
- * the log. */
+/* Returns true once the peers have stored this region's whole log. At least one connected peer must have it. So must
+ * every connected peer that has sent its version vector, unless that peer needs a snapshot itself. A peer does not
+ * count as having the log if it reports a fork, or has different batches under the same sequence numbers. */
 bool gs_evacuator_is_done(const struct gs_evacuator *evacuator);
 
 #endif

@@ -1,10 +1,11 @@
-/* Deletes checkpointed states that are damaged and have a newer state after them.
+/* Deletes damaged checkpointed states for which a newer state of the same aggregate exists.
  *
- * Only reads of the past use these rows, so neither a start nor a load finds their damage, which would make every
- * backup fail. Without the row, such a read replays more events. An aggregate's newest state is never deleted.
+ * Only point-in-time reads use these rows, so neither startup nor loading an aggregate finds the damage, which would
+ * make every backup fail. Without the row, a point-in-time read replays more events. An aggregate's newest state is
+ * never deleted.
  *
- * A pass begins shortly after the store was opened, after a load has found damage, and daily. Each tick hands one
- * bounded step to the store's thread. */
+ * A scan begins shortly after the store was opened, after a load has found damage, and daily. Each gs_sweeper_tick
+ * hands one bounded step to the store's thread. */
 #ifndef GS_NODE_RUNTIME_REPAIR_SWEEPER_H
 #define GS_NODE_RUNTIME_REPAIR_SWEEPER_H
 
@@ -18,13 +19,14 @@ struct gs_sweeper {
     bool has_more;
     bool is_working;
     uint64_t due_mono_ms;
-    uint64_t repeat_mono_ms; /* when the pass that follows a rebuilt state is due, or 0 */
-    uint64_t rebuilt;        /* the count for which that pass was scheduled */
+    uint64_t repeat_mono_ms; /* when to scan again because a load had to rebuild a state, or 0 */
+    uint64_t rebuilt;        /* the number of rebuilt states when `repeat_mono_ms` was last set */
 };
 
-/* Call it several times a second. `rebuilt` counts the states that loads had to rebuild. */
+/* Starts the next step of the scan for damaged checkpointed states, if one is due. Call it several times a second.
+ * `rebuilt` is the number of states that the loader has had to rebuild from the log so far. */
 void gs_sweeper_tick(struct gs_sweeper *sweeper, struct gs_store_thread *store, uint64_t rebuilt);
-/* Call it when the store's thread has closed. It leaves a zeroed value. */
+/* Frees the sweeper's memory and zeroes the struct. Call it after the store's thread has ended. */
 void gs_sweeper_close(struct gs_sweeper *sweeper);
 
 #endif

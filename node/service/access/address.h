@@ -1,4 +1,4 @@
-/* Addresses of clients. */
+/* Parses and formats the IP addresses of clients. */
 #ifndef GS_NODE_SERVICE_ADDRESS_H
 #define GS_NODE_SERVICE_ADDRESS_H
 

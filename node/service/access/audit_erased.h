@@ -5,9 +5,10 @@
 #include "node/service/context.h"
 #include "node/store/audit/audit.h"
 
-/* As gs_audit_query for the service's audit log, which must exist. The entries of an erased subject up to its cutoff
- * lose their subject and address, and a query by subject omits them. A target below /subjects/ loses the name of an
- * erased subject regardless of its time, because the erasure itself is audited after the cutoff. */
+/* Queries the service's audit log, which must exist, like gs_audit_query, but hides erased subjects. Their entries up
+ * to the time of the erasure lose the subject and address, and a query by subject omits those entries. In a target path
+ * below /subjects/, an erased subject's name is hidden even in later entries, because the erasure itself is audited
+ * afterward. */
 int gs_audit_query_redacted(const struct gs_service *service, const struct gs_audit_query *query, struct gs_buffer *out,
                             uint64_t *ret_next);
 

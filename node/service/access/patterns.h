@@ -8,16 +8,17 @@
 
 #include "node/service/route.h"
 
-/* Applies the route's policy to an authenticated request whose query has been validated. The body is not needed.
- * GS_EFORBIDDEN, or GS_EINVAL for an invalid name in the path. */
+/* Checks that the token's aggregate patterns allow the request, under the route's `x-aggregates` policy. The request
+ * must be authenticated and its query validated, but the body is not needed. Returns 0, GS_EFORBIDDEN, or GS_EINVAL for
+ * an invalid name in the path. */
 int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault);
 
 /* Returns GS_EFORBIDDEN unless the token covers every aggregate of the type. */
 int gs_patterns_require_type(const struct gs_principal *principal, struct gs_slice type, struct gs_problem *problem);
 
-/* Replaces `json`, a response document of the request's route, with a copy that lacks each value that the route lists
- * in `x-filter` and that the token does not cover. Text that is not a JSON object stays as it is. GS_ENOMEM, after
- * which `json` is empty. */
+/* Removes from the response `json` the values that the token's aggregate patterns do not cover. The route's `x-filter`
+ * in the OpenAPI document lists the values to check. Text that is not a JSON object stays unchanged. Returns 0, or
+ * GS_ENOMEM and leaves `json` empty. */
 int gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json);
 
 #endif

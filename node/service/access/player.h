@@ -15,20 +15,22 @@ static inline bool gs_request_is_player(const struct gs_request *request) {
     return request->principal != NULL && request->principal->player;
 }
 
-/* For the authenticated request of a player, before its body is read: checks the route, the query parameters and the
- * announced size, and counts the request (player_quota.h). GS_EFORBIDDEN, GS_EBODY, or an error of the quota. */
+/* Checks the route, query parameters and Content-Length of a player's authenticated request, before its body is read.
+ * Also counts the request against the player's quota (player_quota.h). Returns 0, GS_EFORBIDDEN, GS_EBODY, or an error
+ * of gs_player_claim. */
 int gs_player_admit(struct gs_request *request, struct gs_fault *fault);
 /* Returns GS_EBODY if a player's body or message of this many bytes is too large. */
 int gs_player_check_size(uint64_t bytes, struct gs_problem *problem);
 /* Returns GS_EFORBIDDEN if the canonical body of a PATCH has a member that only servers may send. */
 int gs_player_check_patch(struct gs_slice body, struct gs_problem *problem);
 
-/* Removes from the rejection of a write what the player may not see: always rights, and unless `may_read`, everything
- * that could reveal a value. */
+/* Removes what the player may not see from the error of a rejected write. The regions' rights to a bounded counter are
+ * always removed. Unless the player `may_read` the aggregate, so is everything that could reveal a value. */
 void gs_player_redact_fault(struct gs_fault *fault, bool may_read);
-/* Appends a state document or another response with only the members on the allow list, also in each of its `items`. */
+/* Appends a copy of the response `json` to `out`, with only the members that players may see. Each element of its
+ * `items` is filtered in the same way. */
 void gs_player_write_document(struct gs_slice json, struct gs_buffer *out);
-/* Applies gs_player_write_document to the body of a successful response. Returns 0 or GS_ENOMEM. */
+/* Removes the members that players may not see from the body of a successful response. Returns 0 or GS_ENOMEM. */
 int gs_player_redact_response(struct gs_response *response);
 
 #endif

@@ -1,7 +1,7 @@
-/* What each player, and all players together, may hold of this node at one time: WebSockets and requests in progress.
+/* Limits the open WebSockets and the requests in progress on this node, for each player and for all players together.
  *
- * A player is counted by its subject, whichever token and connection it uses. Only players who hold something take
- * memory, so the limits on connections bound the table. Any thread may call these functions. */
+ * A player is counted by its subject, whichever token and connection it uses. Only players with a WebSocket or a
+ * request take memory, so the limits on connections bound the table. Any thread may call these functions. */
 #ifndef GS_NODE_SERVICE_ACCESS_PLAYER_QUOTA_H
 #define GS_NODE_SERVICE_ACCESS_PLAYER_QUOTA_H
 
@@ -19,18 +19,20 @@ static inline uint32_t gs_players_share(uint32_t limit) {
 
 struct gs_player_quotas;
 
-/* Returns NULL when out of memory. NULL may be freed; every claim must have been released. */
+/* Returns NULL when out of memory. gs_player_quotas_free accepts NULL, and requires that every gs_player_claim was
+ * released. */
 struct gs_player_quotas *gs_player_quotas_new(void);
 void gs_player_quotas_free(struct gs_player_quotas *quotas);
 
-/* One unit of a resource that a player holds. */
+/* One WebSocket or request in progress that counts against a player's quota. */
 struct gs_player_claim;
 
-/* Takes one unit of a resource of which the node has `limit` in all. GS_ERATE above the player's own limit,
- * GS_EOVERLOADED above the share of all players, GS_ENOMEM. */
+/* Counts one WebSocket or request against the quota of the player `subject`. `limit` is the node's total limit for that
+ * resource. Returns 0, GS_ERATE above the player's own limit, GS_EOVERLOADED above the share of all players, or
+ * GS_ENOMEM. */
 int gs_player_claim(struct gs_player_quotas *quotas, struct gs_slice subject, enum gs_player_resource resource,
                     uint32_t limit, struct gs_player_claim **ret_claim, struct gs_problem *problem);
-/* Sets `*claim` to NULL, which it may be already. */
+/* Returns the claimed unit to the player's quota, and sets `*claim` to NULL. Does nothing if it is already NULL. */
 void gs_player_release(struct gs_player_claim **claim);
 
 #endif

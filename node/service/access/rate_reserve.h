@@ -4,8 +4,9 @@
 
 #include "node/service/access/rate_limit.h"
 
-/* To be called after gs_rate_limit_take has allowed a request. If that request has used the last `reserve` requests of
- * the bucket, it is returned to the bucket, and the result is true. */
+/* Keeps the last `reserve` requests of the rate limit of `key` for game servers. Call it after gs_rate_limit_take has
+ * allowed a request of a player. If fewer than `reserve` are left, it refunds that request and returns true, and the
+ * caller must reject the request. */
 bool gs_rate_limit_keep_reserve(struct gs_rate_limit *limit, struct gs_slice key, uint32_t reserve, int64_t now_ms);
 
 #endif

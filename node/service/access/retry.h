@@ -7,16 +7,18 @@
 
 #include "node/service/request/request.h"
 
-/* Returns true for a write with an Idempotency-Key. The route must be known. */
+/* Returns true for a write that has an Idempotency-Key and is not a dry run. The request's route must be known. */
 bool gs_retry_is_possible(const struct gs_request *request);
 
 /* Returns true if the request must not write, because the node is catching up or the request has `replayOnly=true`. */
 bool gs_retry_is_required(const struct gs_request *request);
 
-/* Rejects such a request whose key is unknown. Returns GS_EBUSY. */
+/* Rejects a request that may only return an earlier result (gs_retry_is_required), but whose idempotency key is
+ * unknown. Returns GS_EBUSY. */
 int gs_retry_reject_unknown(const struct gs_request *request, struct gs_fault *fault);
 
-/* Corrects the fault of a failed request if its write was applied but the error would imply otherwise. */
+/* If the request failed with a 503 after its write was applied, changes the error to GS_EUNCERTAIN, so that the client
+ * does not assume that nothing was written. GS_ESHUTDOWN stays unchanged. */
 void gs_retry_correct_fault(struct gs_request *request);
 
 #endif

@@ -15,20 +15,21 @@
 struct gs_shard_tally {
     struct gs_shard own;
     bool is_write;
-    struct gs_slice ids[2]; /* the first id, and the first one of another shard than that; empty: there is none */
+    struct gs_slice ids[2]; /* the first id added, and the first id in a different shard; empty if there is none */
     uint32_t shards[2];
 };
 
 void gs_shard_tally_add(struct gs_shard_tally *tally, struct gs_slice type, struct gs_slice id);
-/* Adds the ids that begin with `prefix`, if the prefix determines their tag. */
+/* Adds to the tally the shard of the ids that begin with `prefix`, if the prefix determines their tag and thus their
+ * shard. */
 void gs_shard_tally_add_prefix(struct gs_shard_tally *tally, struct gs_slice type, struct gs_slice prefix);
 /* Returns GS_ECROSSSHARD if the aggregates belong to several shards, and GS_EWRONGSHARD if all belong to one other
  * shard. */
 int gs_shard_tally_check(const struct gs_shard_tally *tally, const char *field, struct gs_fault *fault);
 
-/* Checks the aggregates of a routed request, then the shard that it names, then its causal token: GS_EWRONGSHARD,
- * GS_ECROSSSHARD, GS_EINVAL, GS_EREQUEST or GS_ENOMEM. A node without shards ignores the header `Shard`, and accepts
- * only 0 for the parameter `shard`. */
+/* Checks that a routed request belongs to this node's shard: first its aggregates, then the shard that it names, then
+ * its causal token. Returns 0, GS_EWRONGSHARD, GS_ECROSSSHARD, GS_EINVAL, GS_EREQUEST or GS_ENOMEM. A node without
+ * shards ignores the header `Shard`, and accepts only 0 for the parameter `shard`. */
 int gs_shard_guard(struct gs_request *request, struct gs_fault *fault);
 /* Checks the shard that a WebSocket handshake names. A node without shards accepts any. */
 int gs_shard_guard_handshake(struct gs_request *request, struct gs_fault *fault);

@@ -12,7 +12,7 @@ struct gs_tickets;
 
 enum { GS_TICKET_MS = 30000, GS_TICKET_SIZE = 33, GS_TICKETS_MAX = 16384, GS_PLAYER_TICKETS_MAX = 8 };
 
-/* Returns NULL when out of memory; NULL may be freed. */
+/* Returns NULL when out of memory. gs_tickets_free accepts NULL. */
 struct gs_tickets *gs_tickets_new(void);
 void gs_tickets_free(struct gs_tickets *tickets);
 

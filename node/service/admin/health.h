@@ -14,15 +14,16 @@ enum { GS_LOOP_SLOW_MS = 2000, GS_LOOP_STUCK_MS = 10000 };
 struct gs_health {
     struct gs_node_status node;
     bool has_lease;               /* GS_STANDBY is on */
-    struct gs_lease_status lease; /* without GS_STANDBY: active and valid */
+    struct gs_lease_status lease; /* without GS_STANDBY, it always shows an active process with a valid lease */
     uint64_t loop_age_ms;
     bool live;
     bool ready; /* the process should get requests */
     bool degraded;
-    bool few_peers; /* the node has fewer links than peer addresses, and fewer than expected peer regions */
+    bool few_peers; /* fewer peers are connected than both the configured addresses and the expected peer regions */
 };
 
-/* Fills in all members in place: a second copy would take a quarter of a request thread's stack. */
+/* Reads the node's current status into `health`. It writes in place, because a temporary copy would take a quarter of a
+ * request thread's stack. */
 void gs_health_read(const struct gs_service *service, struct gs_health *health);
 
 #endif

@@ -4,12 +4,14 @@
 
 #include "node/service/context.h"
 
-/* Returns GS_EERASED if the aggregate in the path is erased, and otherwise 0. For a handler that has found no state:
- * the erasure may have arrived after the router's check, and that check skips players and public routes. */
+/* Returns GS_EERASED if the aggregate in the request's path is erased, and otherwise 0. A handler calls this when it
+ * finds no state. The earlier gs_route_check_erased is not enough: it skips players and public routes, and the erasure
+ * may have arrived since. */
 int gs_request_check_erased(const struct gs_request *request, struct gs_fault *fault);
 
-/* The router's check, for every route with an aggregate in its path, except those of the erasure itself. A player is
- * not checked here, because the access rules come first: a player who may not read the aggregate gets 403. */
+/* Returns GS_EERASED if the aggregate in the request's path is erased, and otherwise 0. It runs before the handler, and
+ * skips the routes that perform or report an erasure. It also skips players, because a player who may not read the
+ * aggregate must get 403. */
 int gs_route_check_erased(const struct gs_request *request, struct gs_fault *fault);
 
 #endif

@@ -1,4 +1,4 @@
-/* A planned rollback, as a dry run shows it. */
+/* Writes a rollback plan as JSON, for the response to a dry run. */
 #ifndef GS_NODE_SERVICE_ROLLBACK_SHOW_H
 #define GS_NODE_SERVICE_ROLLBACK_SHOW_H
 
@@ -7,12 +7,14 @@
 /* Appends the member "ops": the plan's operations. */
 void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 
-/* Appends the member `name`, an array of events. They include other aggregates only if `filter` permits them. */
+/* Appends the JSON member `name`, an array that describes `events`. Each element lists the other aggregates that its
+ * event changed, as far as `filter` permits them. */
 void gs_rollback_write_events(const char *name, const struct gs_cancelled *events, uint32_t count,
                               const struct gs_past *past, const struct gs_past_filter *filter, struct gs_buffer *out);
-/* Appends the member "keptSeasons" if the plan has any such seasons. */
+/* Appends the JSON member "keptSeasons": the leaderboard seasons whose beginning or final scores the rollback does not
+ * undo. Appends nothing if there are none. */
 void gs_rollback_write_kept(const struct gs_rollback_plan *plan, struct gs_buffer *out);
-/* Says why a plan changes nothing. Returns GS_ESEASON or GS_EROLLEDBACK. */
+/* Rejects a rollback that would change nothing, with the reason in `problem`. Returns GS_ESEASON or GS_EROLLEDBACK. */
 int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 
 #endif

@@ -4,7 +4,8 @@
 
 #include "node/service/context.h"
 
-/* A step (gs_step_fn) for a request whose type and id are validated. */
+/* Responds with the leaderboard at the end of the requested season. This is a handler step (gs_step_fn), and the
+ * request's aggregate type and id must already be validated. */
 int gs_season_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 #endif

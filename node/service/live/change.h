@@ -17,20 +17,23 @@ struct gs_change_ask {
     struct gs_slice id;
     /* The change covers the versions after `from`, up to `to`. They are equal for a volatile aggregate. */
     uint64_t from, to;
-    bool ops;                          /* whether to include the operations; the change then covers only one version */
-    const struct gs_view *view;        /* the state at `to`, or NULL to omit the state */
-    const struct gs_live_query *query; /* its `fields`, `show` and progress shape the change */
-    const struct gs_view *unlogged; /* the state after a change that is in no record, even if it is not sent; or NULL */
+    bool ops;                   /* whether to include the operations; the change then covers only one version */
+    const struct gs_view *view; /* the state at `to`, or NULL to omit the state */
+    /* the receiving live query; its field lists and progress determine the contents */
+    const struct gs_live_query *query;
+    /* the state after a change that is not in the log, such as a volatile one, or NULL; set even if no state is sent */
+    const struct gs_view *unlogged;
     /* the player's loss of read access, as known when the change was chosen; or NULL */
     const struct gs_access_loss *loss;
 };
 
-/* Appends a state document for the live query's client. It has the fields of `show`, and is redacted for a player. */
+/* Appends an aggregate's state document to `out`, with only the fields that query->show selects. For a player, it also
+ * omits what players may not see. */
 void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_query *query, struct gs_slice document,
                               struct gs_buffer *out);
 
-/* Appends the members of "change", except its id and cursor. If the live query filters the change out, sets
- * `ret_wanted` to false instead. Returns GS_EGONE if retention has removed the events, GS_EBUSY if the caller must
+/* Appends the JSON members of a "change" message, except its id and cursor. If the live query filters the change out,
+ * sets `ret_wanted` to false instead. Returns GS_EGONE if retention has removed the events, GS_EBUSY if the caller must
  * retry shortly, or an error of gs_past_record_load. */
 int gs_change_write(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted);
 

@@ -1,7 +1,8 @@
-/* The newest records of the log with their history index, in memory.
+/* Caches the newest records of the log in memory, with their part of the history index.
  *
- * The records are consecutive. Their index is computed by the stores' own projection, starting from the priors of each
- * commit. When a limit is reached, the older half is evicted. One thread owns a cache. */
+ * The records are consecutive. They are indexed by the same code as in the stores, starting from the versions and
+ * vector clocks that the aggregates had before each commit (node/model/priors.h). When a limit is reached, the older
+ * half is evicted. One thread owns a cache. */
 #ifndef GS_NODE_SERVICE_LIVE_COMMIT_CACHE_H
 #define GS_NODE_SERVICE_LIVE_COMMIT_CACHE_H
 
@@ -11,16 +12,18 @@
 
 enum {
     GS_COMMIT_CACHE_RECORDS = 4096,
-    GS_COMMIT_CACHE_BYTES = 4 * 1024 * 1024, /* the total size of the records; one commit may exceed either limit */
-    GS_COMMIT_CACHE_ORIGIN = 1 << 20         /* the first origin number in version lists; stores use lower ones */
+    /* the limit on the records' total size; a single commit may exceed it and GS_COMMIT_CACHE_RECORDS */
+    GS_COMMIT_CACHE_BYTES = 4 * 1024 * 1024,
+    GS_COMMIT_CACHE_ORIGIN = 1 << 20 /* the cache numbers origins from here; stores use lower numbers */
 };
 
 struct gs_cached_record {
-    uint8_t *bytes; /* owned: the record, and then its version list */
+    uint8_t *bytes; /* the log record, followed by the list of aggregate versions that it produced; owned */
     size_t record_length, list_length;
 };
 
-/* Zero-initialize, and set the table's secret. */
+/* A cache of the newest log records. Zero-initialize it, and fill the hash key `aggregates.secret` with random
+ * bytes. */
 struct gs_commit_cache {
     uint64_t first; /* the position of records[0] */
     struct gs_cached_record *records;
@@ -31,17 +34,18 @@ struct gs_commit_cache {
     uint32_t origin_count, origin_capacity;
 };
 
-/* Removes all records. Origin numbers stay valid. */
+/* Removes all records. The numbers that the cache has assigned to origins stay valid. */
 void gs_commit_cache_clear(struct gs_commit_cache *cache);
 void gs_commit_cache_close(struct gs_commit_cache *cache);
 
-/* Copies a commit. Returns GS_ECORRUPT if it does not continue the cached positions or versions, or GS_ENOMEM. An error
- * clears the cache. */
+/* Copies a commit into the cache. Returns 0, GS_ENOMEM, or GS_ECORRUPT if its log positions or aggregate versions do
+ * not directly follow the cached ones. An error clears the cache. */
 int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit);
 
-/* The results of these two are borrowed until the cache changes. NULL: not cached. */
+/* Returns the log record at `position`, or NULL if it is not cached. The result is borrowed until the cache changes. */
 const struct gs_cached_record *gs_commit_cache_record(const struct gs_commit_cache *cache, uint64_t position);
-/* The aggregate's entries, which have consecutive, ascending versions. */
+/* Returns the aggregate's cached entries of the history index, or NULL if there are none. They have consecutive,
+ * ascending versions, and are borrowed until the cache changes. */
 const struct gs_history_entry *gs_commit_cache_entries(const struct gs_commit_cache *cache, struct gs_slice type,
                                                        struct gs_slice id, uint32_t *ret_count);
 

@@ -22,10 +22,12 @@
 #include <sys/queue.h>
 
 enum {
-    /* A query for operations receives up to this many pending changes of an aggregate separately. */
+    /* A live query that asks for operations receives up to this many pending changes of an aggregate as separate
+     * messages. */
     GS_SINGLE_CHANGES_MAX = 100,
     GS_ORDERED_CHANGES_MAX = 16, /* up to this backlog, only adjacent changes are merged */
-    /* A pattern scans at most this many records that are older than `recent`. Beyond that, the query is reset. */
+    /* A live query with aggregate patterns is reset instead of resumed if it would have to scan more than this many log
+     * records that are older than the hub's table of recent changes. */
     GS_PAST_RECORDS_READ = 200000
 };
 
@@ -36,7 +38,7 @@ struct gs_client {
     struct gs_live_query *queries;
     struct gs_live_query *next_query; /* the live query to serve next, or NULL for the first one */
     uint32_t query_count, selector_count;
-    struct gs_buffer replies; /* whole messages, each with a NUL after it */
+    struct gs_buffer replies; /* the queued replies to the client, each followed by a NUL */
     size_t replied;           /* the number of bytes of `replies` that were already returned */
     enum gs_client_wait {
         GS_WAITS_NOT,
@@ -44,17 +46,17 @@ struct gs_client {
         GS_WAITS_FOR_REGIONS
     } waits;
     TAILQ_ENTRY(gs_client) of_waiters; /* the link in the hub's `waiters`, unless `waits` is GS_WAITS_NOT */
-    void *owner;                       /* the argument of gs_hub_join */
+    void *owner;                       /* the caller's context from gs_hub_join, which is passed to `wake` */
 };
 
 struct gs_hub {
     struct gs_tail tail;
     struct gs_journal journal;
     struct gs_recent recent;       /* the newest version of each aggregate that has changed in the log */
-    struct gs_recent unlogged;     /* changes of volatile and repaired aggregates; it shares the secret of `recent` */
+    struct gs_recent unlogged;     /* changes of volatile and repaired aggregates; it uses the hash key of `recent` */
     uint64_t run;                  /* a random nonzero id for the period in which `unlogged` has missed no change */
-    uint64_t generation;           /* the store's generation when `run` was chosen */
-    struct gs_cursor *scratch;     /* owned; for use within one call */
+    uint64_t generation;           /* gs_history_generation when `run` was chosen, to detect a reopened store */
+    struct gs_cursor *scratch;     /* a temporary cursor for use within one call; owned */
     struct gs_live_position *head; /* the position up to which the hub has read the log */
     struct gs_selector **watchers; /* a chained hash table of the watched selectors */
     uint32_t watcher_count;
@@ -62,8 +64,9 @@ struct gs_hub {
     uint32_t client_count;
     struct gs_hub_views *views; /* the cache of states and change texts (views.c) */
     uint64_t iterations;
-    uint64_t iteration_news; /* gs_news_count before the last successful gs_hub_iterate read the end of the log */
-    bool idle;               /* the hub had no clients, so it can skip the records written meanwhile */
+    /* the count of change notifications just before gs_hub_iterate last read the end of the log successfully */
+    uint64_t iteration_news;
+    bool idle; /* the hub had no clients, so it can skip the records written meanwhile */
     /* The waiting clients, indexed by gs_client_wait. Because of these lists, the hub must not be moved. */
     TAILQ_HEAD(, gs_client) waiters[GS_WAITS_FOR_REGIONS + 1];
     uint32_t waiting;  /* the number of clients with GS_WAITS_A_MOMENT */
@@ -71,30 +74,34 @@ struct gs_hub {
     /* The number of clients that wait for other regions. They are woken rarely, and only after a change
      * notification. */
     uint32_t distant;
-    uint64_t distant_ms, distant_news; /* the time and the notification count when those clients were last woken */
-    uint64_t read_ms;                  /* when the hub last read a record */
-    uint64_t hurried_ms;               /* when the hub last requested an update of the index */
-    uint64_t hurried_for;              /* the last record that the requested update must cover */
-    void (*wake)(void *owner);         /* reports that a client has a message to read; calls may be repeated */
+    /* the time and the notification count when the clients that wait for other regions were last woken */
+    uint64_t distant_ms, distant_news;
+    uint64_t read_ms;          /* when the hub last read a record */
+    uint64_t hurried_ms;       /* when the hub last requested an update of the history index */
+    uint64_t hurried_for;      /* the last log record that the requested update of the history index must cover */
+    void (*wake)(void *owner); /* reports that a client has a message to read; calls may be repeated */
 };
 
-/* `wake`, gateway and region are borrowed. Returns 0 or GS_ENOMEM. */
+/* Initializes the hub, which serves all live queries. It calls `wake` when a client has a message to read. `gateway`
+ * and `region` are borrowed. Returns 0 or GS_ENOMEM. */
 int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner));
 void gs_hub_close(struct gs_hub *hub); /* all clients must have left */
 
-/* Borrows the principal. Returns NULL when out of memory. */
+/* Adds a live stream's client to the hub, and borrows `principal`. Returns NULL when out of memory. */
 struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner);
 void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 
 /* Converts a client's message to a canonical value. Any thread may call it. */
 int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, struct gs_problem *problem);
-/* Handles a message, which is MessagePack if `packed`; an invalid one gets an error message. Unless NULL, `limited` is
- * the error with which a `subscribe` is rejected. GS_ENOMEM: end the connection. */
+/* Handles a client's message, which is MessagePack if `packed` and otherwise JSON. An invalid message gets an error
+ * reply. If `limited` is not NULL, a `subscribe` message is rejected with that problem. After GS_ENOMEM, the caller
+ * must close the connection. */
 int gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
                    const struct gs_problem *limited);
 
-/* Borrows another principal. Queues `notice`, then ends each live query that the principal could not begin, with an
- * error message. GS_ENOMEM: end the connection. */
+/* Switches the client to the principal of a renewed token, which is borrowed. Queues the message `notice`, then ends
+ * each live query that the new token does not permit, with an error message. After GS_ENOMEM, the caller must close the
+ * connection. */
 int gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice);
 
 /* Reads new records and wakes the affected clients. Returns the milliseconds until the next call is due, or 0 if it is

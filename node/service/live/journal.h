@@ -15,7 +15,7 @@ enum { GS_JOURNAL_RECORDS_MAX = 65536, GS_JOURNAL_BYTES_MAX = 16 * 1024 * 1024 }
 struct gs_journal_change {
     uint64_t hash, type_hash; /* gs_recent_hash of the aggregate, and of its type alone */
     uint64_t version;         /* the aggregate's version after the change */
-    struct gs_slice type, id; /* both point into the summary */
+    struct gs_slice type, id; /* both point into the enclosing gs_journal_record */
     uint32_t event;           /* the event's index in the record */
     uint32_t part;            /* the change's index in the event */
 };
@@ -36,7 +36,8 @@ struct gs_journal_name {
 };
 void gs_journal_name_copy(const struct gs_journal_change *change, struct gs_journal_name *ret_name);
 
-/* Zero-initialize a journal. gs_journal_close leaves it empty and reusable. */
+/* A cache of which aggregates each log record changed. Zero-initialize it. gs_journal_close leaves it empty and
+ * reusable. */
 struct gs_journal {
     struct gs_journal_record **records; /* by position, modulo GS_JOURNAL_RECORDS_MAX */
     size_t bytes;
@@ -45,11 +46,13 @@ struct gs_journal {
 
 void gs_journal_close(struct gs_journal *journal);
 
-/* The result is borrowed until the next gs_journal_add; NULL: it is not cached. */
+/* Returns the summary of the changes in the log record at `position`, or NULL if it is not cached. The result is
+ * borrowed until the next gs_journal_add. */
 const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal, uint64_t position);
 
-/* Caches the summary of `record`, with the hashes of `recent`. `ret_summary` is borrowed until the next call.
- * GS_ENOMEM, or the error of a damaged version list. */
+/* Caches a summary of which aggregates `record` changed, and hashes their names with the key of `recent`. `ret_summary`
+ * is borrowed until the next call. Returns 0, GS_ENOMEM, or a decoding error if the record's list of versions is
+ * damaged. */
 int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_past_record *record,
                    const struct gs_journal_record **ret_summary);
 

@@ -1,8 +1,8 @@
-/* The hub's thread, and the connection between it and the front's thread.
+/* Passes messages between the WebSocket server (the "front") and the hub (hub.h), which serves live queries.
  *
- * The hub (hub.h) waits for the core and reads the store, so it runs on a thread of its own, where it delays no
- * request. A listener is one client of the hub. The front passes it the client's messages, and takes the messages that
- * the hub has built. The hub builds a listener's next batch only after the front has taken the previous one, so a
+ * The hub waits for the core and reads the store, so it runs on a thread of its own, where it delays no request. A
+ * listener is one client of the hub. The front passes it the client's messages, and takes the messages that the hub has
+ * built. The hub builds a listener's next batch of messages only after the front has taken the previous one, so a
  * client that does not read holds two batches at most.
  *
  * The front's thread calls every function. Only gs_listeners_stop and gs_listeners_free block. */
@@ -16,10 +16,11 @@ struct gs_listeners;
 
 enum { GS_LISTENER_BACKLOG_MAX = 262144 /* bytes of the client's messages that the hub has not handled */ };
 
-/* Starts the thread, which calls `notify` with a lock held to schedule gs_listeners_collect. A service has at most one
- * set of listeners, which borrows it. Returns NULL without memory or a thread. */
+/* Starts the thread that serves live queries. That thread calls `notify` with a lock held, and `notify` must schedule a
+ * call of gs_listeners_collect. `service` is borrowed, and can have only one gs_listeners. Returns NULL if memory runs
+ * out or the thread cannot start. */
 struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)(void *context), void *context);
-/* Ends the thread. The call may be repeated. NULL is allowed. */
+/* Ends the thread that serves live queries. The call may be repeated. NULL is allowed. */
 void gs_listeners_stop(struct gs_listeners *listeners);
 /* Every listener must have been closed. NULL is allowed. */
 void gs_listeners_free(struct gs_listeners *listeners);
@@ -27,22 +28,27 @@ void gs_listeners_free(struct gs_listeners *listeners);
  * this module. */
 void gs_listeners_collect(struct gs_listeners *listeners, void (*wake)(void *owner));
 
-/* Retains the credentials. `packed`: all messages are MessagePack. Returns NULL when out of memory. */
+/* Creates the listener for one connection, and takes a reference to `credentials`. If `packed` is set, all messages are
+ * MessagePack instead of JSON. Returns NULL when out of memory. */
 struct gs_listener *gs_listener_open(struct gs_listeners *listeners, struct gs_credentials *credentials, bool packed,
                                      void *owner);
 /* NULL is allowed. */
 void gs_listener_close(struct gs_listener *listener);
 
-/* Copies a message for gs_hub_receive, which describes `limited`. Returns 0 or GS_ENOMEM. */
+/* Queues a copy of a client's message for the thread that serves live queries. If `limited` is not NULL, a `subscribe`
+ * message is rejected with that problem. Returns 0 or GS_ENOMEM. */
 int gs_listener_receive(struct gs_listener *listener, struct gs_slice message, const struct gs_problem *limited);
-/* Retains new credentials. After the messages received so far, the hub checks the live queries against them and sends
- * `notice`, which is JSON and is copied. Returns 0 or GS_ENOMEM. */
+/* Replaces the listener's credentials, and takes a reference to the new ones. Once the client's earlier messages are
+ * handled, its live queries are checked against the new credentials, and it is sent a copy of the JSON message
+ * `notice`. Returns 0 or GS_ENOMEM. */
 int gs_listener_renew(struct gs_listener *listener, struct gs_credentials *credentials, struct gs_slice notice);
-/* Returns true if the front must not read from the connection until a later `wake`. */
+/* Returns true if too many of the client's messages are waiting to be handled. The caller must then stop reading from
+ * the connection until gs_listeners_collect wakes it. */
 bool gs_listener_is_full(const struct gs_listener *listener);
 
-/* Returns the next message like gs_outbox_take. After an error, the front closes the connection, and the client resumes
- * from its cursor. */
+/* Takes the next message for the client, which is borrowed until the next call. Returns 1, 0 if there is none, or
+ * GS_ENOMEM if a message was lost or could not be built. After an error, the caller must close the connection, and the
+ * client resumes from its cursor. */
 int gs_listener_next(struct gs_listener *listener, struct gs_slice *ret_message);
 
 #endif

@@ -31,17 +31,20 @@ struct gs_selector {
     struct gs_slice type;
     struct gs_slice id; /* the id, or its prefix if `is_prefix` is true */
     bool is_prefix;
-    /* The remaining members are for players (players.h). Only the first selector that names an aggregate uses them. */
-    struct gs_access_loss *loss; /* the reported loss of read access, in the query's arena; or NULL */
-    uint64_t sent_state;         /* a hash of the ETag of the volatile state that was sent last */
-    uint64_t schema_version;     /* the schema's version at the first unreviewed change of the rules, or 0 */
+    /* The remaining members are used only in a player's query (players.h). If several selectors name one aggregate,
+     * only the first uses them. */
+    /* the point at which the player lost read access to the aggregate, in the query's arena; or NULL */
+    struct gs_access_loss *loss;
+    uint64_t sent_state; /* a hash of the ETag of the volatile state that was sent last */
+    /* the first new version of the type's schema against which the player's access is not yet checked, or 0 */
+    uint64_t schema_version;
 };
 
 /* A reference-counted position in the feed, which many live queries can share. */
 struct gs_live_position {
     uint32_t references;
-    uint64_t tick;     /* the position among the hub's unlogged changes (recent.h) */
-    uint64_t position; /* the next record */
+    uint64_t tick;     /* the position among the changes that are not in the log, such as volatile ones (recent.h) */
+    uint64_t position; /* the position of the next log record */
     size_t length;
     char cursor[];
 };
@@ -50,26 +53,29 @@ struct gs_live_position *gs_live_position_new(uint64_t tick, uint64_t position, 
 struct gs_live_position *gs_live_position_retain(struct gs_live_position *place);
 void gs_live_position_release(struct gs_live_position *place); /* NULL is allowed */
 
-/* The versions that were sent, keyed by the hash of the aggregate's name. Zero-initialize the table, and free it with
- * gs_shown_close. */
+/* The aggregate versions that a live query has sent to its client, keyed by the hash of the aggregate's name.
+ * Zero-initialize the table, and free it with gs_shown_close. */
 struct gs_shown {
     struct gs_shown_item {
         uint64_t hash; /* 0 marks a free slot */
         uint64_t version;
-        uint32_t window;    /* the merge window in which it was sent or examined (progress.h); 0: none */
-        bool covers_window; /* an earlier connection has sent all its events in that window */
+        /* The number of the merge window in which the aggregate was sent or examined, or 0. A merge window is a range
+         * of the log in which an aggregate's changes are sent as one (progress.h). */
+        uint32_t window;
+        /* an earlier connection has sent all of the aggregate's events in the log range that `window` identifies */
+        bool covers_window;
     } * items;
     uint32_t capacity, count;
 };
 int gs_shown_put(struct gs_shown *shown, const struct gs_shown_item *item); /* returns 0 or GS_ENOMEM */
-/* The result is borrowed until the next put; NULL: there is none. */
+/* Returns the item with this hash, or NULL. The item is valid until the next gs_shown_put. */
 const struct gs_shown_item *gs_shown_find(const struct gs_shown *shown, uint64_t hash);
 void gs_shown_close(struct gs_shown *shown);
 
 enum gs_live_query_step {
     GS_STEP_WAIT,     /* the query waits until the region has the events that `since` covers */
-    GS_STEP_RESET,    /* a "reset" is due, then a snapshot */
-    GS_STEP_SNAPSHOT, /* pages of states are due */
+    GS_STEP_RESET,    /* the query must send a "reset" message, and then the current states */
+    GS_STEP_SNAPSHOT, /* the query is sending the current states, page by page */
     GS_STEP_FOLLOW
 };
 
@@ -87,40 +93,54 @@ struct gs_live_query {
     struct gs_slice *fields;
     uint32_t field_count;
     struct gs_fields show;
-    uint64_t show_hash;   /* equal for queries that get the same texts; 0 for a server without `show` */
+    /* A hash of `show` and of whether the client is a player. Queries with equal hashes can share cached messages. It
+     * is 0 for a game server's query without `show`. */
+    uint64_t show_hash;
     uint64_t fingerprint; /* a hash of all options that select changes, which is the same in every region */
     enum gs_live_query_step step;
-    bool is_player; /* players.h explains the next seven members */
+    bool is_player; /* the client is a player; the next seven members track its read access (players.h) */
     bool is_admitted;
     bool is_revoked;
     bool has_erased;
     bool has_loss;
     bool ends_at_position;
-    uint32_t flushed; /* the number of selectors whose last volatile change was sent before the query ends */
+    /* the number of selectors whose pending volatile change has been handled, while a loss of access ends the query */
+    uint32_t flushed;
     uint32_t rule_changes;
-    struct gs_cursor *since;    /* the cursor to resume from, during GS_STEP_WAIT; owned */
-    uint64_t doubted_iteration; /* during GS_STEP_WAIT, the hub iteration in which `since` was beyond the log, or 0 */
-    bool from_now;              /* its first snapshot has a cursor, and no items */
-    /* The notification count at the request (with `from_now`), or at a loss of access to a volatile aggregate. */
+    struct gs_cursor *since; /* the cursor to resume from, during GS_STEP_WAIT; owned */
+    /* during GS_STEP_WAIT, the iteration of the stream loop (hub.h) that found `since` beyond the log's end, or 0 */
+    uint64_t doubted_iteration;
+    bool from_now; /* the client sent "since":"now", so the first snapshot has a cursor but no states */
+    /* The node's count of change notifications (gs_news_count) when the client subscribed, or when the player lost
+     * access to a volatile aggregate. It is used to find where the log ended at that moment. */
     uint64_t now_news;
-    uint64_t now_position;  /* the end of the log in the first hub iteration after `now_news`, or 0 if unknown */
-    const char *reason;     /* the reason for GS_STEP_RESET */
-    bool behind;            /* the query may have unsent changes */
-    bool resumed;           /* the query began at a cursor, and has not caught up since */
-    bool has_volatile;      /* the client may hold volatile states */
-    bool volatile_is_stale; /* changes of those states were missed, so a reset is due after this round */
-    uint32_t events_begun;  /* the number of events of which at least one change was sent */
-    gs_origin last_origin;  /* the origin of the last such event */
-    uint64_t last_seq;      /* the sequence number of the last such event */
-    uint64_t round_end;     /* the first record after the current round (catch_up.c); 0: none has begun */
-    uint64_t unlogged_due;  /* unlogged changes up to this tick are sent before all others */
+    /* the last log record before a `from_now` query starts, or before an `ends_at_position` query ends; 0 if unknown */
+    uint64_t now_position;
+    const char *reason; /* the reason for GS_STEP_RESET */
+    bool behind;        /* the query may have unsent changes */
+    bool resumed;       /* the query began at a cursor, and has not caught up since */
+    bool has_volatile;  /* the client may hold volatile states */
+    /* volatile changes were missed, so the query is reset once it has sent the log up to `round_end` */
+    bool volatile_is_stale;
+    uint32_t events_begun; /* the number of events of which at least one change was sent */
+    gs_origin last_origin; /* the origin of the last event that `events_begun` has counted */
+    uint64_t last_seq;     /* the sequence number of the last event that `events_begun` has counted */
+    /* The log position at which a query that is catching up next sends its pending volatile changes, so that a busy log
+     * cannot delay them forever. It is 0 until catching up begins. */
+    uint64_t round_end;
+    /* changes that are not in the log are sent first if their sequence number (tick, recent.h) is at most this */
+    uint64_t unlogged_due;
     struct gs_live_position
         *place; /* where the query fell behind; NULL once the next three members track its progress */
-    struct gs_live_progress progress;     /* the part of the log that was sent */
-    uint64_t unlogged_tick;               /* unlogged changes up to this tick were sent */
-    struct gs_shown shown;                /* the versions that were sent */
-    uint64_t shown_iteration;             /* the hub iteration in which states were sent or `since` was reached, or 0 */
-    uint64_t shown_end;                   /* the first record that those states cannot include, or 0 if not yet known */
+    struct gs_live_progress progress; /* the part of the log that was sent */
+    /* the sequence number (tick, recent.h) up to which the changes that are not in the log were sent */
+    uint64_t unlogged_tick;
+    struct gs_shown shown; /* the aggregate versions that were sent to the client */
+    /* the last iteration of the stream loop (hub.h) in which the client may have got ahead of the loop's log position,
+     * or 0 */
+    uint64_t shown_iteration;
+    /* the first log record that is certainly newer than all states sent to the client, or 0 if not yet known */
+    uint64_t shown_end;
     uint32_t page_selector;               /* during GS_STEP_SNAPSHOT, the selector whose states are being sent */
     char page_after[GS_ID_BYTES_MAX + 1]; /* the last id of the snapshot's previous page */
 };
@@ -129,12 +149,13 @@ struct gs_live_query {
  * a permission, or GS_EINVAL with the invalid field in `problem`. */
 int gs_live_query_read(struct gs_slice value, const struct gs_principal *principal, struct gs_live_query **ret_query,
                        struct gs_problem *problem);
-/* Checks the scopes and patterns of another principal, as gs_live_query_read does: GS_EFORBIDDEN. */
+/* Checks that the scopes and aggregate patterns of `principal` permit an existing query. Returns 0 or GS_EFORBIDDEN. */
 int gs_live_query_authorize(const struct gs_live_query *query, const struct gs_principal *principal,
                             struct gs_problem *problem);
 void gs_live_query_free(struct gs_live_query *query);
 
-/* Returns false if the query never sends a state, not even to replace many changes. */
+/* Returns true if the query may send whole states to this client, whether as its normal content or in place of a long
+ * backlog of changes. */
 bool gs_live_query_takes_states(const struct gs_live_query *query, const struct gs_principal *principal);
 
 bool gs_selector_matches(const struct gs_selector *selector, struct gs_slice type, struct gs_slice id);
@@ -142,13 +163,14 @@ static inline uint64_t gs_hash_bit(uint64_t hash) {
     return UINT64_C(1) << (hash >> 58);
 }
 
-/* To be called when the selectors have their hashes, before gs_live_query_wants. */
+/* Sorts the selectors by hash for gs_live_query_wants. Call it after their hashes have been set. */
 void gs_live_query_sort_selectors(struct gs_live_query *query);
 /* Returns true if a selector names the aggregate, and the client may see it. The hashes are those of gs_recent_hash. */
 bool gs_live_query_wants(const struct gs_live_query *query, uint64_t hash, uint64_t type_hash, struct gs_slice type,
                          struct gs_slice id);
 
-/* Returns false if the query sends an aggregate's changes separately, unless there are very many. */
+/* Returns true if the query may merge any number of an aggregate's pending changes into one message. Other queries send
+ * each change separately, unless there are very many. */
 static inline bool gs_live_query_merges_all(const struct gs_live_query *query) {
     return query->content == GS_CONTENT_STATE || query->content == GS_CONTENT_VERSIONS;
 }
@@ -157,8 +179,8 @@ static inline struct gs_view_fields gs_live_query_view_fields(const struct gs_li
     return (struct gs_view_fields){.paths = query->show.paths, .count = query->show.count};
 }
 
-/* Records that, in the given hub iteration, the client may have received events that the hub has not read from the log
- * yet. */
+/* Records that the client may have received events that the stream loop (hub.h) has not read from the log yet.
+ * `iteration` is the loop's current iteration. */
 static inline void gs_live_query_note_ahead(struct gs_live_query *query, uint64_t iteration) {
     query->shown_iteration = iteration;
     query->shown_end = 0;

@@ -1,6 +1,7 @@
-/* The open WebSockets of each player, in the order in which they last received input, and the amount of that input.
+/* Tracks each player's open WebSockets, and how much input they receive.
  *
- * The order decides which socket a player's new one replaces. Only the front's thread uses this module. */
+ * When a player opens too many sockets, the new one replaces the one that has been silent longest. Only the WebSocket
+ * server's thread uses this module. */
 #ifndef GS_NODE_SERVICE_LIVE_PLAYER_SOCKETS_H
 #define GS_NODE_SERVICE_LIVE_PLAYER_SOCKETS_H
 
@@ -8,7 +9,8 @@
 
 #include <sys/queue.h>
 
-/* A part of a session. It stays zero-initialized for a server, and the functions then do nothing. */
+/* One entry in a player's list of WebSockets, embedded in the socket's session. For a game server's session, it stays
+ * zeroed, and the functions that update it do nothing. */
 struct gs_player_socket {
     struct gs_socket_group *group;
     TAILQ_ENTRY(gs_player_socket) link;
@@ -17,14 +19,16 @@ struct gs_player_socket {
 
 /* If the player has `limit` sockets, returns the owner of the one that has been silent longest; otherwise NULL. */
 void *gs_player_sockets_find_surplus(const struct gs_table *players, struct gs_slice subject, uint32_t limit);
-/* Returns 0 or GS_ENOMEM. */
+/* Adds `socket` to the sockets of the player `subject`. Returns 0 or GS_ENOMEM. */
 int gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
                           void *owner);
 void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket *socket);
-/* Records a read of `bytes`, or a decoded frame if that is 0. Each counts as 1 KiB more than its size. */
+/* Counts `bytes` plus 1 KiB of overhead toward the player's input limit, and marks the socket as the most recently
+ * used. Call it for each read from the socket, and with 0 for each decoded frame. */
 void gs_player_socket_note_input(struct gs_player_socket *socket, size_t bytes);
-/* True if the player's sockets have received more in this second than `rate` requests of the largest size need twice
- * over. Pings and rejected messages are charged to no budget, so this bounds their cost. A rate of 0 is unlimited. */
+/* Returns true if the player's sockets have exceeded their input limit for this second. The limit is `rate` times twice
+ * the size of the largest request, and at least 1 MiB; a rate of 0 is unlimited. It bounds the cost of pings and
+ * rejected messages, which count toward no budget. */
 bool gs_player_socket_is_flooded(const struct gs_player_socket *socket, uint32_t rate);
 
 #endif

@@ -24,10 +24,12 @@
 #include "node/service/live/change.h"
 #include "node/service/live/hub.h"
 
-/* Applies the core's reports to all admitted queries, and wakes the affected clients. */
+/* Applies the pending reports of changed read permissions and access rules to the players' running live queries, and
+ * wakes the affected clients. */
 void gs_players_take_reports(struct gs_hub *hub);
-/* Runs checks 1 and 2 (see above) before a message is built. Returns 0, GS_EACCESS, GS_ENOMEM or GS_EBUSY. The result
- * is also GS_EBUSY if the query was reset. */
+/* Applies reported changes of read permissions and access rules to a player's query, before its next message is built.
+ * Returns 0, GS_ENOMEM, GS_EACCESS if the query must end, or GS_EBUSY if the caller must retry shortly, which includes
+ * the case that the query was reset. */
 int gs_players_review(struct gs_hub *hub, struct gs_live_query *query);
 /* Returns the player's reported loss of read access to the aggregate, or NULL. The query owns the result. */
 const struct gs_access_loss *gs_players_find_loss(const struct gs_live_query *query, struct gs_slice type,
@@ -36,15 +38,19 @@ const struct gs_access_loss *gs_players_find_loss(const struct gs_live_query *qu
  * NULL. */
 bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_live_query *query,
                              const struct gs_journal_change *next);
-/* Notes that the query was sent this state, so that it is not repeated before the end. Ignores servers. */
+/* Records that a player's query has sent this volatile state, so that the state is not sent again when the player loses
+ * access. Does nothing for durable states and for queries of game servers. */
 void gs_players_note_sent(const struct gs_hub *hub, struct gs_live_query *query, struct gs_slice type,
                           struct gs_slice id, const struct gs_view *view);
-/* Checks a change against the aggregate's current readers (check 3). Returns 0 at once for a server, and GS_EBUSY if a
- * report has arrived since gs_players_review. */
+/* Checks that the player may read the change that is about to be sent. Returns 0 if so, or if the client is not a
+ * player. Otherwise returns GS_EACCESS, GS_ENOMEM, or GS_EBUSY if the caller must retry, for example because
+ * permissions have changed since gs_players_review. */
 int gs_players_check_change(struct gs_hub *hub, struct gs_live_query *query, const struct gs_change_ask *ask);
-/* Schedules the check that follows an erasure, if it is due. */
+/* Schedules a new check of the player's read access if the query has encountered an erased aggregate and has since
+ * caught up. */
 void gs_players_follow_erasure(struct gs_hub *hub, struct gs_live_query *query);
-/* Checks all aggregates of a player's query against their current readers. */
+/* Checks that the player may still read every aggregate of the query. Returns 0 if so, or if the query can continue up
+ * to the known point at which access was lost. Otherwise returns GS_EACCESS, GS_EBUSY (retry shortly) or GS_ENOMEM. */
 int gs_players_check_all(struct gs_hub *hub, struct gs_live_query *query);
 
 #endif

@@ -18,49 +18,54 @@
 
 struct gs_origin_progress {
     gs_origin origin;
-    uint64_t passed; /* the origin's events up to this sequence number were passed */
-    uint32_t parts;  /* the number of passed changes of the next event */
-    uint64_t first;  /* the origin's first event that counts as passed in the window, or 0 */
-    uint64_t limit;  /* the origin's last event in the window */
+    uint64_t passed; /* the origin's events up to this sequence number were sent or skipped */
+    uint32_t parts;  /* the number of changes of event `passed` + 1 that were sent or skipped */
+    /* the origin's first event that counts as sent or skipped in the log range being merged (the merge window), or 0 */
+    uint64_t first;
+    uint64_t limit; /* the origin's last event in the log range being merged (the merge window) */
 };
 
-/* Zero-initialize this struct, and free it with gs_live_progress_close. */
+/* How far a live query has advanced through the log. Zero-initialize it, and free it with gs_live_progress_close. */
 struct gs_live_progress {
-    uint64_t position;                  /* the position of the next record */
-    uint32_t event;                     /* the number of passed events in that record */
-    uint32_t index;                     /* the number of passed changes in that record */
+    uint64_t position;                  /* the position of the next log record */
+    uint32_t event;                     /* the number of sent or skipped events in the record at `position` */
+    uint32_t index;                     /* the number of sent or skipped changes in the record at `position` */
     struct gs_origin_progress *origins; /* owned */
     uint32_t origin_count, origin_capacity;
-    uint64_t skip_at;    /* a scan does not try to skip records before this one */
-    uint64_t window_end; /* the first record after the merge window; 0: none is open */
-    uint32_t window;     /* the number of the most recent window, starting at 1 */
-    bool inherited;      /* an earlier connection opened the window */
+    uint64_t skip_at; /* the log position at which a scan next tries to skip irrelevant records by using the index */
+    /* the first record after the log range whose changes are being merged (the merge window), or 0 if there is none */
+    uint64_t window_end;
+    uint32_t window; /* the number of the latest merge window (a log range whose changes are merged), starting at 1 */
+    bool inherited;  /* the log range being merged (the merge window) comes from the cursor of an earlier connection */
 };
 
 void gs_live_progress_close(struct gs_live_progress *progress);
-/* `ret_copy` is owned by the caller. Returns 0 or GS_ENOMEM. */
+/* Copies `progress` to `ret_copy`, which the caller must close. Returns 0 or GS_ENOMEM. */
 int gs_live_progress_copy(const struct gs_live_progress *progress, struct gs_live_progress *ret_copy);
 
-/* The origin's entry, which is added if necessary; borrowed until the next one is added. Returns NULL when out of
- * memory. */
+/* Returns the origin's entry, which is added if necessary, or NULL when out of memory. The pointer is valid until
+ * another entry is added. */
 struct gs_origin_progress *gs_live_progress_add(struct gs_live_progress *progress, const gs_origin *origin);
 /* Returns NULL if the origin has no entry. */
 const struct gs_origin_progress *gs_live_progress_find(const struct gs_live_progress *progress,
                                                        const gs_origin *origin);
 
-/* Returns true if the change was passed, here or in the region that issued the cursor. */
+/* Returns true if the live query has already sent or skipped the change, in this region or in the region whose cursor
+ * it resumed from. */
 bool gs_live_progress_has(const struct gs_live_progress *progress, const struct gs_journal_record *record,
                           const struct gs_journal_change *change);
-/* Passes the changes before `index` of the record at `position`; after the last one, moves to the next record. Returns
- * 0 or GS_ENOMEM. */
+/* Marks the changes of `record` before `index` as sent or skipped. `record` must be the one at progress->position. If
+ * no change remains, the progress moves to the next record. Returns 0 or GS_ENOMEM. */
 int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index);
-/* Moves to the beginning of a later record. */
+/* Advances the progress to the beginning of the log record at `position`. */
 void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position);
 
-/* Opens a window over the records before `end`, which hold the events up to `heads`. Returns 0 or GS_ENOMEM. */
+/* Opens a merge window: a range of the log in which an aggregate's changes are sent as one. The range ends before the
+ * record `end`, and `heads` has each origin's last event up to there. Returns 0 or GS_ENOMEM. */
 int gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end, const struct gs_causal_head *heads,
                                  uint32_t head_count);
-/* Excludes the events passed so far from the merge window's invariant. */
+/* Moves the start of the open merge window (the log range whose changes are merged) to the current position. A resumed
+ * query then does not assume that the changes sent so far covered the rest of the range. */
 void gs_live_progress_restart_window(struct gs_live_progress *progress);
 
 #endif

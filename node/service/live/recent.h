@@ -14,23 +14,25 @@ enum { GS_RECENT_MAX = 262144, GS_TICK_BITS = 22 /* the counter's bits in a tick
 struct gs_recent_item {
     struct gs_recent_item *next; /* the next item in the same bucket */
     uint64_t hash, type_hash;
-    uint64_t changed; /* tick of its last change */
+    uint64_t changed; /* the sequence number (tick) of the aggregate's last change */
     uint64_t version; /* the version after the last change, or 0 if that change is not in the log */
     uint32_t type_length;
     uint32_t key_length;
     uint8_t key[]; /* "type/id" */
 };
 
-/* Zero-initialize the table, set `secret`, and call gs_recent_begin. Free it with gs_recent_close. */
+/* A table of recently changed aggregates. Zero-initialize it, set `secret`, and call gs_recent_begin. Free it with
+ * gs_recent_close. */
 struct gs_recent {
     uint8_t secret[16]; /* the hash key, which prevents clients from choosing names that collide */
     uint64_t floor;
-    uint64_t tick; /* the tick of the last change */
+    uint64_t tick; /* the sequence number of the last change: a log position and a counter */
     struct gs_recent_item **buckets;
     uint32_t bucket_count, count;
     struct gs_recent_order {
         uint64_t tick;
-        struct gs_recent_item *item; /* this entry is outdated if the item's own tick differs */
+        /* the changed aggregate; this entry is outdated if item->changed differs from `tick` */
+        struct gs_recent_item *item;
     } * order;
     uint32_t order_count, order_capacity;
 };
@@ -56,11 +58,12 @@ uint64_t gs_recent_hash(const struct gs_recent *recent, struct gs_slice type, st
  * (`version` is 0). `hash` is its gs_recent_hash. After GS_ENOMEM, the table is unchanged. */
 int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id, uint64_t position,
                    uint64_t version);
-/* Returns the aggregate's item, which is valid until the next change, or NULL if it has not changed since the floor. */
+/* Returns the aggregate's item, or NULL if the table has no recent change of it. The item is valid until the table
+ * changes. */
 struct gs_recent_item *gs_recent_find(const struct gs_recent *recent, uint64_t hash, struct gs_slice type,
                                       struct gs_slice id);
-/* Returns the index of the first entry of `order` after `tick`. The caller iterates from there, and skips entries whose
- * item has a different tick. */
+/* Returns the index in recent->order of the first change whose sequence number is above `tick`. The caller iterates
+ * from there, and skips outdated entries, whose `tick` differs from item->changed. */
 uint32_t gs_recent_after(const struct gs_recent *recent, uint64_t tick);
 
 #endif

@@ -17,7 +17,8 @@
 /* Appends a cursor that covers everything that the live query has sent. Errors are recorded in `out`. */
 void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_live_query *query, struct gs_buffer *out);
 
-/* Converts the live query's `place` to its `progress`, unless that was already done. Returns 0 or GS_ENOMEM. */
+/* Initializes query->progress from query->place, the feed position at which the live query fell behind. Does nothing if
+ * that was already done. Returns 0 or GS_ENOMEM. */
 int gs_resume_from_place(struct gs_hub *hub, struct gs_live_query *query);
 
 /* Finds `since` in this region's log and sets the live query's next step, which may be a reset. Returns GS_ENOTCAUGHTUP

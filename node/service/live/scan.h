@@ -4,25 +4,27 @@
 
 #include "node/service/live/hub.h"
 
-/* Set the first three members; the others start at zero. */
+/* A search of the log for a live query's next change. Set the first three members, and zero the others. */
 struct gs_scan {
     struct gs_hub *hub;
     struct gs_live_query *query;
     struct gs_live_progress *progress; /* the live query's progress, or a copy for looking ahead */
     uint64_t work;                     /* the work done so far, which is limited because other clients are waiting */
-    const struct gs_journal_record *record; /* where the scan stopped; borrowed until the journal is used again */
+    /* the record at which the scan stopped; valid until the record cache (hub->journal) is used again */
+    const struct gs_journal_record *record;
     const struct gs_journal_change *change;
 };
 
-/* Advances to the next change that must be sent. Returns 1 and sets `record` and `change`, or returns 0 at the hub's
- * head. Other results are GS_EBUSY if the scan has reached its work limit, GS_EGONE if required records were removed,
- * GS_ENOMEM and the errors of the store. */
+/* Advances to the next change that the live query must send. Returns 1 and sets `record` and `change`, or returns 0 at
+ * the end of the records read so far. Other results are GS_EBUSY if the scan has reached its work limit or must wait
+ * for the log's index, GS_EGONE if required records were removed, GS_ENOMEM and the errors of the store. */
 int gs_scan_next(struct gs_scan *scan);
 
-/* Makes `record` and `change` valid again after the journal was used. */
+/* Reloads scan->record and scan->change, which any other use of the record cache (hub->journal) can invalidate. */
 int gs_scan_reload(struct gs_scan *scan);
 
-/* The newest version of an aggregate that the log can describe now. */
+/* Finds the newest version of the changed aggregate whose event can already be read from the log. Returns 0, GS_EGONE
+ * if the log's index no longer has the change, or an error of the store. */
 int gs_scan_newest(struct gs_scan *scan, const struct gs_journal_change *change, uint64_t *ret_version);
 
 /* Returns the position up to which retention may have removed events of the live query's types. */

@@ -4,8 +4,9 @@
 
 #include "node/service/context.h"
 
-/* Ends a step: streams until the client leaves or its token is no longer accepted. The state of a deleted aggregate is
- * `null`. `type` and `id` live as long as the request. */
+/* Streams the aggregate's states as server-sent events until the client disconnects or its token is no longer accepted.
+ * The calling handler must return the result at once. The state of a deleted aggregate is `null`. `type` and `id` must
+ * live as long as the request. */
 int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_fault *fault);
 
 #endif

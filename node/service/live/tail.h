@@ -15,28 +15,30 @@ enum { GS_TAIL_RECORDS_MAX = 256, GS_TAIL_CHANGES_MAX = 65536 /* the limits of o
 struct gs_tail {
     struct gs_gateway *gateway;       /* borrowed */
     const char *region;               /* borrowed */
-    struct gs_history_reader *reader; /* cached_reader.h; owned */
-    struct gs_past past;              /* its reader is NULL between read transactions */
+    struct gs_history_reader *reader; /* reads the log through a cache of recent commits (cached_reader.h); owned */
+    struct gs_past past; /* the context for reading history; past.reader is NULL between read transactions */
     struct gs_past_records records;
     struct gs_command *names; /* the command that owns past.origins */
     struct gs_cursor_log log;
-    uint64_t generation; /* the generation of the store to which `position` refers */
+    /* the gs_history_generation for which `position` is valid; it changes when the store is reopened */
+    uint64_t generation;
     bool begun;
-    uint64_t position;            /* the position of the last record that was read */
-    gs_hash hash;                 /* the hash of that record */
-    struct gs_base base;          /* the log's base in this transaction, up to which records may be missing; owned */
+    uint64_t position; /* the position of the last record that was read */
+    gs_hash hash;      /* the hash of the record at `position` */
+    /* the point up to which records may have been removed from the log, as of this transaction; owned */
+    struct gs_base base;
     uint64_t indexed, last;       /* the last indexed record and the last record, in this transaction */
     struct gs_causal_head *heads; /* each origin's last event up to `position`, sorted; owned */
     uint32_t head_count, head_capacity;
 };
 
-/* Borrows the gateway and the region. Returns 0 or GS_ENOMEM. */
+/* Initializes a reader that follows the log. It borrows `gateway` and `region`. Returns 0 or GS_ENOMEM. */
 int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region);
 /* Begins a read transaction. After an error such as GS_ESTORE, GS_EOVERLOADED or GS_EIO, retry shortly. GS_EWENTBACK
  * means that the log was replaced: earlier positions are invalid, and the tail has restarted at the new log's end. */
 int gs_tail_begin_read(struct gs_tail *tail);
 void gs_tail_end_read(struct gs_tail *tail);
-/* Like gs_tail_end_read, for a long time: commits are not cached until the next gs_tail_begin_read. */
+/* Ends the read transaction before a long idle period. New commits are not cached until the next gs_tail_begin_read. */
 void gs_tail_suspend(struct gs_tail *tail);
 void gs_tail_close(struct gs_tail *tail);
 
@@ -56,7 +58,7 @@ int gs_tail_read(struct gs_tail *tail, int (*read)(void *context, const struct g
  * gs_past_record_load. */
 int gs_tail_record(struct gs_tail *tail, uint64_t position, struct gs_past_record **ret_record);
 
-/* Appends the cursor of `position`. */
+/* Appends to `out` a cursor that continues after the last record that was read. */
 void gs_tail_write_cursor(const struct gs_tail *tail, struct gs_buffer *out);
 
 /* Finds the version that an aggregate had before the record at `position`. `version` is its current version, which

@@ -9,29 +9,30 @@
 struct gs_hub_views *gs_hub_views_new(void); /* NULL when out of memory */
 void gs_hub_views_free(struct gs_hub_views *views);
 
-/* Finds a view of the aggregate with a version after `ask->from`, up to `newest`; or that of a volatile aggregate,
- * whatever its version. `newest` is 0 for a change that is in no record. The result is borrowed until the next call.
- * Returns GS_EBUSY if the log does not describe the current state yet, or GS_ENOMEM. */
+/* Gets the aggregate's current view (its rendered state), which is borrowed until the next call. Its version must be
+ * above `ask->from` and at most `newest`, unless the aggregate is volatile or `newest` is 0, which denotes a change
+ * that is not in the log. Returns 0, GS_ENOMEM, or GS_EBUSY if no such view is available yet. */
 int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest,
                         const struct gs_view **ret_view);
 
-/* The view at version `ask->to`, rebuilt from the log. The result is borrowed until the next call. NULL: the aggregate
- * is large, its past cannot be read, or the hub has used up its budget for this work. */
+/* Rebuilds the aggregate's state at version `ask->to` from the log. The result is borrowed until the next call. Returns
+ * NULL if the aggregate is large, its history cannot be read, or the budget for rebuilding states is used up. */
 const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_change_ask *ask);
 
-/* Works like gs_hub_earlier_view for the last version that a player could read, which no later state can replace. It is
- * rebuilt whatever its size, in a bounded share of the hub's time. Returns GS_EBUSY if the caller must retry shortly,
- * or GS_EACCESS if the log no longer has that version. */
+/* Rebuilds from the log the last state that a player could read before losing access, at version `ask->to`. The result
+ * is borrowed until the next call. No later state may be sent instead, so even a large aggregate is rebuilt, in a
+ * bounded share of the thread's time. Returns GS_EBUSY if the caller must retry shortly, or GS_EACCESS if the log no
+ * longer has that version. */
 int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view);
 
-/* Returns 0 if the player may read the aggregate, as of this hub iteration or later. Otherwise returns GS_EACCESS,
- * GS_EBUSY or GS_ENOMEM. */
+/* Returns 0 if the player may read the aggregate. A cached permission is used only until the next gs_hub_iterate.
+ * Otherwise returns GS_EACCESS, GS_EBUSY (retry shortly) or GS_ENOMEM. */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
                         const struct gs_player_names *player);
 /* Invalidates the cached lists of permitted readers. */
 void gs_hub_invalidate_readers(struct gs_hub *hub);
 
-/* Works like gs_change_write, but caches the text. */
+/* Appends the members of a "change" message to `out` like gs_change_write, and caches the text for other clients. */
 int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, struct gs_buffer *out, bool *ret_wanted);
 
 #endif

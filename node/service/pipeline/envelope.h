@@ -10,34 +10,35 @@
 
 #include "node/service/request/request.h"
 
-/* The limits of an HTTP request. */
+/* A request in a WebSocket message has the same limits as an HTTP request. */
 enum {
     GS_ENVELOPE_BODY_MAX = 1024 * 1024, /* bytes */
-    GS_ENVELOPE_HEAD_MAX = 16384,       /* bytes of all other members */
+    GS_ENVELOPE_HEAD_MAX = 16384,       /* the size of a request without its body, in bytes */
     GS_ENVELOPE_HEADERS_MAX = 64
 };
 
 enum gs_envelope_kind {
-    GS_ENVELOPE_OTHER, /* includes malformed messages */
+    GS_ENVELOPE_OTHER, /* any message without "request" or "token", or a malformed one */
     GS_ENVELOPE_REQUEST,
     GS_ENVELOPE_TOKEN,
-    GS_ENVELOPE_MIXED /* "request" or "token", and further members */
+    GS_ENVELOPE_MIXED /* an invalid message that has other members beside "request" or "token" */
 };
 
 /* Classifies an untrusted message. `ret_value` borrows the value of "request" or "token". */
 enum gs_envelope_kind gs_envelope_classify(struct gs_slice message, bool packed, struct gs_slice *ret_value);
 
-/* All members point into the bytes that were read. */
+/* A parsed request message. All members point into the bytes that were passed to gs_envelope_read. */
 struct gs_envelope {
-    struct gs_slice id;   /* still encoded; empty if it is missing or invalid */
-    struct gs_slice body; /* still encoded; empty if there is none */
+    struct gs_slice id;   /* the request's id as raw JSON or MessagePack; empty if it is missing or invalid */
+    struct gs_slice body; /* the body as raw JSON or MessagePack; empty if there is none */
     bool body_is_null;
     struct gs_request_head head;
     struct gs_header headers[GS_ENVELOPE_HEADERS_MAX + 2];
 };
 
-/* Reads the value of "request", and decodes its texts in place. The connection's encoding replaces the headers Accept
- * and Content-Type. After an error, `id` and `head` hold what could be read. */
+/* Parses the value of a message's "request" member, and decodes its strings in place. The headers Accept and
+ * Content-Type are set to the connection's encoding: MessagePack if `packed`, otherwise JSON. After an error,
+ * envelope->id and envelope->head hold what could be parsed. */
 int gs_envelope_read(uint8_t *bytes, size_t length, bool packed, struct gs_envelope *envelope,
                      struct gs_problem *problem);
 

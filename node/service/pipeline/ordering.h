@@ -20,17 +20,17 @@ struct gs_ordering_place {
     struct gs_ordering_member *member;
 };
 
-/* A request. Zero-initialize. */
+/* A request's state in the queues that order the requests for each aggregate. Zero-initialize it. */
 struct gs_ordering_member {
-    /* Set by the owner before gs_ordering_join. */
-    bool is_write;    /* it changes state with a single write command */
-    bool reads_first; /* it reads state before that command, so it cannot start early */
+    /* The caller sets `is_write` and `reads_first` before gs_ordering_join. */
+    bool is_write;    /* the request changes state with a single write command */
+    bool reads_first; /* the write reads state first, so earlier requests for its aggregate must have finished */
 
-    bool released;  /* `ready` has been called, and the core has not returned the write since */
-    bool submitted; /* its write command is on the way to the core, or has been there */
+    bool released;  /* the request was allowed to start (`ready`), and has not been returned as out of order since */
+    bool submitted; /* the request's write was submitted, and has not been returned as out of order */
     uint8_t returns;
     uint32_t place_count, blocked;    /* `blocked` counts the queues in which the request is not first */
-    uint64_t number;                  /* increases along a queue */
+    uint64_t number;                  /* the request's sequence number, in the order of arrival */
     struct gs_ordering_place *places; /* points to `only`, or to an owned array */
     struct gs_ordering_place only;
 };
@@ -38,26 +38,29 @@ struct gs_ordering_member {
 struct gs_ordering {
     struct gs_table table; /* the queues of all connections; an empty queue is freed */
     uint64_t joined;
-    void (*ready)(struct gs_ordering_member *member); /* the request may proceed; must not call this module */
+    /* called when a request may start; it must not call this module */
+    void (*ready)(struct gs_ordering_member *member);
 };
 
 void gs_ordering_open(struct gs_ordering *ordering, void (*ready)(struct gs_ordering_member *member));
-/* All members must have left. */
+/* Frees the table of queues. gs_ordering_leave must have been called for every request. */
 void gs_ordering_close(struct gs_ordering *ordering);
 
-/* Appends a request to the queues of `connection` for the given valid names, which may repeat. After GS_ENOMEM, call
- * gs_ordering_leave. */
+/* Appends a request to the connection's queue for each aggregate in `names`. The names must be valid, and may repeat.
+ * After GS_ENOMEM, call gs_ordering_leave. */
 int gs_ordering_join(struct gs_ordering *ordering, const void *connection, struct gs_ordering_member *member,
                      const struct gs_read_key *names, uint32_t count);
-/* The request has finished, or will never start. */
+/* Removes a request that has finished, or will never start, from its queues. The requests behind it may then start. */
 void gs_ordering_leave(struct gs_ordering *ordering, struct gs_ordering_member *member);
 
-/* Returns the name of a queue, which is valid while the queue has a member. */
+/* Returns the type and id of the aggregate whose requests the queue orders. They are valid until the queue is empty. */
 struct gs_read_key gs_ordering_queue_name(const struct gs_ordering_queue *queue);
 
-/* The request submits its write command, which must carry the returned order. */
+/* Records that the request is submitting its write command, which can let the next write to the aggregate start. The
+ * caller must put the result in the command, so that the writes are applied in order. */
 struct gs_write_order gs_ordering_submit(struct gs_ordering *ordering, struct gs_ordering_member *member);
-/* The core has returned the command as out of order. `ready` is called again when it is to be resubmitted. */
+/* Records that the request's write was not applied, because the write before it had not been applied. ordering->ready
+ * is called again when the write can be resubmitted. */
 void gs_ordering_return(struct gs_ordering *ordering, struct gs_ordering_member *member);
 
 #endif

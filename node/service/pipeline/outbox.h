@@ -5,8 +5,8 @@
 #include <globalstate/memory.h>
 
 struct gs_outbox {
-    struct gs_buffer bytes; /* each message after its length; `failed` is set if memory has run out */
-    size_t taken;           /* bytes at the start that have been returned */
+    struct gs_buffer bytes; /* the length-prefixed messages; bytes.failed is set if memory has run out */
+    size_t taken;           /* the length of the prefix of `bytes` that gs_outbox_take has consumed */
 };
 
 /* Begins a message. The caller appends it to `bytes`, and then passes the result to gs_outbox_end. */
@@ -19,8 +19,8 @@ static inline size_t gs_outbox_size(const struct gs_outbox *outbox) {
     return outbox->bytes.length - outbox->taken;
 }
 
-/* Removes the oldest message, which is borrowed until the next call on the outbox. 1, 0 if there is none, or
- * GS_ENOMEM if a message was lost. */
+/* Removes the oldest message, which is borrowed until the next call on the outbox. Returns 1 with a message, 0 if the
+ * outbox is empty, or GS_ENOMEM if a message was lost. */
 int gs_outbox_take(struct gs_outbox *outbox, struct gs_slice *ret_message);
 void gs_outbox_close(struct gs_outbox *outbox);
 

@@ -1,7 +1,7 @@
-/* The threads that run disk steps for callers that may not block.
+/* A thread pool that runs the parts of requests that may block on the store, on behalf of threads that must not block.
  *
  * Threads start on demand, up to GS_DISK_THREADS_MAX. The queue allocates nothing: each job is part of a request, so
- * the fronts' limits on requests in progress bound its length. Any thread may submit. */
+ * the limits on requests in progress bound its length. Any thread may submit. */
 #ifndef GS_NODE_SERVICE_DISK_POOL_H
 #define GS_NODE_SERVICE_DISK_POOL_H
 
@@ -10,14 +10,16 @@ struct gs_priority;
 
 enum { GS_DISK_THREADS_MAX = 32 };
 
-/* The submitter keeps it in place until `run` is called; the pool does not touch it afterwards. */
+/* A job for the thread pool. It must not be moved or freed until `run` is called; the pool does not touch it
+ * afterward. */
 struct gs_disk_job {
     void (*run)(void *context);
     void *context;
     struct gs_disk_job *next; /* private to the pool */
 };
 
-/* `priority` is borrowed, and applies to the threads. Returns NULL when out of memory. */
+/* Creates a pool whose threads have the scheduling priority `priority`, which is borrowed. Returns NULL when out of
+ * memory. */
 struct gs_disk_pool *gs_disk_pool_new(const struct gs_priority *priority);
 /* Runs the remaining jobs and joins the threads. NULL is allowed. */
 void gs_disk_pool_free(struct gs_disk_pool *pool);

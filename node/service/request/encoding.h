@@ -1,7 +1,7 @@
-/* Content negotiation between JSON and MessagePack, for all fronts.
+/* Content negotiation between JSON and MessagePack, for HTTP and WebSocket.
  *
- * Use cases know only canonical values and JSON. A MessagePack body is decoded by gs_request_parse_body, and a finished
- * response is converted here. */
+ * Route handlers use only JSON and the internal canonical encoding (globalstate/codec.h). gs_request_parse_body decodes
+ * a MessagePack body, and this module converts a finished response. */
 #ifndef GS_NODE_SERVICE_ENCODING_H
 #define GS_NODE_SERVICE_ENCODING_H
 
@@ -10,8 +10,9 @@
 /* Returns true if Content-Type names MessagePack. */
 bool gs_request_sends_msgpack(const struct gs_request *request);
 
-/* Converts a JSON response or a problem document if Accept prefers MessagePack. Streams and the routes that need no
- * token, whose responses shared caches may store, stay as they are. Without memory, response.body.failed is set. */
+/* Converts a JSON response or a problem document to MessagePack if the Accept header prefers that. Streams are not
+ * converted, nor are responses of routes that need no token, because shared caches may store them. Sets
+ * response.body.failed when out of memory. */
 void gs_response_encode(struct gs_request *request);
 
 #endif

@@ -10,8 +10,8 @@
 
 enum { GS_TOKEN_CHECK_MS = 1000 /* a waiting request checks its token at least this often */ };
 
-/* Takes one of the slots of requests that wait for changes, until the request's last step has ended. Returns 0,
- * GS_EOVERLOADED or GS_ENOMEM. */
+/* Counts the request toward the limit on requests that wait for changes, until its handling ends. Returns 0,
+ * GS_EOVERLOADED if the limit is reached, or GS_ENOMEM. */
 int gs_follower_enter(struct gs_request *request, struct gs_fault *fault);
 /* Returns 0 while the request's token is accepted; otherwise GS_EBANNED or GS_ETOKEN. */
 int gs_follower_authorize(struct gs_request *request, struct gs_fault *fault);
@@ -21,12 +21,13 @@ bool gs_event_stream_is_wanted(const struct gs_request *request);
 /* The header Last-Event-ID, with which a client resumes; empty if there is none. */
 struct gs_slice gs_event_stream_last(const struct gs_request *request);
 
-/* Appends one event. `id` and `name` may be empty; `json` has no line breaks. */
+/* Appends one server-sent event to `out`. `id` and `name` may be empty; `json` must have no line breaks. */
 void gs_event_stream_add(struct gs_buffer *out, struct gs_slice id, const char *name, struct gs_slice json);
 
-/* Sends the events in response->body, after the head the first time, and continues with `next`. Sends a comment
- * instead if the stream has been idle for some seconds; `*sent_ms` keeps the time for this. If the token is no longer
- * accepted, sends only an "end" event with the reason, and `next` does not run. */
+/* Sends the server-sent events in the response's body, and continues with `next`. The first call also sends the HTTP
+ * headers. A stream that has been idle for some seconds gets a keep-alive comment; `*sent_ms` tracks the time of the
+ * last output. If the token is no longer accepted, sends only an "end" event with the reason, and `next` does not
+ * run. */
 int gs_event_stream_send(struct gs_request *request, uint64_t *sent_ms, gs_step_fn next);
 
 #endif

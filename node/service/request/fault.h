@@ -65,20 +65,23 @@ struct gs_fault {
     bool has_current_version;
     uint64_t current_version;
     const char *current_tag; /* the ETag of the current version, in the request's arena; or NULL */
-    struct gs_slice reason;  /* GS_EGUARD: the `reason` of the `require`, in the request's arena; or empty */
-    bool is_unreachable;     /* GS_EBOUND: the rights exist, but did not reach this region */
-    uint32_t retry_s;        /* Retry-After, if it is not GS_RETRY_AFTER_S */
+    /* with GS_EGUARD, the `reason` of the failed `require` operation, in the request's arena; or empty */
+    struct gs_slice reason;
+    bool is_unreachable; /* with GS_EBOUND, the bounded counter has enough rights, but they did not reach this region */
+    uint32_t retry_s;    /* Retry-After, if it is not GS_RETRY_AFTER_S */
     struct gs_oldest oldest;
     struct gs_rights_shown others;   /* GS_EBOUND: the rights that each region holds */
     struct gs_violations violations; /* GS_ERULE: the broken rules, in the request's arena */
     struct gs_home_shown home;       /* GS_EHOME: the home, whose region is empty if it is unknown */
     bool has_stored;
-    uint32_t stored_count;   /* GS_ENOTSTORED: the number of regions that have stored the write */
-    struct gs_slice created; /* GS_ENOTSTORED: a JSON array of the chosen IDs, in the request's arena; or empty */
-    const char *location;    /* GS_ENOTSTORED: for the header Location, in the request's arena; or NULL */
-    struct gs_shard shard;   /* `count` is shown unless it is 0; `index` is the owner, with GS_EWRONGSHARD */
+    uint32_t stored_count; /* GS_ENOTSTORED: the number of regions that have stored the write */
+    /* with GS_ENOTSTORED, a JSON array of the aggregates whose ids the node chose, in the request's arena; or empty */
+    struct gs_slice created;
+    const char *location; /* GS_ENOTSTORED: for the header Location, in the request's arena; or NULL */
+    /* `count` is the number of shards, or 0 to omit it; with GS_EWRONGSHARD, `index` is the correct shard */
+    struct gs_shard shard;
     bool has_lag;
-    struct gs_causal_lag lag; /* GS_ENOTCAUGHTUP: what is missing */
+    struct gs_causal_lag lag; /* with GS_ENOTCAUGHTUP, the events of the causal token that this region lacks */
 };
 
 struct gs_fault_info {
@@ -87,10 +90,11 @@ struct gs_fault_info {
     const char *title; /* one line, the same for every fault of the code */
 };
 
-/* Fills in `code` alone: the detail will be the code's title. Returns `code`. */
+/* Sets the fault's error code without a message, so the response uses the code's title as its detail. Returns
+ * `code`. */
 int gs_fault_set(struct gs_fault *fault, int code);
 
-/* Unknown codes are a 500. */
+/* Returns the HTTP status, name and title of an error code. An unknown code has the status 500. */
 struct gs_fault_info gs_fault_info(int code);
 
 #endif

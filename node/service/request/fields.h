@@ -23,14 +23,15 @@ struct gs_shown_field {
 /* Parses a JSON Pointer into the arena. "" means the whole state. Returns the errors of gs_path_parse. */
 int gs_field_parse(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field);
 
-/* Zero-initialize this struct. All of its data is in the request's arena. */
+/* The fields that a client has selected. Zero-initialize this struct. All of its data is in the request's arena. */
 struct gs_fields {
     uint32_t count; /* 0 selects all fields */
     struct gs_shown_field *items;
-    struct gs_path *paths; /* the same fields as parsed paths */
+    struct gs_path *paths; /* the fields of `items`, as parsed paths */
 };
 
-/* Parses the parameter. Returns 0, GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG with the parameter's name in `fault`. */
+/* Parses the query parameter `fields`. Returns 0, GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG with the parameter's name in
+ * `fault`. */
 int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, struct gs_fault *fault);
 
 /* Appends the selected fields of the object that begins `state`. The slice may extend past the object. */
@@ -40,8 +41,9 @@ void gs_fields_write_state(const struct gs_fields *fields, struct gs_slice state
 void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_slice document,
                               struct gs_buffer *out);
 
-/* Filters a successful response, which is a state document or has such documents as its `items`. The handler of a
- * cacheable response must filter it itself, because its ETag depends on the bytes. Returns 0 or GS_ENOMEM. */
+/* Removes the unselected fields from a successful response, which is a state document or has state documents as its
+ * `items`. The handler of a cacheable response must do the filtering itself, because the ETag depends on the resulting
+ * bytes. Returns 0 or GS_ENOMEM. */
 int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response);
 
 #endif

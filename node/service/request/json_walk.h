@@ -29,14 +29,16 @@ bool gs_json_walk_next(struct gs_json_walk *walk);
 /* Returns exactly the bytes of the current value. */
 struct gs_slice gs_json_walk_value(struct gs_json_walk *walk);
 
-/* Takes the end of the current value from `inside`, a finished iterator over it, to avoid a second scan. */
+/* Tells `walk` where its current object or array ends, so that it need not scan the value again. `inside` is an
+ * iterator over that value, and must have reached its end. */
 void gs_json_walk_leave(struct gs_json_walk *walk, const struct gs_json_walk *inside);
 
 /* Returns the text between the quotes of the string that begins `json`, with its escapes. Returns {NULL, 0} for other
  * values. */
 struct gs_slice gs_json_string(struct gs_slice json);
 
-/* The member's value, or {NULL, 0}. `name` needs no escapes. */
+/* Returns the value of the member `name` of the object `json`, or {NULL, 0}. `name` must have no characters that JSON
+ * escapes. */
 struct gs_slice gs_json_member(struct gs_slice json, const char *name);
 /* Works like gs_json_member, but the result may extend past the value, and `name` includes its quotes. */
 struct gs_slice gs_json_open_member(struct gs_slice json, struct gs_slice name);

@@ -9,7 +9,7 @@
 
 #include "node/service/request/request.h"
 
-/* `request_id` is NULL if the fault belongs to no request. */
+/* Appends the problem document for `fault` to `out`. `request_id` is NULL if the error belongs to no request. */
 void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct gs_buffer *out);
 
 /* Replaces the response with a problem document and the headers for its status (Retry-After, WWW-Authenticate). */

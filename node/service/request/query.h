@@ -7,7 +7,8 @@
 
 #include "node/service/route.h"
 
-/* Unknown, malformed, missing or repeated parameters: GS_EINVAL or GS_EREQUEST, with `fault` filled in. */
+/* Validates the request's query parameters. Returns GS_EINVAL or GS_EREQUEST, and fills in `fault`, if one is unknown,
+ * malformed, missing or repeated. */
 int gs_query_check(const struct gs_request *request, struct gs_fault *fault);
 
 /* The value of the first parameter of this name; {NULL, 0} where there is none. */
@@ -15,7 +16,7 @@ struct gs_slice gs_query_text(const struct gs_request *request, const char *name
 bool gs_query_is(const struct gs_request *request, const char *name, const char *word);
 /* Returns an integer parameter. If it is absent, returns its default in the OpenAPI document, or 0. */
 uint64_t gs_query_uint(const struct gs_request *request, const char *name);
-/* Returns a score parameter, or `absent` if the request has none. */
+/* Returns a query parameter that holds a leaderboard score, or `absent` if the request has none. */
 int64_t gs_query_score(const struct gs_request *request, const char *name, int64_t absent);
 /* Returns a time parameter in Unix milliseconds, or `absent` if the request has none. */
 uint64_t gs_query_time(const struct gs_request *request, const char *name, uint64_t absent);

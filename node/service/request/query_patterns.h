@@ -13,11 +13,13 @@ struct gs_query_patterns {
     size_t count;
 };
 
-/* Returns 0, GS_ENOMEM, or GS_EINVAL if a pattern is not valid in POSIX. Close `patterns` even after an error. */
+/* Compiles the regular expressions for query parameters. Returns 0, GS_ENOMEM, or GS_EINVAL if one is not valid in
+ * POSIX. Close `patterns` even after an error. */
 int gs_query_patterns_open(struct gs_query_patterns *patterns, struct gs_problem *problem);
 void gs_query_patterns_close(struct gs_query_patterns *patterns);
 
-/* `text` must not be {NULL, 0}. Any thread may call this function. */
+/* Returns true if `text` matches the regular expression with the index `pattern`. `text` must not be {NULL, 0}. Any
+ * thread may call this function. */
 bool gs_query_pattern_fits(const struct gs_query_patterns *patterns, size_t pattern, struct gs_slice text);
 
 #endif

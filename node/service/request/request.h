@@ -1,6 +1,7 @@
 /* A request to the service, independent of the transport that carried it, together with its response.
  *
- * The front owns the struct, and every text that it passes in, until gs_service_release. */
+ * The protocol handler (front) owns the struct and every string that it passes in. They must stay valid until
+ * gs_service_release. */
 #ifndef GS_NODE_SERVICE_REQUEST_H
 #define GS_NODE_SERVICE_REQUEST_H
 
@@ -35,26 +36,28 @@ struct gs_header {
     const char *value;
 };
 
-/* What a front has parsed. */
+/* A request's method, target and headers, as the HTTP or WebSocket handler has parsed them. */
 struct gs_request_head {
-    const char *method; /* "GET"; NULL if the message was unreadable, which requires a fault */
-    const char *path;   /* begins with "/"; percent-encoded */
-    const char *query;  /* without "?"; may be NULL */
+    /* such as "GET"; NULL if the message was unreadable, in which case request->fault must be set */
+    const char *method;
+    const char *path;  /* begins with "/"; percent-encoded */
+    const char *query; /* without "?"; may be NULL */
     const struct gs_header *headers;
     uint32_t header_count;
 };
 
 struct gs_request {
-    /* Set by the front. */
+    /* The protocol handler (front) sets the following members. */
     struct gs_request_head head;
     struct gs_slice body;     /* set after GS_REQUEST_NEEDS_BODY; it may be allocated in `arena` */
     struct gs_memory *memory; /* for the arena and the response; NULL: libc's allocator */
     struct {
-        struct gs_slice value; /* optional: the canonical form of `body`, in `arena` */
-        int depth_max;         /* the depth limit with which `value` was parsed */
+        /* `body` in the canonical encoding (globalstate/codec.h), in `arena`; empty unless it was parsed in advance */
+        struct gs_slice value;
+        int depth_max; /* the depth limit with which `value` was parsed */
     } parsed;
 
-    /* Results. */
+    /* The outcome of the request: its response, and the error if it failed. */
     struct gs_response response;
     struct gs_fault fault;
 
@@ -65,69 +68,79 @@ struct gs_request {
     char id[GS_REQUEST_ID_MAX + 1];
     uint64_t begun_us; /* monotonic */
     struct gs_target target;
-    const struct gs_route *route;         /* NULL: none matches */
-    struct in6_addr client;               /* the client's address (access/client.h) */
-    struct gs_rate_answer rate;           /* the remainder of the tighter rate limit; limit 0: there is none */
-    struct gs_credentials *credentials;   /* a reference, or NULL */
+    const struct gs_route *route; /* NULL: none matches */
+    struct in6_addr client;       /* the client's address (access/client.h) */
+    /* what remains of the address's or the subject's rate limit, whichever is less; rate.limit is 0 if neither
+     * applies */
+    struct gs_rate_answer rate;
+    struct gs_credentials *credentials;   /* a counted reference to the verified token, or NULL */
     const struct gs_principal *principal; /* NULL on routes that need no token */
-    struct gs_player_claim *claim; /* a player's quota unit, until the response is complete (access/player_quota.h) */
-    struct gs_slice reason;        /* the decoded Audit-Reason header, or empty; in the arena */
-    struct gs_view_fields fields;  /* the fields to include in the response's states */
-    bool only_replays;             /* the request may return an earlier result, but not write: access/retry.h */
+    /* counts toward a player's limit on requests in progress until the response is complete (access/player_quota.h) */
+    struct gs_player_claim *claim;
+    struct gs_slice reason;       /* the decoded Audit-Reason header, or empty; in the arena */
+    struct gs_view_fields fields; /* the fields to include in the response's states */
+    /* the request may return the stored result for its idempotency key, but must not write (access/retry.h) */
+    bool only_replays;
 
-    /* For access/budget.h. */
+    /* The state for charging this request to a player's resource budgets (access/budget.h). */
     struct {
         struct gs_account *account; /* borrowed from the credentials; NULL unless they are a player's */
-        uint64_t resumed_us;        /* the processor time of the front's thread */
+        uint64_t resumed_us;        /* the serving thread's processor time when the request was last resumed */
         bool has_write, has_wait, has_response;
     } budget;
 
     /* Set by handlers. */
-    struct gs_slice homes;          /* for the header Home: the regions that decided about the writes; in the arena */
-    struct gs_slice remark;         /* the text of gs_request_audit_remark, in the arena */
+    /* the value of the response header Home, which lists the owner regions that handled the writes; in the arena */
+    struct gs_slice homes;
+    struct gs_slice remark;         /* a remark for the audit log (gs_request_audit_remark), in the arena */
     struct gs_audit_paths *written; /* the paths that gs_request_audit_write has recorded, in the arena; or NULL */
     bool leaves_no_trace;           /* only volatile aggregates were written, so success is not audited */
     bool is_applied;                /* this attempt or an earlier one has written an event */
-    struct gs_arena arena;          /* lives until the release */
+    struct gs_arena arena;          /* memory that is freed by gs_service_release */
 
-    /* For steps (steps.h). */
-    void *state;          /* the state that was current when the running step was scheduled */
-    struct gs_view *view; /* the result of the last wait for a view; a reference that the request owns, or NULL */
+    /* The following members serve the request's steps: the callbacks that run between its waits (steps.h). */
+    /* the handler's own data (gs_step_state); each callback gets the pointer that was set when it was scheduled */
+    void *state;
+    struct gs_view *view; /* the aggregate state that was read last, as by gs_await_view; an owned reference, or NULL */
     uint8_t view_level;   /* the cache level that supplied `view` */
     struct gs_read_key view_key;
-    struct gs_command *origins; /* history/look.h */
+    /* the command that fetches the origins' names for a read of history (history/look.h), or NULL */
+    struct gs_command *origins;
     enum gs_wake_reason woken;
-    bool cancelled; /* the client has left; disk steps must not read this */
+    bool cancelled; /* the client has disconnected; code that gs_await_disk runs must not read this member */
     struct gs_steps steps;
 };
 
-/* Prepares a request for gs_service_submit or gs_service_admit. Only one thread at a time uses `memory`, but that may
- * be a thread of the pool: concurrent requests of a caller that may not block must not share it. */
+/* Prepares a request for gs_service_submit or gs_service_admit. The request uses the allocator `memory` from one thread
+ * at a time. Unless the caller has `may_block`, that can be a thread of the disk pool, so concurrent requests must then
+ * not share an allocator. */
 void gs_request_init(struct gs_request *request, const struct gs_request_head *head, struct gs_memory *memory);
 
-/* Returns true for a submitted request that came through a pipeline (pipeline/pipeline.h). */
+/* Returns true if the submitted request arrived as a WebSocket message (pipeline/pipeline.h). */
 static inline bool gs_request_is_pipelined(const struct gs_request *request) {
     return request->steps.completion.submit != NULL;
 }
 
-/* Sets request->id: the client's X-Request-Id if it is harmless, otherwise a new one. */
+/* Sets request->id to the client's X-Request-Id if its length and characters are valid, and otherwise to a new id. */
 void gs_request_set_id(struct gs_request *request);
 
 /* The first header of this name, or NULL. */
 const char *gs_request_find_header(const struct gs_request *request, const char *name);
-/* The only value of a header, trimmed; its bytes are NULL if it is absent. Returns GS_EREQUEST if it is repeated. */
+/* Sets `ret_value` to the header's trimmed value, or to {NULL, 0} if it is absent. Returns GS_EREQUEST if the header is
+ * repeated. */
 int gs_request_header(const struct gs_request *request, const char *name, struct gs_slice *ret_value,
                       struct gs_fault *fault);
 /* Returns true if a Prefer header (RFC 7240) lists this preference. */
 bool gs_request_prefers(const struct gs_request *request, const char *preference);
 
-/* Parses the body as one JSON or MessagePack value, at most `depth_max` deep. Its canonical form lives in `arena`,
- * unless it is request->parsed. */
+/* Parses the body as one JSON or MessagePack value, at most `depth_max` deep, into the canonical encoding
+ * (globalstate/codec.h). The result is allocated in `arena`, unless an earlier result in request->parsed is reused. */
 int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
                           struct gs_fault *fault);
 
-/* The path's segments 1 and 2 as aggregate type and id (the id only if `ret_id` is not NULL), validated: GS_EINVAL.
- * The router has checked that the token covers them (access/patterns.h). */
+/* Reads the aggregate's type and id from a path such as /state/{type}/{id}. The id is skipped if `ret_id` is NULL.
+ * Returns GS_EINVAL if a name is invalid. Routing has already checked that the token covers the names
+ * (access/patterns.h). */
 int gs_request_aggregate(struct gs_request *request, struct gs_slice *ret_type, struct gs_slice *ret_id,
                          struct gs_fault *fault);
 

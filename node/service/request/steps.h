@@ -1,13 +1,14 @@
-/* Steps: how a use case waits without holding a thread.
+/* Steps are callbacks that let a request wait without holding a thread.
  *
- * A use case is a chain of steps, of which the route's handler is the first. A step returns one of:
+ * A request is handled by a chain of steps, of which the route's handler is the first. A step returns one of:
  *   0           it has succeeded; the most recently scheduled step runs next, or the response is complete;
  *   an error    with `fault` filled in; scheduled steps are dropped, down to one scheduled by gs_step_catch;
  *   GS_PENDING  the value of gs_step_then or of a gs_await_* function, which must be returned at once.
  *
- * A step runs with the request->state that was current when it was scheduled. A chain that several use cases share
+ * A step runs with the request->state that was current when it was scheduled. A chain that several routes share
  * schedules its caller's `next` with gs_step_push, then sets a state of its own. Nothing on a step's stack may be used
- * by a later step or by a command. Steps run on the front's thread and must not block, except for disk steps. */
+ * by a later step or by a command. Steps run on the thread of the protocol handler (front) and must not block, except
+ * for disk steps (gs_await_disk). */
 #ifndef GS_NODE_SERVICE_STEPS_H
 #define GS_NODE_SERVICE_STEPS_H
 
@@ -23,35 +24,36 @@ typedef int (*gs_step_fn)(struct gs_request *request, struct gs_response *respon
 
 enum { GS_PENDING = 1000, GS_STEPS_MAX = 12 /* the most steps that can be scheduled at once */ };
 
-/* Allocates a zeroed state in the arena and makes it request->state. Unless NULL, `close` is called with it when the
- * last step has ended, whatever the outcome, newest state first. Returns NULL when out of memory. */
+/* Allocates `size` zeroed bytes for a handler's data in the request's arena, and points request->state to them. Unless
+ * NULL, `close` is called with the data when the request's handling ends, whatever the outcome, in reverse order of
+ * allocation. Returns NULL when out of memory. */
 void *gs_step_state(struct gs_request *request, size_t size, void (*close)(void *state));
-/* A new command that the request frees when its last step has ended. Returns NULL when out of memory. */
+/* Creates a command that is freed when the request's handling ends. Returns NULL when out of memory. */
 struct gs_command *gs_step_command(struct gs_request *request, enum gs_command_kind kind);
 
-/* Schedules a step to run after the running step, and all that it schedules later, have succeeded. NULL is allowed,
- * here and as every `next` below, and schedules nothing. */
+/* Pushes `step` onto the request's stack of callbacks. It runs after the current callback, and all callbacks pushed
+ * later, have succeeded. NULL schedules nothing, here and as the `next` of any function in this header. */
 void gs_step_push(struct gs_request *request, gs_step_fn step);
-/* Works like gs_step_push, but the step also runs after a failure. It finds the error, or 0, in fault->problem.code.
- * The fault is cleared if the step does not return an error. */
+/* Schedules the callback `step` like gs_step_push, but it also runs if an earlier callback has failed. It finds that
+ * error, or 0, in fault->problem.code. The error is cleared unless `step` returns an error too. */
 void gs_step_catch(struct gs_request *request, gs_step_fn step);
 /* Continues with `next` without waiting. */
 int gs_step_then(struct gs_request *request, gs_step_fn next);
 
-/* Hands a command to the core. `next` runs when the core has returned it, even if command->error is set. The command
- * becomes gs_step_result. This wait cannot be cancelled. */
+/* Submits a command to the node's state machine (the core). `next` runs when the command has finished, even if
+ * command->error is set, and can get it from gs_step_result. This wait cannot be cancelled. */
 int gs_await_command(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 /* Works like gs_await_command, but an error of the command fails the request. A NULL `command` fails it with
  * GS_ENOMEM. */
 int gs_await_success(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 /* The command that the request has waited for last. */
 struct gs_command *gs_step_result(const struct gs_request *request);
-/* Returns 0 if the command was carried out as a whole; otherwise its error, as a fault. */
+/* Returns command->error, the error of the command as a whole. If it is not 0, also describes it in `fault`. */
 int gs_command_fault(const struct gs_command *command, struct gs_fault *fault);
 
-/* Runs `step` as a disk step: on the front's thread if the caller may block, otherwise on the service's pool. A disk
- * step may block on the store, and may end with any wait. It must not touch the caller. With NULL, the step that
- * was scheduled last is the disk step. */
+/* Runs `step` as a disk step: a callback that may block on the store. It runs on the thread that serves the request if
+ * request->caller has `may_block`, and otherwise on a thread pool. It may end with any gs_await_* call, but must not
+ * access request->caller. If `step` is NULL, the most recently scheduled callback runs in this way. */
 int gs_await_disk(struct gs_request *request, gs_step_fn step);
 
 /* Why a cancellable wait has ended (request->woken). After GS_WAKE_STOPPING, the next such wait of the request fails
@@ -64,25 +66,29 @@ int gs_await_signal(struct gs_request *request, struct gs_signal *signal, uint64
 /* Waits for `ms` milliseconds. Cancellable. */
 int gs_await_timer(struct gs_request *request, uint32_t ms, gs_step_fn next);
 
-/* Makes the response a stream: the front sends the head, if it has not yet, and response->body, which is empty again
- * when `next` runs. Fails with GS_ETIMEOUT if the client has left. An error after this only ends the stream. */
+/* Sends response->body as the next part of a streamed response, preceded by the headers the first time. The body is
+ * empty again when `next` runs. Fails with GS_ETIMEOUT if the client has disconnected. A later error ends the stream
+ * without an error response. */
 int gs_await_output(struct gs_request *request, gs_step_fn next);
-/* Requests the body from the front. Only the router calls this function. */
+/* Waits until the protocol handler has read the request's body, and continues with `next`. Only the routing code calls
+ * this function. */
 int gs_await_body(struct gs_request *request, gs_step_fn next);
 
-/* How the service tells a front that a suspended request can continue. */
+/* The callbacks through which the service tells a protocol handler (front) that a suspended request can continue. */
 struct gs_completion {
-    /* Any thread may call it, with locks held: it must only schedule gs_service_resume on the front's thread. */
+    /* Called when the request can continue. It can run on any thread with locks held, so it must only schedule
+     * gs_service_resume on the thread that serves the request. */
     void (*wake)(void *context);
     void *context;
-    /* Optional: true if the client has left, even if the request has not been cancelled yet. A disk step calls it, so
-     * for a caller that may not block it runs on a thread of the pool. */
+    /* Returns true if the client has disconnected, even if the request has not been cancelled yet. It runs on a thread
+     * of the disk pool, unless the request's caller has `may_block`. May be NULL. */
     bool (*has_left)(void *context);
-    /* Optional, for pipeline/: replaces gs_gateway_submit of steps.command and steps.pending, and handles overload. */
+    /* If set, this is called instead of gs_gateway_submit. It must submit request->steps.command with
+     * request->steps.pending, and handle overload. WebSocket connections use it to submit commands in batches. */
     void (*submit)(void *context);
 };
 
-/* The rest is for the service's entry point. */
+/* The remaining declarations serve the code that runs and resumes requests. Route handlers do not need them. */
 
 enum gs_await_kind { GS_AWAIT_NONE, GS_AWAIT_COMMAND, GS_AWAIT_DISK, GS_AWAIT_SIGNAL, GS_AWAIT_OUTPUT, GS_AWAIT_BODY };
 
@@ -122,12 +128,14 @@ void gs_request_waits_init(struct gs_request_waits *waits);
 void gs_request_waits_stop(struct gs_request_waits *waits);
 void gs_request_waits_destroy(struct gs_request_waits *waits);
 
-/* Runs steps, given the result of the previous one. Returns GS_PENDING if the request now waits for steps.waiting.
- * Otherwise the last step has ended, states and commands are closed, and the result is 0 or the code of the fault. */
+/* Runs the request's scheduled callbacks (steps); `result` is the result of the previous one. Returns GS_PENDING if the
+ * request must wait, with the kind of wait in request->steps.waiting. Otherwise all steps have ended, their data and
+ * commands have been released, and the result is 0 or the request's error code. */
 int gs_steps_run(struct gs_request *request, int result);
 /* Ends the wait that is in progress, and continues like gs_steps_run. */
 int gs_steps_resume(struct gs_request *request);
-/* Makes a cancellable wait call the completion now, unless it has done so already. */
+/* Ends the request's wait for a signal or timer early by calling its `wake` callback. Does nothing if the request is in
+ * another kind of wait, or was already woken. */
 void gs_steps_interrupt(struct gs_request *request);
 
 #endif

@@ -24,8 +24,9 @@ struct gs_target {
     struct gs_parameter parameters[GS_PARAMETERS_MAX];
 };
 
-/* `path` begins with "/"; `query` may be NULL. Decoded bytes live in `arena`. GS_EREQUEST, GS_EROUTE (more
- * segments than any route has), GS_ENOMEM. */
+/* Splits and percent-decodes a request's path and query into `arena`. `path` begins with "/"; `query` may be NULL.
+ * Returns 0, GS_EREQUEST if they are malformed, GS_EROUTE if the path has more segments than any route, or
+ * GS_ENOMEM. */
 int gs_target_parse(const char *path, const char *query, struct gs_arena *arena, struct gs_target *ret_target,
                     struct gs_fault *fault);
 

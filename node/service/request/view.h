@@ -1,13 +1,13 @@
-/* The current view of an aggregate, for steps. */
+/* Lets a route handler read an aggregate's view: its current state, rendered as JSON. */
 #ifndef GS_NODE_SERVICE_VIEW_H
 #define GS_NODE_SERVICE_VIEW_H
 
 #include "node/service/request/request.h"
 
-/* Continues with `next` when request->view is the aggregate's view, which may say that it does not exist. `fields`
- * limits what the core renders of a large aggregate; NULL: everything. `type`, `id` and the fields' paths must outlive
- * the wait. A cached view takes no suspension and no allocation. A loop may repeat the call: its memory is reused.
- * Fails with GS_EACCESS for a player who may not read the aggregate. */
+/* Loads the aggregate's rendered state into request->view, and continues with `next`. A missing aggregate also has a
+ * view, whose `exists` is false. `fields` limits what is rendered of a large aggregate; NULL selects everything.
+ * `type`, `id` and the fields' paths must outlive the wait. A cache hit neither waits nor allocates, and repeated calls
+ * do not accumulate memory. Fails with GS_EACCESS for a player who may not read the aggregate. */
 int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
                   const struct gs_view_fields *fields, gs_step_fn next);
 

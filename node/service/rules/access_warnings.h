@@ -5,7 +5,8 @@
 
 #include "node/core/rules/rules.h"
 
-/* Appends elements of the `warnings` array of `PUT /schema/{type}`. A failure is recorded in `out`. */
+/* Appends warnings about the schema's access rules to `out`, as elements of the `warnings` array in the response of
+ * `PUT /schema/{type}`. A failure is recorded in `out`. */
 void gs_access_warnings_write(const struct gs_rules *rules, const char *region, struct gs_buffer *out);
 
 #endif

@@ -34,9 +34,9 @@ struct gs_backtest_jobs;
 
 /* Returns NULL when out of memory. */
 struct gs_backtest_jobs *gs_backtest_jobs_new(void);
-/* Cancels all jobs and rejects new ones. This function and the next accept NULL. */
+/* Cancels all jobs and rejects new ones. NULL is allowed. */
 void gs_backtest_jobs_end(struct gs_backtest_jobs *jobs);
-/* Waits for the threads. All jobs must have been released. */
+/* Waits for the jobs' threads, and frees the jobs. All jobs must have been released. NULL is allowed. */
 void gs_backtest_jobs_free(struct gs_backtest_jobs *jobs);
 
 /* Allocates a zeroed job, or returns NULL when out of memory. If the job does not start, free it with
@@ -52,7 +52,7 @@ int gs_backtest_jobs_start(struct gs_backtest_jobs *jobs, struct gs_backtest_job
 struct gs_backtest_job *gs_backtest_jobs_find(struct gs_backtest_jobs *jobs, struct gs_slice id);
 void gs_backtest_jobs_release(struct gs_backtest_job *job);
 bool gs_backtest_job_is_over(struct gs_backtest_job *job);
-/* Raised whenever a job ends. The result is borrowed. */
+/* Returns the signal that is raised whenever a backtest ends. The result is borrowed. */
 struct gs_signal *gs_backtest_jobs_signal(struct gs_backtest_jobs *jobs);
 
 #endif

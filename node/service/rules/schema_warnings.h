@@ -4,7 +4,8 @@
 
 #include "node/service/handlers.h"
 
-/* Appends a JSON object for each such region to `out`, separated by commas, and continues with `next`. */
+/* Appends a warning to `out` for each region that will not enforce the schema, and continues with `next`. The warnings
+ * are JSON objects, separated by commas. */
 int gs_await_schema_warnings(struct gs_request *request, struct gs_buffer *out, gs_step_fn next);
 
 #endif

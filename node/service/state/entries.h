@@ -7,18 +7,21 @@
 
 #include <globalstate/entries.h>
 
-/* What the query of a request asks for. It borrows from the request and from itself, so it must not be moved. */
+/* The parsed query parameters of an `…/entries` request. The struct points into the request and into itself, so it must
+ * not be moved. */
 struct gs_entries_query {
     struct gs_path path;
     struct gs_entries_wanted wanted;
     struct gs_slice around;
 };
 
-/* On failure, returns GS_EINVAL or GS_ENOMEM with `fault` filled in. */
+/* Parses the query parameters of an `…/entries` request. On failure, returns GS_EINVAL or GS_ENOMEM with `fault` filled
+ * in. */
 int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *query, struct gs_fault *fault);
 
-/* Appends {"total":50000,"entries":[…],"next":11} to the response's body, and continues with `next`. request->view is
- * then the aggregate's view without its document; if the aggregate does not exist, nothing was appended. */
+/* Appends the requested entries of a collection field to the response's body, as
+ * {"total":50000,"entries":[…],"next":11}, and continues with `next`. request->view then describes the aggregate, but
+ * has no state document. Nothing is appended if the aggregate does not exist. */
 int gs_await_entries(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
 
 #endif

@@ -1,12 +1,13 @@
-/* Determines which `once` increments of a replayed request were skipped. The core stores only the event that belongs to
- * an idempotency key, so this module reads that event from the log. */
+/* When a retry gets the stored result for its idempotency key, this module determines which `once` increments the
+ * original write skipped. The stored result only identifies the event, so the module reads that event from the log. */
 #ifndef GS_NODE_SERVICE_EVENT_REPLAYED_H
 #define GS_NODE_SERVICE_EVENT_REPLAYED_H
 
 #include "node/service/context.h"
 
-/* Fills in `skipped` of the replayed results that have `once` increments, and continues with `next`. It reads the log
- * only if there are such results. `skipped` stays NULL for an event that is no longer in this region's log. */
+/* For each write of the command that was an idempotent retry, records in its result's `skipped` which `once` increments
+ * the original write skipped. Then continues with `next`. The log is read only for retries with `once` increments.
+ * `skipped` stays NULL if the original event is no longer in this region's log. */
 int gs_await_replayed_skips(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 
 #endif

@@ -7,12 +7,13 @@
 
 struct gs_command;
 
-/* Asks the aggregate's home, if its type has homes, and waits for what the home has written. Continues with `next` when
- * request->view is that state. */
+/* Loads the aggregate's newest state into request->view, and continues with `next`. If the type has homes, it first
+ * contacts the aggregate's home, and waits until this region has the home's writes. */
 int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
-/* Waits like gs_await_newest_view, for a use case that then reads the aggregate in another way. */
+/* Waits until this region has the writes of the aggregate's home, if its type has homes, and continues with `next`. It
+ * is for handlers that then read the aggregate themselves, and may leave request->view unchanged. */
 int gs_await_newest(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next);
-/* Adds the regions that decided the command's writes to the response header Home. */
+/* Adds the home regions that accepted or rejected the command's writes to the response header Home. */
 void gs_request_name_homes(struct gs_request *request, const struct gs_command *command);
 
 #endif

@@ -1,4 +1,4 @@
-/* Changes of aggregates whose IDs the core chooses (node/core/write/new_id.h). */
+/* Helpers for writes that create an aggregate whose id the node chooses (node/core/write/new_id.h). */
 #ifndef GS_NODE_SERVICE_STATE_NEW_IDS_H
 #define GS_NODE_SERVICE_STATE_NEW_IDS_H
 
@@ -6,12 +6,13 @@
 
 enum { GS_NEW_ID_PREFIX_MAX = GS_ID_BYTES_MAX - GS_NEW_ID_DIGITS };
 
-/* Gives a change of the command the ID `prefix` (copied), followed by digits that the core replaces. Returns 0 or
- * GS_ENOMEM. */
+/* Makes `change` create an aggregate whose id the node chooses. The id is a copy of `prefix`, followed by placeholder
+ * digits that are replaced when the command runs. Returns 0 or GS_ENOMEM. */
 int gs_new_ids_add(const struct gs_request *request, struct gs_command *command, struct gs_slice prefix,
                    struct gs_write_change *change);
 
-/* Lists the aggregates that the command has created in `fault->created`, which stays empty without memory. */
+/* Sets `fault->created` to a JSON array of the aggregates whose ids the node chose for this command. It stays empty
+ * when out of memory. */
 void gs_new_ids_report(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault);
 
 #endif

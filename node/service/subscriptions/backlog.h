@@ -11,9 +11,9 @@
 
 enum { GS_BACKLOG_BUCKETS = 256 };
 
-/* Zero-initialize this struct. */
+/* The number of a subscription's unread events, in buckets by log position. Zero-initialize this struct. */
 struct gs_backlog_count {
-    uint64_t position, event; /* where counting continues */
+    uint64_t position, event; /* the log record, and the event in it, at which counting continues */
     uint64_t events;          /* the number of events that were counted but not yet read */
     uint64_t missed_position; /* the last record that was removed before it was counted */
     uint64_t bucket_events;   /* the number of events at which a bucket is full */
@@ -28,7 +28,8 @@ struct gs_backlog_count {
 void gs_backlog_count_add(struct gs_backlog_count *count, uint64_t events);
 /* Records that the subscription has read its next event, which is at `position`. */
 void gs_backlog_count_meet(struct gs_backlog_count *count, uint64_t position);
-/* Records that the subscription has read everything before `position`. Returns how many counted events were missing. */
+/* Records that the subscription has advanced to the log record at `position`. Returns how many events it has lost:
+ * events before that position that were counted, but that retention removed before they were read. */
 uint64_t gs_backlog_count_pass(struct gs_backlog_count *count, uint64_t position);
 
 #endif

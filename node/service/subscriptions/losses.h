@@ -6,9 +6,9 @@
 #include "node/model/retention.h"
 #include "node/service/subscriptions/queue.h"
 
-/* Drops the parked and waiting events that the log no longer has, and counts them in `gone`. Leased events stay. Sets
- * `parked_since_ms` and `floor` of the queue, which must have a read transaction. Returns 0, GS_EIO, GS_ECORRUPT or
- * GS_ENOMEM. */
+/* Drops the subscription's parked and waiting events that retention has removed from the log, and adds them to the
+ * count of lost events (reach.gone). Leased events stay. Also updates `parked_since_ms` and `floor` of the queue, which
+ * must have a read transaction. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
 int gs_losses_collect(struct gs_queue *queue);
 /* Stores the subscription's position if the stored one is no longer in the log. Otherwise a restarted node could not
  * determine which removed events matched. Returns the errors of gs_queue_store. */

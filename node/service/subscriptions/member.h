@@ -1,4 +1,5 @@
-/* One region's member of a gs.subscription aggregate. For this folder.
+/* Reads one region's stored state of a subscription. Each region has one JSON member in the subscription's
+ * gs.subscription aggregate. This header is private to its folder.
  *
  *     {"settings":[{…}],"place":[…],"parked":[…],"paused":[…]}    the region has the subscription
  *     {"forget":true}                                             the region has deleted it with `forget=true`
@@ -14,11 +15,13 @@
 struct gs_queue_member {
     struct gs_slice region;
     struct gs_slice settings, place, parked;
-    struct gs_slice paused; /* empty if version 0.2 wrote the member */
+    /* where the delivery of excluded regions' events would resume (paused.h); empty if release 0.2 stored the data */
+    struct gs_slice paused;
     uint64_t written_ms;
 };
 
-/* Returns false if `region` does not have the subscription whose aggregate has this `state`. */
+/* Finds the data of `region` in `state`, the state of the aggregate that stores a subscription. Returns false if the
+ * region does not have the subscription. */
 bool gs_queue_member_find(struct gs_slice state, struct gs_slice region, struct gs_queue_member *ret_member);
 
 /* Iterates over the regions that have the subscription. */

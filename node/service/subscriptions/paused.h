@@ -1,7 +1,8 @@
-/* The positions of a subscription in the events of the writing regions that its `regions` setting excludes.
+/* A subscription's `regions` setting can exclude the events that some regions write. This module records, for each
+ * excluded origin, where delivery resumes if its region is added later.
  *
- * The read position (reach.h) passes those events without delivering them. This list records where delivery resumes if
- * the region is added later. It is stored as [[origin, seq, stopped ms], …]. This module does no I/O. */
+ * The read position (reach.h) skips the excluded events without delivering them. The list is stored as [[origin, seq,
+ * stopped ms], …]. This module does no I/O. */
 #ifndef GS_NODE_SUBSCRIPTIONS_PAUSED_H
 #define GS_NODE_SUBSCRIPTIONS_PAUSED_H
 
@@ -14,7 +15,8 @@ struct gs_paused_origin {
     uint64_t stopped_ms; /* when this region stopped delivering the origin's events; 0 if it never delivered them */
 };
 
-/* Zero-initialize; gs_paused_close frees. */
+/* The positions at which a subscription would resume the origins that it excludes. Zero-initialize the list, and free
+ * it with gs_paused_close. */
 struct gs_paused {
     struct gs_paused_origin *origins;
     uint32_t count, capacity;
@@ -22,14 +24,16 @@ struct gs_paused {
 
 void gs_paused_close(struct gs_paused *paused);
 
-/* An origin without an entry is paused before its first event. */
+/* Returns the position at which the delivery of the origin's events would resume. For an origin without an entry, that
+ * is before its first event. */
 struct gs_paused_origin gs_paused_get(const struct gs_paused *paused, const gs_origin *origin);
 /* Adds or replaces the origin's entry. Returns 0 or GS_ENOMEM. */
 int gs_paused_set(struct gs_paused *paused, const struct gs_paused_origin *entry);
 
-/* Appends a canonical value. */
+/* Appends the list to `out` in its stored format, which gs_paused_read parses. */
 void gs_paused_write(const struct gs_paused *paused, struct gs_buffer *out);
-/* Adds the entries of `value`, which may be empty. Returns 0, GS_ECORRUPT or GS_ENOMEM. */
+/* Parses a list that gs_paused_write has written, and adds its entries to `paused`. `value` may be empty. Returns 0,
+ * GS_ECORRUPT or GS_ENOMEM. */
 int gs_paused_read(struct gs_slice value, struct gs_paused *paused);
 
 #endif

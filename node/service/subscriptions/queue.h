@@ -23,7 +23,7 @@ enum { GS_QUEUE_SECRET_SIZE = 16 };
 /* The unacknowledged events, as /metrics reports them. */
 struct gs_queue_lag {
     uint64_t events;
-    uint64_t since_ms; /* the time of the oldest such event, or 0 if there is none */
+    uint64_t since_ms; /* when the oldest unacknowledged event was written, or 0 if there is none */
     bool more;         /* the log has further records that were not counted */
 };
 
@@ -36,42 +36,45 @@ struct gs_queue {
         uint32_t leased, parked;
         uint64_t gone;
         uint64_t parked_since_ms, retention_ms;
-    } shown; /* for /metrics */
+    } shown; /* a copy of the figures that /metrics reports */
 
     pthread_mutex_t lock; /* guards all following members */
     char name[GS_ID_BYTES_MAX + 1];
-    struct gs_gateway *gateway;           /* borrowed */
-    const char *region;                   /* borrowed */
-    struct gs_shelf *shelf;               /* borrowed */
-    uint8_t secret[GS_QUEUE_SECRET_SIZE]; /* the hash key, so that clients cannot choose ids that block each other */
+    struct gs_gateway *gateway; /* borrowed */
+    const char *region;         /* borrowed */
+    struct gs_shelf *shelf;     /* borrowed */
+    /* the key for hashing aggregate names, so that clients cannot choose colliding ids whose events delay each other */
+    uint8_t secret[GS_QUEUE_SECRET_SIZE];
     bool loaded;
-    uint64_t generation;  /* the generation of the store to which the positions refer */
-    bool ours;            /* false if the state was loaded from another region's member and not yet stored here */
-    bool written;         /* this process has stored the region's member since it was loaded */
-    uint64_t loaded_hash; /* the hash of the region's member when it was loaded */
+    /* the gs_history_generation for which the log positions are valid; it changes when the store is reopened */
+    uint64_t generation;
+    /* false if the subscription was loaded from another region's data, and this region has not stored its own yet */
+    bool ours;
+    bool written;         /* this process has stored the subscription since it loaded it */
+    uint64_t loaded_hash; /* the hash of this region's stored data of the subscription when it was loaded */
     struct gs_arena arena;
     struct gs_queue_settings settings; /* in the arena */
     struct gs_reach reach;
     struct gs_paused paused;
     struct gs_work work;
-    uint64_t stored_position;      /* the position of `reach` that was last stored */
-    struct gs_backlog_count ahead; /* counts the events after `reach` */
+    uint64_t stored_position;      /* the log position of the read cursor when the subscription was last stored */
+    struct gs_backlog_count ahead; /* counts the matching events that the subscription has not read yet */
     uint64_t floor;                /* at the last check, retention had removed no matching event after this position */
     uint64_t parked_since_ms;      /* when the oldest parked event was written, as last seen; 0: there is none */
-    struct gs_queue_lag lag;       /* the result of the last count */
+    struct gs_queue_lag lag;       /* the unacknowledged events, as gs_queue_count last counted them */
     struct {                       /* the state when a worker last found no events */
         uint64_t news;             /* the count of change notifications (node/runtime/gateway/news.h) */
-        uint64_t due_ms;           /* when the next event in progress is due */
+        uint64_t due_ms;           /* when an unacknowledged event may next become deliverable */
         uint64_t until_ms;         /* waiting workers do not scan again before this time */
         bool was;
     } quiet;
 
     /* The remaining members are valid during a read transaction (gs_queue_begin_read). */
-    struct gs_past past;      /* its reader is NULL outside a transaction */
-    struct gs_shelved *cache; /* taken from `shelf`, or NULL */
+    struct gs_past past;      /* the context for reading history; past.reader is NULL outside a transaction */
+    struct gs_shelved *cache; /* the cache of decoded log records, taken from `shelf`; or NULL */
     struct gs_command *names;
-    struct gs_cursor_log log; /* its id stays valid after the transaction */
-    uint64_t read_generation; /* the store's generation before the reader was borrowed */
+    struct gs_cursor_log log; /* identifies this region's log in cursors; its id stays valid after the transaction */
+    uint64_t read_generation; /* gs_history_generation just before the read transaction began */
     uint64_t indexed, last;
 };
 
@@ -83,10 +86,11 @@ void gs_queue_free(struct gs_queue *queue);
 /* Begins a read transaction that includes everything stored before the call. Returns the errors of
  * gs_history_borrow. */
 int gs_queue_begin_read(struct gs_queue *queue);
-/* Begins a read transaction without waiting for the index. If `last` exceeds `indexed`, the newest events are not
- * visible yet. */
+/* Begins a read transaction without waiting for the log's index to catch up. If queue->last then exceeds
+ * queue->indexed, the newest events are not visible yet. */
 int gs_queue_begin_read_now(struct gs_queue *queue);
-/* A record of the log, borrowed until the next call or gs_queue_end_read. Errors as gs_past_record_load. */
+/* Loads the log record at `position`, which is borrowed until the next call or gs_queue_end_read. Returns the errors of
+ * gs_past_record_load. */
 int gs_queue_record(struct gs_queue *queue, uint64_t position, struct gs_past_record **ret_record);
 void gs_queue_end_read(struct gs_queue *queue);
 
@@ -95,15 +99,16 @@ void gs_queue_end_read(struct gs_queue *queue);
  * a deletion with `forget=true`. */
 int gs_queue_load(struct gs_queue *queue);
 void gs_queue_unload(struct gs_queue *queue);
-/* Reads the subscription's aggregate into `document`, from which `*ret_state` borrows. GS_ENOTFOUND, or errors of the
- * gateway; the state is then empty. */
+/* Reads the aggregate that stores the subscription into `document`, and points `*ret_state` to its state. On failure,
+ * returns GS_ENOTFOUND or the error of the read, and the state is empty. */
 int gs_queue_read_state(const struct gs_queue *queue, struct gs_buffer *document, struct gs_slice *ret_state);
 
 enum gs_queue_part {
     GS_QUEUE_PLACE = 0,
     GS_QUEUE_ALL = 1,
-    GS_QUEUE_NOTHING = 2,  /* the subscription is deleted */
-    GS_QUEUE_FORGOTTEN = 3 /* it is deleted, and does not continue from another region's position */
+    GS_QUEUE_NOTHING = 2, /* the subscription is deleted */
+    /* the subscription is deleted; if it is created again, it does not continue from another region's position */
+    GS_QUEUE_FORGOTTEN = 3
 };
 /* Stores the subscription on behalf of `actor`, and waits for the commit. An error discards the in-memory state.
  * `problem` describes the error if its code is not 0. */
@@ -118,8 +123,8 @@ int gs_queue_meet(struct gs_queue *queue, const struct gs_past_record *record);
  * the log no longer has it. */
 int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item);
 
-/* Continues to count the lag, which consists of the unacknowledged events that are not parked. Events that the log no
- * longer has are counted in `gone`. */
+/* Updates queue->lag, the count of unacknowledged events that are not parked. One call scans the log for a limited
+ * time, and sets lag.more if records remain. Events that retention has removed are counted as lost (reach.gone). */
 int gs_queue_count(struct gs_queue *queue);
 
 #endif

@@ -23,27 +23,27 @@
 #include "node/runtime/gateway/gateway.h"
 
 enum {
-    GS_QUEUES_MAX = 100,        /* subscriptions of a region */
+    GS_QUEUES_MAX = 100,        /* the most subscriptions that a region can have */
     GS_QUEUES_LIMITED_MAX = 80, /* the limit for subscriptions created by tokens with aggregate patterns */
     GS_QUEUE_TAKE_DEFAULT = 100,
     GS_QUEUE_TAKE_MAX = 1000,
     GS_QUEUE_TAKE_BYTES_MAX = 4 * 1024 * 1024, /* a response takes no more events once it has this size */
     GS_QUEUE_WAIT_MS_MAX = 60000,
-    GS_QUEUE_GATHER_MS = 10 /* the minimum time between two scans for waiting workers */
+    GS_QUEUE_GATHER_MS = 10 /* the minimum time between two scans of the log on behalf of waiting workers */
 };
 
 struct gs_queues;
 
-/* Borrows both. Returns NULL when out of memory. */
+/* Creates the region's registry of subscriptions. Borrows `gateway` and `region`. Returns NULL when out of memory. */
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region);
 /* Sets the region's retention settings, which are borrowed. `queues` may be NULL. */
 void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention);
-/* Ends the background thread. NULL is allowed, here and below. */
+/* Tells the background thread that counts the subscriptions' backlogs to stop. NULL is allowed. */
 void gs_queues_end(struct gs_queues *queues);
-/* No other call may be in progress. */
+/* Waits for the background thread, and frees the registry. No other call may be in progress. NULL is allowed. */
 void gs_queues_free(struct gs_queues *queues);
 
-/* What all calls have in common. */
+/* The arguments and results that all operations on subscriptions share. */
 struct gs_queue_call {
     struct gs_queues *queues;
     struct gs_slice name;           /* the subscription's name, already validated */
@@ -53,44 +53,47 @@ struct gs_queue_call {
     bool forbidden; /* set with GS_EINVAL if the token does not cover all of the subscription's aggregates */
 };
 
-/* The following functions can return GS_ENOTFOUND and the errors of the gateway, the store and the history pool. */
+/* The following functions can return GS_ENOTFOUND if the subscription does not exist, and any error of running a
+ * command, of the store, or of reading the log. */
 
-/* Creates or updates the subscription from `document`, a canonical value (settings.h). Returns GS_ETOOBIG if the region
- * already has GS_QUEUES_MAX subscriptions. */
+/* Creates or updates the subscription. `document` holds its settings (settings.h) in the canonical encoding. Returns
+ * GS_ETOOBIG if the region already has GS_QUEUES_MAX subscriptions. */
 int gs_queues_put(struct gs_queue_call *call, struct gs_slice document, bool *ret_created);
 int gs_queues_show(struct gs_queue_call *call);
-/* Deletes the subscription in this region. With `forget`, the next PUT here begins at its `from`, not at another
- * region's position. */
+/* Deletes the subscription in this region. If `forget` is true and the subscription is created here again, it begins at
+ * its `from` setting instead of continuing from another region's position. */
 int gs_queues_remove(struct gs_queue_call *call, bool forget);
-/* Lists this region's subscriptions that the token may read. call->name is unused. */
+/* Writes to call->out a JSON list of this region's subscriptions that the token may read. call->name is unused. */
 int gs_queues_list(struct gs_queue_call *call);
 
-/* A worker's request for events. Zero-initialize it, set the first members, and keep it for every attempt. */
+/* A worker's request for events. Zero-initialize it, set `limit` and optionally `has_left` and `context`, and pass the
+ * same struct to each gs_queues_take for that request. */
 struct gs_queue_take {
     uint32_t limit; /* 1 to GS_QUEUE_TAKE_MAX */
-    /* Called just before events are leased; if it returns true, none are. May be NULL. */
+    /* Returns true if the worker has disconnected, in which case no events are leased. It is called just before
+     * leasing. May be NULL. */
     bool (*has_left)(void *context);
     void *context;
 
-    /* Results of the last attempt. */
+    /* gs_queues_take sets the following members on each call. */
     uint32_t count;   /* the number of leased events */
-    bool left;        /* has_left returned true */
-    uint64_t news;    /* the count of change notifications before the attempt */
-    uint64_t next_ms; /* the wall time at which another attempt is useful even without a notification */
+    bool left;        /* no events were leased, because the worker had disconnected */
+    uint64_t news;    /* the node's count of change notifications before the last gs_queues_take */
+    uint64_t next_ms; /* the wall time at which to call gs_queues_take again even if no new event has arrived */
     bool is_repeated;
 };
 /* Makes one attempt to lease events, without waiting for new ones. Replaces the contents of call->out. */
 int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take);
 
-/* Acknowledges a lease. `failed` is a canonical array of event ids, or empty. Returns GS_EGONE if the lease has
- * expired. */
+/* Acknowledges the events of a lease, except those in `failed`, which is empty or an array of event ids in the
+ * canonical encoding. Returns GS_EGONE if the lease has expired. */
 int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, struct gs_slice failed);
 
 int gs_queues_show_parked(struct gs_queue_call *call);
 /* Retries the parked events in `events`, a canonical array of event ids. An empty slice selects all. */
 int gs_queues_retry(struct gs_queue_call *call, struct gs_slice events);
 
-/* For /metrics; never waits for the core. */
+/* Appends the subscriptions' metrics to `out` for /metrics. It never waits for the node's state machine. */
 void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out);
 
 #endif

@@ -11,7 +11,7 @@
 /* A read position. Zero-initialize it, and free it with gs_reach_close. */
 struct gs_reach {
     uint64_t position;            /* the record to read next */
-    uint64_t event;               /* the next event in that record */
+    uint64_t event;               /* the index of the next event in the record at `position` */
     struct gs_causal_head *heads; /* each origin's last event that was read, sorted by origin */
     uint32_t count, capacity;
     uint64_t gone; /* the total number of events that retention removed before they were delivered */
@@ -27,7 +27,7 @@ bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_
 int gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq);
 
 bool gs_reach_is_cursor(struct gs_slice text);
-/* Appends the cursor. */
+/* Appends the read position to `out` as a cursor. */
 void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *log, struct gs_buffer *out);
 
 /* Replaces the read position with "start", "now" or a cursor of any region. "start" is the position from which the log
@@ -35,13 +35,15 @@ void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *lo
  * log's end; other errors are GS_EIO, GS_ECORRUPT and GS_ENOMEM. */
 int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cursor_log *log,
                   struct gs_history_reader *reader);
-/* Advances from a missing record to the next retained one. Retention removes records by type (base.h), so skipped
- * records count in `gone` unless they cannot have had any of `types`. An empty list means all types. Returns
- * GS_ECORRUPT if retention does not explain the gap; other errors are GS_EIO and GS_ENOMEM. */
+/* Advances the read position from a record that retention has removed to the next retained one. The skipped events
+ * count as lost (reach->gone), unless they cannot have had any of the aggregate `types`: retention differs by type
+ * (base.h). An empty list means all types. Returns GS_ECORRUPT if retention does not explain the gap; other errors are
+ * GS_EIO and GS_ENOMEM. */
 int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_slice *types, uint32_t type_count,
                           struct gs_history_reader *reader);
-/* Continues after event `seq` of the origin, and moves the position back if necessary. Other origins are unaffected.
- * Removed events count in `gone` as above. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+/* Makes reading continue after event `seq` of the origin, and moves the log position back if necessary. Other origins
+ * are unaffected. Events that retention has removed count as lost (reach->gone), unless they cannot have had any of the
+ * aggregate `types`. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
 int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, const struct gs_slice *types,
                     uint32_t type_count, struct gs_history_reader *reader);
 

@@ -12,12 +12,14 @@
 
 #include "node/service/subscriptions/queue.h"
 
-/* Pauses every origin at the read position, which has just been set from `from`. Returns 0 or GS_ENOMEM. */
+/* Records the current read position as the point at which delivery begins for regions that are added to the `regions`
+ * setting later. Call it after the position was set from the `from` setting. Returns 0 or GS_ENOMEM. */
 int gs_queue_regions_restart(struct gs_queue *queue);
 
-/* Changes the delivered regions from those of `before` (NULL: none) to those of the queue's settings. `state` is the
- * subscription's aggregate. If `from` is not empty, regions whose subscription has another `from` setting are ignored.
- * Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+/* Applies a change of the subscription's `regions` setting: pauses the events of removed regions, and resumes those of
+ * added ones. `before` holds the old settings, or is NULL if no region was delivered. `state` is the subscription's
+ * aggregate, which has each region's position to resume from. If `from` is not empty, positions of regions with another
+ * `from` setting are ignored. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
 int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice state,
                             struct gs_slice from);
 

@@ -31,10 +31,11 @@ int gs_queue_call_enter(struct gs_queue_call *call, struct gs_queue **ret_queue)
 
 struct gs_queue_counts {
     uint32_t all;
-    uint32_t limited; /* the number of subscriptions with aggregate patterns */
+    uint32_t limited; /* the number of subscriptions that were created by tokens restricted to certain aggregates */
 };
 
-/* Each name of this region's subscriptions, with a NUL after it. */
+/* Appends the names of this region's subscriptions to `ret_names`, each followed by a NUL, and counts them in
+ * `ret_count`. */
 int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, struct gs_queue_counts *ret_count);
 
 /* Parses a canonical array of "ORIGIN-SEQ" ids into the arena. `field` names the array in `problem`. Returns 0,

@@ -13,13 +13,15 @@ enum {
     GS_QUEUE_ACK_S_MAX = 86400
 };
 
-/* Slices borrow from the value that was read; arrays are the arena's. */
+/* The parsed settings of a subscription. The slices point into the input of gs_queue_settings_read, and the arrays are
+ * allocated in its arena. */
 struct gs_queue_settings {
     struct gs_slice *types; /* an empty list selects all types except the system types ("gs.") */
     uint32_t type_count;
     struct gs_slice *event_types; /* an empty list selects all event types */
     uint32_t event_type_count;
-    struct gs_slice *regions; /* the writing regions; if there are none and `own_region` is false, all */
+    /* the regions whose writes are delivered; an empty list selects all regions, unless `own_region` is true */
+    struct gs_slice *regions;
     uint32_t region_count;
     bool own_region;
     struct gs_slice from; /* "now", "start" or a cursor; empty if the setting was omitted */
@@ -30,13 +32,14 @@ struct gs_queue_settings {
     uint32_t pattern_count;
 };
 
-/* Parses a canonical map. If `stored` is true, the map may have patterns, which clients cannot set. Returns 0,
- * GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG with the field in `problem`. */
+/* Parses a subscription's settings from a map in the canonical encoding. If `stored` is true, the map may also have the
+ * aggregate patterns of the creator's token, which clients cannot set. Returns 0, GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG
+ * with the field in `problem`. */
 int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *arena,
                            struct gs_queue_settings *ret_settings, struct gs_problem *problem);
 /* Appends the settings in their stored format. */
 void gs_queue_settings_write(const struct gs_queue_settings *settings, struct gs_buffer *out);
-/* Appends the settings as JSON members, without the patterns. */
+/* Appends the settings to `out` as JSON members, without the aggregate patterns of the creator's token. */
 void gs_queue_settings_show(const struct gs_queue_settings *settings, struct gs_buffer *out);
 
 /* Limits the subscription to the aggregate patterns of the principal that creates it. */

@@ -12,8 +12,9 @@
 
 struct gs_shelved {
     struct gs_past_records records;
-    uint64_t generation; /* the generation of the store from which the records were read */
-    uint64_t made_ms;    /* monotonic */
+    /* the gs_history_generation at which the records were read; it changes when the store is reopened */
+    uint64_t generation;
+    uint64_t made_ms; /* when the cache was created, in monotonic time */
 };
 
 /* Holds the record cache while no subscription uses it. A zeroed struct is empty. */
@@ -21,9 +22,12 @@ struct gs_shelf {
     _Atomic(struct gs_shelved *) cache;
 };
 
-/* The caller owns the result until it calls gs_shelf_return. Returns NULL when out of memory. */
+/* Takes the shared cache of log records. Creates an empty one if the shared cache is in use, is too old, or was filled
+ * at another `generation` of the store. The caller owns the result until gs_shelf_return. Returns NULL when out of
+ * memory. */
 struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf, uint64_t generation);
-/* Takes `cache`, and frees the one that was there. NULL empties the shelf. */
+/* Makes `cache` the shared cache of log records, takes ownership of it, and frees the previous one. With NULL, it only
+ * frees the previous one. */
 void gs_shelf_return(struct gs_shelf *shelf, struct gs_shelved *cache);
 
 #endif

@@ -16,21 +16,23 @@
 
 struct gs_place_statement {
     struct gs_slice cursor;
-    uint64_t gone; /* gs_reach.gone */
+    uint64_t gone; /* the total number of events that retention removed before they were delivered */
     uint64_t written_ms;
 };
 
-/* These two functions append canonical values. */
+/* gs_statement_write_place appends a subscription's cursor, leases and events in progress to `out`, in their stored
+ * format. gs_statement_write_parked does so for its parked events. */
 void gs_statement_write_place(const struct gs_place_statement *statement, const struct gs_work *work,
                               struct gs_buffer *out);
 void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out);
 
-/* These two functions parse the stored values into an empty `work`. They do not look up the events in the log, so each
- * `position` is 0 and there are no keys. The cursor borrows from `value`. They return 0, GS_ECORRUPT or GS_ENOMEM. */
+/* gs_statement_read_place parses a subscription's stored progress into an empty `work`, and gs_statement_read_parked
+ * adds its parked events. They do not look up the events in the log, so each event's `position` is 0 and it has no
+ * `keys`. The cursor borrows from `value`. They return 0, GS_ECORRUPT or GS_ENOMEM. */
 int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *ret_statement, struct gs_work *work);
 int gs_statement_read_parked(struct gs_slice value, struct gs_work *work);
 
-/* An origin is stored as hexadecimal text. A malformed one sets the reader's error. */
+/* These two functions write and read an origin as hexadecimal text. Reading malformed text sets the reader's error. */
 void gs_statement_write_origin(const gs_origin *origin, struct gs_buffer *out);
 gs_origin gs_statement_read_origin(struct gs_reader *reader);
 

@@ -23,11 +23,11 @@
 #include <globalstate/memory.h>
 
 enum {
-    GS_WORK_ITEMS_MAX = 10000,     /* events of one subscription, leased or waiting */
-    GS_PARKED_MAX = 1000,          /* above this limit, failed events stay in progress */
-    GS_LEASE_ID_SIZE = 25,         /* 24 hex digits and a NUL */
-    GS_LEASES_ENDED_KNOWN = 64,    /* the number of ended leases for which a repeated "done" succeeds */
-    GS_RETRY_PAUSE_MS = 1000,      /* the delay after the first failure, which doubles with each further one */
+    GS_WORK_ITEMS_MAX = 10000,  /* the most events that one subscription can have leased or waiting */
+    GS_PARKED_MAX = 1000,       /* the most parked events of a subscription; further failed events stay in progress */
+    GS_LEASE_ID_SIZE = 25,      /* 24 hex digits and a NUL */
+    GS_LEASES_ENDED_KNOWN = 64, /* the number of ended leases for which a repeated "done" succeeds */
+    GS_RETRY_PAUSE_MS = 1000,   /* the delay after the first failure, which doubles with each further one */
     GS_RETRY_PAUSE_MS_MAX = 300000 /* the longest delay */
 };
 
@@ -35,13 +35,13 @@ struct gs_work_item {
     gs_origin origin;
     uint64_t seq;
     uint64_t position; /* the position of the event's record in this region's log */
-    uint32_t event;    /* the event's index in that record */
+    uint32_t event;    /* the event's index in the log record at `position` */
     uint64_t written_ms;
     uint32_t attempts; /* the number of failed attempts */
     bool unanswered;   /* a lease of this event expired without a response from the worker */
     uint64_t due_ms;   /* the earliest time of the next attempt */
     uint32_t lease;    /* the number of the event's lease, or 0 if it is not leased */
-    uint64_t *keys;    /* hashes of the aggregates that it changed; owned */
+    uint64_t *keys;    /* hashes of the aggregates that the event changed; owned */
     uint32_t key_count;
 };
 
@@ -56,10 +56,12 @@ struct gs_parked {
     uint64_t seq;
     uint32_t attempts;
     uint64_t parked_ms;
-    uint64_t position, written_ms; /* as in gs_work_item; they are not stored, and are 0 until looked up */
+    /* the event's log position and write time; they are not stored, and are 0 until looked up */
+    uint64_t position, written_ms;
 };
 
-/* Zero-initialize this struct, and free it with gs_work_close. */
+/* A subscription's events in progress, its leases and its parked events. Zero-initialize this struct, and free it with
+ * gs_work_close. */
 struct gs_work {
     struct gs_work_item *items; /* the events in progress, in log order */
     uint32_t count, capacity;
@@ -92,7 +94,8 @@ struct gs_work_rules {
 /* Ends the leases that have expired. Returns true if anything has changed. */
 bool gs_work_expire(struct gs_work *work, const struct gs_work_rules *rules, uint64_t now_ms);
 
-/* Selects events for one worker. The caller must offer all events in progress, in order. */
+/* A selection of events for one worker's lease. The caller builds it by passing every event in progress to
+ * gs_choice_offer, in log order. */
 struct gs_choice {
     uint64_t now_ms;
     uint32_t limit;
@@ -106,8 +109,9 @@ struct gs_choice {
 };
 /* Selects the event at `index` if it can be delivered now. Returns 0 or GS_ENOMEM. */
 int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index);
-/* Offers the event that gs_work_add has just inserted. It need not be the last one, because events that were in
- * progress in another region can come later in this region's log. */
+/* Calls gs_choice_offer for the event that gs_work_add has just inserted, which `position` and `event` identify. It
+ * need not be last in work->items, because events taken over from another region can come later in this region's
+ * log. */
 int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event);
 void gs_choice_close(struct gs_choice *choice);
 
@@ -128,7 +132,8 @@ int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const 
                  const struct gs_event_name *failed, uint32_t failed_count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again);
 
-/* Appends a parked event; the caller observes GS_PARKED_MAX. Returns 0 or GS_ENOMEM. */
+/* Appends an event to the parked list. The caller must ensure that the list stays within GS_PARKED_MAX. Returns 0 or
+ * GS_ENOMEM. */
 int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked);
 /* Removes the origin's events after `seq`, whether they are in progress or parked. */
 void gs_work_drop_after(struct gs_work *work, const gs_origin *origin, uint64_t seq);

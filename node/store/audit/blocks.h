@@ -20,27 +20,31 @@ struct gs_audit_block {
 enum { GS_AUDIT_BLOCK_STATEMENTS = 8 };
 
 struct gs_audit_blocks {
-    sqlite3 *db; /* borrowed */
+    sqlite3 *db; /* The audit log's database; borrowed. */
     sqlite3_stmt *statements[GS_AUDIT_BLOCK_STATEMENTS];
-    int64_t covered;             /* The entries from this number on are indexed. */
-    int64_t last;                /* The last indexed entry. */
-    struct gs_audit_block block; /* The current block, which is written before a commit or a change of block. */
+    int64_t covered; /* The entries from this number on are indexed. */
+    int64_t last;    /* The last indexed entry. */
+    /* The summary that is being updated. It is saved before a commit, and before another block's summary is loaded. */
+    struct gs_audit_block block;
     bool changed;
-    /* The subject and path that were added to `block` last. Their names need not be hashed again. */
+    /* The subject and path of the entry that was indexed last. If the next entry repeats them, they need not be added
+     * to the Bloom filter again. */
     struct gs_audit_recent {
-        size_t length; /* 0: none */
+        size_t length; /* The length of the text in `bytes`, or 0 if there is none. */
         uint8_t bytes[GS_AUDIT_TEXT_MAX];
     } subject, path;
 };
 
-/* The tables audit_log and audit_packs must exist. All int results here are SQLite result codes. */
+/* Opens the audit log's block index in `db`, where the tables audit_log and audit_packs must exist. Returns an SQLite
+ * result code, as do all int functions in this header. */
 int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db);
 void gs_audit_blocks_close(struct gs_audit_blocks *blocks);
 
 /* Indexes an entry. Call it in the transaction that inserted or updated the entry. */
 int gs_audit_blocks_note(struct gs_audit_blocks *blocks, int64_t number, int64_t last_ms,
                          const struct gs_audit_entry *entry);
-/* Call this before the commit, and gs_audit_blocks_forget after a rollback. */
+/* Saves the changed block summary to the database. Call it before the commit, and call gs_audit_blocks_forget after a
+ * rollback. */
 int gs_audit_blocks_write(struct gs_audit_blocks *blocks);
 void gs_audit_blocks_forget(struct gs_audit_blocks *blocks);
 /* Indexes some of the older entries in a separate transaction. Returns true if more remain. */

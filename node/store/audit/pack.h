@@ -24,7 +24,8 @@ struct gs_audit_packed {
     struct gs_audit_entry entry;
 };
 
-/* The entry that was written or read last. Zero it at the start of a pack. */
+/* The last entry written to or read from a pack (a string of delta-encoded audit entries). The next entry is encoded
+ * relative to it. Zero it at the start of each pack. */
 struct gs_audit_pack_cursor {
     uint64_t number, time_ms, kind, status, count;
     size_t lengths[GS_AUDIT_PACK_TEXTS];
@@ -35,7 +36,8 @@ struct gs_audit_pack_cursor {
 /* Appends an entry whose number is greater than the cursor's, and whose texts are within the limits of audit.h. */
 void gs_audit_pack_write(struct gs_audit_pack_cursor *cursor, const struct gs_audit_packed *packed,
                          struct gs_buffer *out);
-/* Takes the next entry off the front of `bytes`. Its texts point into the cursor until the next call. GS_ECORRUPT. */
+/* Decodes the next audit entry, and advances `bytes` past it. The entry's strings point into the cursor, and are valid
+ * until the next call. Returns GS_ECORRUPT for malformed input. */
 int gs_audit_pack_read(struct gs_audit_pack_cursor *cursor, struct gs_slice *bytes, struct gs_audit_packed *ret_packed);
 
 #endif

@@ -12,7 +12,7 @@
 
 enum { GS_AUDIT_PACK_STATEMENTS = 4 };
 
-/* A pack under construction. It is empty if `bytes` is. */
+/* A pack (a string of encoded audit entries) that is being filled. It has no entries if `bytes` is empty. */
 struct gs_audit_open_pack {
     int64_t first; /* the row's key: no entry of the pack has a lower number */
     int64_t least_ms, greatest_ms;
@@ -23,10 +23,11 @@ struct gs_audit_open_pack {
 struct gs_audit_packs {
     sqlite3_stmt *statements[GS_AUDIT_PACK_STATEMENTS];
     struct gs_audit_open_pack newest;
-    bool changed; /* `newest` has entries that its row does not have */
+    bool changed; /* The pack `newest` has entries that are not yet written to the database. */
 };
 
-/* Creates the table if it is absent. `packs` is zeroed; close it even if this fails. */
+/* Opens the table audit_packs, and creates it if it is absent. `packs` must be zeroed, and must be closed even after a
+ * failure. */
 int gs_audit_packs_open(struct gs_audit_packs *packs, sqlite3 *db);
 void gs_audit_packs_close(struct gs_audit_packs *packs);
 
@@ -47,9 +48,9 @@ struct gs_audit_matches {
     uint32_t count, capacity;
 };
 
-/* Replaces `matches` with those of the newest pack that has matches with numbers in [from, *end), and lowers `*end` to
- * the start of that pack. `from` is the start of a block. The result is empty if no pack has any. The query's
- * `before` and `limit` are ignored. */
+/* Finds the newest pack (a row of audit entries) in which entries with numbers in [from, *end) match the query.
+ * Replaces `matches` with these entries, and lowers `*end` to the start of the pack. `matches` is empty if there is no
+ * such pack. `from` must be a multiple of GS_AUDIT_BLOCK. The query's `before` and `limit` are ignored. */
 int gs_audit_packs_find(struct gs_audit_packs *packs, const struct gs_audit_query *query, int64_t from, int64_t *end,
                         struct gs_audit_matches *matches);
 

@@ -22,23 +22,24 @@ enum {
 /* Opens `finder.db` in `directory`, or an in-memory index for NULL. An invalid database is recreated. Errors, which set
  * `problem`: GS_EINVAL, GS_EIO, GS_ENOMEM. */
 int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem);
-/* NULL is allowed. */
+/* Closes the event search index. `finder` may be NULL. */
 void gs_finder_close(struct gs_finder *finder);
 
-/* Indexes up to GS_FINDER_SLICE more records that the history index covers in the reader's transaction, and sets
- * `*ret_left` to the number remaining. Errors: GS_EIO (from the log or this index), GS_ECORRUPT (a damaged record),
- * GS_ENOMEM. */
+/* Adds up to GS_FINDER_SLICE more log records to the search index, and sets `*ret_left` to the number remaining. It
+ * considers only records that are already in the history index, as seen by the reader's transaction. Errors: GS_EIO
+ * (from the log or the search index), GS_ECORRUPT (a damaged record), GS_ENOMEM. */
 int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left);
 
-/* A search query. Names match exactly, and an empty name matches any. Without names, it matches every event that
- * changed something. The time range is inclusive. */
+/* A search for events. The actor and the two types must match exactly, unless they are empty. If all three are empty,
+ * every event that changed something matches. The time range is inclusive. */
 struct gs_finder_question {
     struct gs_slice actor, event_type, aggregate_type;
     uint64_t from_ms, to_ms;
 };
 
-/* Finds the nearest record from `position`, forward or `back`, that contains all the names and may be in the time
- * range. The names may occur in different events. Errors: GS_ENOTFOUND if there is none, GS_EIO, GS_ENOMEM. */
+/* Finds the nearest log record that may match the query, searching forward from `position`, or backward with `back`.
+ * The record contains the query's actor and types, though possibly in different events, and may be in its time range.
+ * Errors: GS_ENOTFOUND if there is none, GS_EIO, GS_ENOMEM. */
 int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
                    uint64_t *ret_position);
 

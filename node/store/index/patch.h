@@ -16,11 +16,13 @@ bool gs_is_patch(struct gs_slice stored);
 
 /* The following functions replace the contents of `out`. */
 
-/* Takes linear time. GS_ETOOBIG if it finds no patch of at most `limit` bytes; GS_ENOMEM. */
+/* Writes to `out` a patch that turns the earlier encoding `body` into `state`, in linear time. Returns 0, GS_ENOMEM, or
+ * GS_ETOOBIG if it finds no patch of at most `limit` bytes. */
 int gs_patch_make(struct gs_slice body, struct gs_slice state, size_t limit, struct gs_buffer *out);
-/* The patch of a state that equals its body. 0 or GS_ENOMEM. */
+/* Writes to `out` a patch that leaves an encoded state of `length` bytes unchanged. Returns 0 or GS_ENOMEM. */
 int gs_patch_make_identity(size_t length, struct gs_buffer *out);
-/* Accepts any input. GS_ECORRUPT, GS_ENOMEM. */
+/* Applies `patch` to the earlier encoding `body`, and writes the resulting state to `out`. Any input is safe. Returns
+ * 0, GS_ECORRUPT for a malformed patch, or GS_ENOMEM. */
 int gs_patch_apply(struct gs_slice body, struct gs_slice patch, struct gs_buffer *out);
 
 #endif

@@ -13,8 +13,9 @@
 #include "node/store/history.h"
 
 enum {
-    GS_PENDING_BYTES = 24 * 1024 * 1024, /* a generation is full at this size; one slice may exceed it */
-    GS_PENDING_PART = 256                /* entries of one aggregate that are merged at a time */
+    /* The size at which a generation (a buffer of index entries) is full. The last indexing step may exceed it. */
+    GS_PENDING_BYTES = 24 * 1024 * 1024,
+    GS_PENDING_PART = 256 /* entries of one aggregate that are merged at a time */
 };
 
 struct gs_pending;
@@ -26,57 +27,64 @@ struct gs_pending *gs_pending_hold(struct gs_pending *pending);
 /* Drops a reference. NULL is allowed. */
 void gs_pending_release(struct gs_pending *pending);
 
-/* --- Adding entries. A slice consists of these calls and ends with gs_pending_end_slice. --- */
+/* --- Adding entries. They are added in indexing steps ("slices"), each ended by gs_pending_end_slice. --- */
 
 /* An aggregate's row in the database. */
 struct gs_pending_row {
-    uint64_t number; /* 0: the row does not exist, or its number is unknown */
+    uint64_t number; /* The row's number, or 0 if the row does not exist or its number is unknown. */
     uint64_t version;
-    struct gs_slice vector; /* encoded (version_list.h) */
+    struct gs_slice vector; /* The aggregate's vector clock, encoded as in version_list.h. */
 };
 
-/* Starts work on an aggregate, at most once in a slice; `ret_handle` names it for the rest of the slice. If the
- * aggregate has pending entries, `ret_row` describes it after the last one, and the vector is borrowed until the next
- * call. Otherwise its version is 0, and the caller reads the row and passes its number to gs_pending_set_number.
- * GS_ENOMEM. */
+/* Prepares to add index entries for an aggregate. Call it at most once per aggregate in an indexing step; `ret_handle`
+ * is valid until gs_pending_end_slice. If the aggregate has entries in memory, `ret_row` has its latest version and
+ * vector clock, which is borrowed until the next call. Otherwise the version is 0, and the caller must read the
+ * database row and pass its number to gs_pending_set_number. Returns 0 or GS_ENOMEM. */
 int gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
                      struct gs_pending_row *ret_row);
 void gs_pending_set_number(struct gs_pending *pending, uint64_t handle, uint64_t number);
 /* Adds an entry to the aggregate that `handle` identifies. Returns 0 or GS_ENOMEM. */
 int gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_history_entry *entry);
-/* Sets the aggregate's vector clock after its last entry of the slice. GS_ENOMEM. */
+/* Records the aggregate's vector clock. Call it after adding the aggregate's last entry of the current indexing step.
+ * Returns 0 or GS_ENOMEM. */
 int gs_pending_set_vector(struct gs_pending *pending, uint64_t handle, const struct gs_version_vector *vector);
-/* Removes the slice's entries after the position `indexed`, which is the old one if the slice has failed. */
+/* Ends an indexing step, and discards its entries after the log position `indexed`. To undo a failed step, pass the
+ * position at which it began. */
 void gs_pending_end_slice(struct gs_pending *pending, uint64_t indexed);
-/* Declares that every record up to `position` is pending or merged. Views are limited to it; it starts at 0. */
+/* Declares that all log records up to `position` are indexed, in memory or in the database. Readers do not see
+ * in-memory entries beyond this position, which is initially 0. */
 void gs_pending_set_complete(struct gs_pending *pending, uint64_t position);
-/* Discards all entries, and sets the complete position to 0. */
+/* Discards all in-memory index entries, and resets the position of gs_pending_set_complete to 0. */
 void gs_pending_clear(struct gs_pending *pending);
 
-/* --- Merging, between slices --- */
+/* --- Merging entries into the database, between indexing steps --- */
 
 bool gs_pending_is_full(const struct gs_pending *pending);
 bool gs_pending_is_merging(const struct gs_pending *pending);
-/* Seals the generation that is filling, which covers the log up to `indexed`. No merge is in progress. GS_ENOMEM. */
+/* Freezes the current buffer of index entries for merging into the database, and starts a new buffer. The frozen
+ * entries cover the log up to the position `indexed`. No other merge may be in progress. Returns 0 or GS_ENOMEM. */
 int gs_pending_seal(struct gs_pending *pending, uint64_t indexed);
 
-/* Consecutive entries of one aggregate. The slices are borrowed until the merge ends. */
+/* Consecutive index entries of one aggregate, to be merged into the database. The names and the vector clock are
+ * borrowed until the merge ends. */
 struct gs_pending_part {
     struct gs_slice type, id;
-    struct gs_pending_row row; /* The row after the aggregate's last entry in the generation. */
-    bool is_first;             /* This is the first of the aggregate's consecutive parts. */
+    struct gs_pending_row row; /* The aggregate's database row as it will be after the whole merge. */
+    bool is_first;             /* This part has the aggregate's first entries in the current merge. */
     uint32_t count;
     struct gs_history_entry entries[GS_PENDING_PART];
 };
 
-/* Returns the next part of the sealed generation: known rows by number, then the others by name. GS_ENOTFOUND: no part
- * is left. GS_ENOMEM, GS_ECORRUPT (the versions have a gap). */
+/* Returns the next index entries to merge into the database. Aggregates with a known row number come first, ordered by
+ * number, and the others follow by name. Errors: GS_ENOTFOUND (no entries are left), GS_ENOMEM, GS_ECORRUPT (the
+ * versions have a gap). */
 int gs_pending_next_part(struct gs_pending *pending, struct gs_pending_part *ret_part);
-/* The position up to which the index is merged once all parts are written. */
+/* Returns the log position up to which the database's index will be complete after the current merge. */
 uint64_t gs_pending_sealed_at(const struct gs_pending *pending);
-/* Starts again with the first part, after a transaction has failed. */
+/* Restarts the current merge from its first entries. Call it after a database transaction has failed. */
 void gs_pending_rewind(struct gs_pending *pending);
-/* Drops the sealed generation, after its last part and gs_pending_sealed_at have been committed. */
+/* Ends a merge and releases its in-memory entries. Call it after committing all of them, and the position
+ * gs_pending_sealed_at, to the database. */
 void gs_pending_end_merge(struct gs_pending *pending);
 
 /* --- Reading --- */
@@ -84,22 +92,27 @@ void gs_pending_end_merge(struct gs_pending *pending);
 /* The pending entries that belong to one read transaction. A zeroed view has none. */
 struct gs_pending_view {
     struct gs_pending *pending;
-    struct gs_generation *generations[2]; /* The referenced generations, older first. Either may be NULL. */
+    /* References to the entry buffer being merged [0] and the one being filled [1]. Each may be NULL. */
+    struct gs_generation *generations[2];
     uint64_t epoch;
-    uint64_t indexed; /* later entries are hidden */
+    uint64_t indexed; /* The view hides the entries after this log position. */
 };
 
-/* Call this before the read transaction takes its snapshot. */
+/* Opens a view of the in-memory index entries. Call it before the read transaction takes its database snapshot. */
 void gs_pending_view_open(struct gs_pending *pending, struct gs_pending_view *ret_view);
-/* Call this afterwards, with the snapshot's positions: `listed` is its last version list. Sets `view->indexed`. Returns
- * false if a generation was sealed in between; then close the view, and repeat with a new snapshot. */
+/* Limits an open view to the read transaction's database snapshot, by setting `view->indexed`. `merged` and `listed`
+ * are the log positions up to which the snapshot has index entries and version lists (version_list.h). Returns false if
+ * a merge began or the entries were cleared after gs_pending_view_open; then close the view, and retry with a new
+ * snapshot. */
 bool gs_pending_view_fit(struct gs_pending_view *view, uint64_t merged, uint64_t listed);
 void gs_pending_view_close(struct gs_pending_view *view);
 
-/* Returns the aggregate's pending versions as an ascending range, or false if it has none. */
+/* Sets `ret_range` to the ascending range of the aggregate's versions whose index entries are in memory. Returns false
+ * if there are none. */
 bool gs_pending_versions(const struct gs_pending_view *view, struct gs_slice type, struct gs_slice id,
                          struct gs_history_range *ret_range);
-/* Copies all entries of a range that lies within gs_pending_versions, in the range's order. GS_ECORRUPT. */
+/* Copies the aggregate's in-memory index entries for the versions in `range`, in the range's order. The range must lie
+ * within the result of gs_pending_versions. Returns 0, or GS_ECORRUPT if an entry is missing. */
 int gs_pending_read(const struct gs_pending_view *view, struct gs_slice type, struct gs_slice id,
                     const struct gs_history_range *range, struct gs_history_entry *ret_entries);
 

@@ -20,24 +20,26 @@ struct gs_pieces {
     uint32_t count;
     struct gs_piece {
         uint8_t hash[GS_PIECE_HASH_SIZE];
-        struct gs_slice bytes; /* borrowed from the state */
+        struct gs_slice bytes; /* The piece's content, which points into the encoded state. */
     } pieces[GS_PIECES_AT_ONCE];
 };
 
-/* Splits the next pieces off `rest`, which must not be empty, and appends them to `list`, which may be empty. */
+/* Splits up to GS_PIECES_AT_ONCE pieces off the front of `rest`, the nonempty remainder of an encoded state. Appends
+ * their hashes and lengths to `list`, which may be empty. */
 void gs_pieces_split(struct gs_slice *rest, struct gs_buffer *list, struct gs_pieces *ret_pieces);
 
 bool gs_pieces_is_list(struct gs_slice row);
 uint32_t gs_pieces_count(struct gs_slice list);
 const uint8_t *gs_pieces_hash(struct gs_slice list, uint32_t place);
-/* True if these bytes are the pieces of the list, one after another. */
+/* True if `state` consists of exactly the pieces whose hashes and lengths are in `list`, in that order. */
 bool gs_pieces_make(struct gs_slice list, struct gs_slice state);
-/* Returns how many events apart checkpointed states may be for historical reads. `row` is the newest state or its list
- * of pieces. */
+/* Returns how many events may lie between two states of an aggregate that are retained for historical reads. The number
+ * is higher for large states. `row` is the newest state, or its list of pieces. */
 uint64_t gs_pieces_spacing(struct gs_slice row);
 
-/* Like gs_store_methods.keep, but replaces the checkpoint's large states with lists of pieces. After every few pieces
- * that it writes or deletes, it calls `between`, which may append to, read and truncate the store. */
+/* Writes a checkpoint with gs_store_methods.keep, after storing its large states in pieces and replacing them with
+ * lists of these pieces. After every few pieces that it writes or deletes, it calls `between`, which may append to,
+ * read and truncate the store. */
 int gs_pieces_keep(struct gs_store *store, struct gs_keep *keep, void (*between)(void *context), void *context);
 
 #endif

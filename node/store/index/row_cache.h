@@ -13,7 +13,7 @@ enum { GS_ROW_CACHE_BYTES = 64 * 1024 * 1024 };
 
 /* A zeroed cache is empty. */
 struct gs_row_cache {
-    struct gs_row_slot *slots; /* owned */
+    struct gs_row_slot *slots; /* The array of `capacity` slots; owned. */
     size_t capacity, count;
     uint8_t secret[16];
     struct gs_buffer scratch;
@@ -21,10 +21,12 @@ struct gs_row_cache {
 
 /* Frees the contents and leaves the cache empty. */
 void gs_row_cache_clear(struct gs_row_cache *cache);
-/* Stores the row, whose number is not 0. If that is impossible, the cache has no row of the aggregate afterwards. */
+/* Caches an aggregate's index row, whose number must not be 0. If the row cannot be cached, any older row of the
+ * aggregate is removed from the cache. */
 void gs_row_cache_put(struct gs_row_cache *cache, struct gs_slice type, struct gs_slice id,
                       const struct gs_pending_row *row);
-/* The vector is borrowed until the cache changes, and padding follows it. */
+/* Looks up an aggregate's index row, and returns false if it is not cached. `ret_row->vector` may end with padding, and
+ * is valid until the cache changes. */
 bool gs_row_cache_get(const struct gs_row_cache *cache, struct gs_slice type, struct gs_slice id,
                       struct gs_pending_row *ret_row);
 

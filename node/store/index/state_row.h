@@ -16,19 +16,23 @@ enum { GS_STATE_ROW_VERSIONS = 3 };
 uint64_t gs_state_row_replaces(const struct gs_base *base, const struct gs_keep_state *state,
                                const uint64_t stored[GS_STATE_ROW_VERSIONS]);
 
-/* Whether the state is stored as a patch by an engine whose rows hold states of up to `inline_max` bytes. */
+/* True if the state is stored as a full encoding outside its row (the body), plus a patch in the row. `inline_max` is
+ * the size of the largest state that the engine stores directly in a row. */
 bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max);
 
 struct gs_state_row {
     uint8_t hash[GS_KEEP_HASH_SIZE];
     uint8_t marks[GS_KEPT_MARKS_SIZE];
-    struct gs_slice stored;   /* the column `state`; borrowed from the state or from `patch` */
-    struct gs_slice new_body; /* borrowed from the state; empty if no body is to be written */
-    bool keeps_body;          /* the patch refers to the body of the replaced row */
-    struct gs_buffer patch;   /* owned */
+    struct gs_slice stored; /* the column `state`; borrowed from the state or from `patch` */
+    /* The full encoding to store outside the row, or empty if none needs writing. It is borrowed from the state. */
+    struct gs_slice new_body;
+    /* The patch applies to the full encoding (the body) that is already stored for the replaced row. */
+    bool keeps_body;
+    struct gs_buffer patch; /* The encoded patch (patch.h), if the state is stored as one; owned. */
 };
 
-/* `old_body` is the body of the replaced row, or empty. The caller closes `row->patch`, also after GS_ENOMEM. */
+/* Builds the database row for a checkpointed state. `old_body` is the full encoding that is stored outside the replaced
+ * row, or empty. Returns 0 or GS_ENOMEM. The caller closes `row->patch` in both cases. */
 int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
                       struct gs_state_row *row);
 

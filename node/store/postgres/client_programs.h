@@ -12,8 +12,9 @@ struct gs_pg_versions {
     int oldest, preferred, newest;
 };
 
-/* Searches the directories of the Debian and RPM packages, and then all of PATH. GS_EINVAL if no acceptable version is
- * installed; `problem` then names the package of the preferred one. */
+/* Finds the PostgreSQL program `name`, first in the directories of the Debian and RPM packages, and then in all of
+ * PATH. Returns GS_EINVAL if no acceptable version is installed; `problem` then names the package of the preferred
+ * version. */
 int gs_pg_program_find(const char *name, struct gs_pg_versions versions, char ret_path[PATH_MAX],
                        struct gs_problem *problem);
 

@@ -1,5 +1,6 @@
-/* The fence of a process that runs with GS_STANDBY: the process-wide state that the lease (active_lease.c) sets and
- * that every other connection (link.c) obeys. Any thread may call. Private to the PostgreSQL engine. */
+/* The fence prevents a process that runs with GS_STANDBY from using the database unless it holds the lease. The lease
+ * code (active_lease.c) sets this process-wide state, and every other connection (link.c) checks it. Any thread may
+ * access it. It is private to the PostgreSQL engine. */
 #ifndef GS_NODE_STORE_POSTGRES_FENCE_H
 #define GS_NODE_STORE_POSTGRES_FENCE_H
 
@@ -11,8 +12,9 @@
 #define GS_PG_FENCE_MARK " #"
 
 struct gs_pg_fence {
-    _Atomic uint64_t id;      /* This process's id, or 0 if the process is not fenced. */
-    _Atomic bool is_open;     /* the process holds the lease and has evicted its predecessors */
+    _Atomic uint64_t id; /* This process's id in the lease, or 0 if it runs without a lease. */
+    /* The process holds the lease, and has terminated the database sessions of earlier holders. */
+    _Atomic bool is_open;
     _Atomic uint32_t address; /* the index, among the addresses of the URL, at which the lease found the primary */
     /* Incremented when the lease is lost or another server has become the primary. Older connections are obsolete. */
     _Atomic uint64_t generation;

@@ -1,4 +1,5 @@
-/* Reads and writes the witness (node/model/store_witness.h), always on the connection that appends. */
+/* Reads and writes the witness: a database row that proves that the log has every batch of an origin, so that a standby
+ * may continue that origin (node/model/store_witness.h). It always uses the connection that appends to the log. */
 #ifndef GS_NODE_STORE_POSTGRES_WITNESS_H
 #define GS_NODE_STORE_POSTGRES_WITNESS_H
 
@@ -13,19 +14,23 @@ struct gs_pg_witness {
     pthread_mutex_t lock; /* guards `origin` */
     gs_origin origin;
     atomic_bool is_set; /* `origin` is valid */
-    atomic_bool is_due; /* the witness has not been written for this origin on this connection */
+    atomic_bool is_due; /* The witness row for `origin` still has to be written on the current connection. */
 };
 
-/* SQL that revokes the witness, for the transaction that removes records from the end of the log. */
+/* SQL that revokes the witness, the row that proves the log complete. Run it in any transaction that removes records
+ * from the end of the log. */
 #define GS_PG_WITNESS_REVOKE "UPDATE witness SET origin = NULL"
 
-/* The store methods `read_witness` and `set_witness`. */
+/* These functions read and set the witness, the row that proves the log complete, for gs_store_methods. */
 int gs_postgres_read_witness(struct gs_store *store, bool *ret_is_shared, struct gs_store_witness *ret_witness);
 void gs_postgres_set_witness(struct gs_store *store, const gs_origin *origin);
 
-/* Reports the result of comparing the log on a new connection with the acknowledged commits. */
+/* Call this after checking on a new connection that the log has all acknowledged commits; `error` is the result. It
+ * schedules a rewrite of the witness (the row that proves the log complete), and revokes the witness if commits are
+ * missing. */
 void gs_pg_witness_reconciled(struct gs_postgres *postgres, int error);
-/* Writes the witness if it is due. The connection must have passed that comparison. 0 or GS_ESTORE. */
+/* Writes the witness (the row that proves the log complete) if the origin or the connection has changed. The caller
+ * must have checked on this connection that the log has all acknowledged commits. Returns 0 or GS_ESTORE. */
 int gs_pg_witness_renew(struct gs_postgres *postgres);
 
 #endif

@@ -31,21 +31,22 @@ enum gs_stall_kind {
     GS_STALL_BACKGROUND /* an operation of many steps: each wait within it may take GS_STALL_BACKGROUND_MS */
 };
 
-/* Zero-initialise. */
+/* The state of the detector for a hanging store. Zero it before use. */
 struct gs_stall {
     bool stalled;
     enum gs_stall_kind kind; /* The kind of the current operation. */
     uint64_t limit_ms, blocked_ms;
-    bool sampled; /* the next two are from a sample of the current operation */
+    bool sampled; /* The current operation has been sampled, so `sampled_ms` and `waits` are valid. */
     uint64_t sampled_ms, waits;
-    uint64_t commits_ms[2]; /* the blocked time of the last two commits */
+    uint64_t commits_ms[2]; /* How long the store's thread was blocked in each of the last two commits. */
 };
 
-/* `bytes` is the size of a commit, and 0 for other operations. */
+/* Starts timing a store operation. `bytes` is the size of a commit, and 0 for other operations. */
 void gs_stall_begin(struct gs_stall *stall, enum gs_stall_kind kind, size_t bytes);
-/* `answered` is false if the operation ended because the store was unavailable. */
+/* Stops timing the current store operation. `answered` is false if it ended because the store was unavailable. */
 void gs_stall_end(struct gs_stall *stall, bool answered);
-/* Call it several times a second. `now_ms` is monotonic. */
+/* Uses a sample of the store thread's scheduler state to decide whether the current operation hangs. Call it several
+ * times a second. `now_ms` is monotonic time. */
 void gs_stall_sample(struct gs_stall *stall, const struct gs_thread_sample *sample, uint64_t now_ms);
 
 #endif

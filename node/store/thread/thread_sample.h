@@ -7,13 +7,13 @@
 
 struct gs_thread_sample {
     bool is_runnable; /* the thread runs, or waits for a processor */
-    uint64_t waits;   /* how often it has blocked */
+    uint64_t waits;   /* The number of times that the thread has blocked. */
     uint64_t load;    /* runnable threads of the whole machine per processor, rounded down */
 };
 
 /* The kernel's id of the calling thread. */
 long gs_thread_id(void);
-/* Members that cannot be read are zero. */
+/* Reads a thread's scheduler state from /proc. Members that cannot be read are zero. */
 struct gs_thread_sample gs_thread_sample_read(long thread_id);
 
 #endif

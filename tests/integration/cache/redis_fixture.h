@@ -31,7 +31,7 @@ struct asked {
     uint32_t answers;
     const uv_loop_t *loop;
     uint64_t asked_ms;
-    uint64_t took_ms; /* excludes the time for which a busy machine stalled the loop */
+    uint64_t took_ms; /* The read's duration, without the time for which a busy machine stalled the event loop. */
     enum gs_redis_outcome outcome;
     char text[64];
     size_t length;
@@ -57,7 +57,7 @@ uint64_t turned_ms(const uv_loop_t *loop);
 struct client client_open(uv_loop_t *loop, const char *url, const char *region);
 /* Works like client_open, with a timeout other than TIMEOUT_MS. */
 struct client client_open_timed(uv_loop_t *loop, const char *url, const char *region, uint32_t timeout_ms);
-/* `closed` is set later. */
+/* Starts closing the client, without waiting. `client->closed` is set when closing has finished. */
 void client_begin_close(struct client *client);
 void client_close(struct client *client);
 

@@ -20,10 +20,11 @@ void server_start(struct world *world, const char *memory, const char *password)
 /* Stops the server at once, without saving its data. */
 void server_end(struct world *world);
 
-/* The cmocka fixture. It starts no server and opens no client, but tear_down ends both. */
+/* The cmocka setup function, which creates an event loop and a temporary folder. The test starts the server and the
+ * clients itself, and tear_down ends them. */
 int set_up(void **state);
-/* The same, but the loop polls only while the server sleeps or is stopped. The client polls once more before it counts
- * a timeout, so a server that waits for a processor causes none. */
+/* Like set_up, but before each poll, the event loop waits until the Redis server is idle or stopped. The client polls
+ * once more before it counts a timeout, so a busy machine that delays the server causes no timeouts. */
 int set_up_in_step(void **state);
 int tear_down(void **state);
 
