@@ -115,7 +115,7 @@ int64_t gs_sessions_work(struct gs_sessions *sessions) {
 static int join_as_player(struct gs_session *session, struct gs_slice subject, struct gs_fault *fault) {
     struct gs_sessions *sessions = session->sessions;
     void *surplus = gs_player_sockets_find_surplus(&sessions->players, subject, GS_PLAYER_SOCKETS_MAX);
-    if (surplus != NULL && !sessions->stopped) {
+    if (surplus != NULL) {
         sessions->config.replace(surplus);
     }
     if (gs_player_sockets_add(&sessions->players, subject, &session->socket, session->owner) != 0) {
@@ -128,10 +128,13 @@ static int join_as_player(struct gs_session *session, struct gs_slice subject, s
 static int join(struct gs_session *session, struct gs_fault *fault) {
     struct gs_sessions *sessions = session->sessions;
     const struct gs_principal *principal = gs_caller_principal(&session->caller);
+    if (sessions->stopped) {
+        return gs_fault_set(fault, GS_ESHUTDOWN);
+    }
     if (principal->player && join_as_player(session, principal->subject, fault) != 0) {
         return fault->problem.code;
     }
-    if (sessions->count >= sessions->config.limit || sessions->stopped) {
+    if (sessions->count >= sessions->config.limit) {
         return gs_problem_set(&fault->problem, GS_EOVERLOADED, NULL, "the limit of %u connected clients is reached",
                               (unsigned)sessions->config.limit);
     }
