@@ -71,8 +71,8 @@ struct gs_names_change {
     int64_t budget;
 };
 
-/* Computes, for a rollback, the change that returns each `once` name in `now` to its used or unused state in `past`. It
- * skips the grants that an unbounded counter included in `past`, because rolling back the counter's value restores
+/* Computes, for a rollback, the change that resets each `once` name in `now` to its used or unused state in `past`. It
+ * skips the grants that were part of an unbounded counter in `past`, because rolling back the counter's value restores
  * them. Returns 0 or GS_ENOMEM; close `change` in both cases. */
 int gs_names_invert(const struct gs_names *now, const struct gs_names *past, struct gs_names_change *change);
 void gs_names_change_close(struct gs_names_change *change);

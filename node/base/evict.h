@@ -45,8 +45,8 @@ void gs_evict_resize(struct gs_evict *recent, struct gs_evict_entry *entry, size
 struct gs_evict_entry *gs_evict_next(struct gs_evict *recent, size_t capacity);
 /* Moves an entry that cannot be evicted now to the back of its queue. */
 void gs_evict_spare(struct gs_evict *recent, struct gs_evict_entry *entry);
-/* Removes an entry from its eviction queue, if it is in one. A nonzero `hash` records the key as recently evicted, so
- * that it is favored if it is added again. Pass 0 for a permanent removal. */
+/* Removes an entry from its eviction queue, if it is in one. A nonzero `hash` then records the key as recently evicted,
+ * so that it is favored if it is added again. Pass 0 for a permanent removal. */
 void gs_evict_remove(struct gs_evict *recent, struct gs_evict_entry *entry, uint64_t hash);
 
 #endif

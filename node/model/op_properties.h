@@ -60,7 +60,7 @@ enum gs_op_size {
     GS_OP_SIZE_SCORE,   /* The size is the absolute value of the score in `by`. */
     GS_OP_SIZE_VALUE,   /* The size is the magnitude of the operation's `value` if numeric, or else its length. */
     GS_OP_SIZE_ELEMENT, /* The size of `value`, which is one new element. */
-    GS_OP_SIZE_ENTRIES, /* The size of `value`, which is an array of new elements. */
+    GS_OP_SIZE_ENTRIES, /* As GS_OP_SIZE_VALUE, but `value` is an array of new elements. */
     GS_OP_SIZE_PAYMENT, /* No size, but the change gives up an item, which can explain a gain in the same event. */
 };
 

@@ -20,8 +20,8 @@ void gs_outage_unwatch(const void *context);
  * command-line tool. */
 bool gs_outage_is_detected(void);
 /* True if the caller should stop waiting for the database because the store hangs. The wait began at the monotonic time
- * `begun_ms`. Call it every GS_OUTAGE_CHECK_MS. Each call also runs the stall detection, which therefore works even
- * while the event loop is the waiting thread. */
+ * `begun_ms`. Call it every GS_OUTAGE_CHECK_MS. After that long, a call also runs the stall detection, which therefore
+ * works even while the event loop is the waiting thread. */
 bool gs_outage_ends_wait(uint64_t begun_ms);
 
 #endif

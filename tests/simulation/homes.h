@@ -33,6 +33,8 @@ struct sim_home_call {
     uint32_t node;
     uint32_t first, count; /* The call uses `count` registers, starting at index `first`, modulo SIM_THINGS. */
     uint32_t value;
+    /* Makes the call a batch of events. Only scripted scenarios use it, because the model does not validate
+     * batches. */
     struct sim_home_batch {
         /* The number of events in the batch, each on the call's next register. With 0, a single event changes all of
          * the call's registers. */
@@ -40,8 +42,6 @@ struct sim_home_call {
         bool atomic;
         bool apart;       /* each event uses its own register, outside the SIM_THINGS shared ones */
         uint32_t ballast; /* the bytes of data in each event */
-        /* Makes the call a batch of events. Only scripted scenarios use it, because the model does not validate
-         * batches. */
     } batch_of;
     /* This call's number or, for a retry with the same idempotency key, the number of the original call. */
     uint32_t request;

@@ -1,4 +1,4 @@
-/* Actors that undo events in virtual time: the product's rule validator, and clients that use the product's planner and
+/* Simulates the two sources of rollbacks: the product's rule validator, and clients that request a rollback and
  * retry after a version conflict, as the service does. They work on aggregates of the type SIM_THING, in a simulation
  * from sessions.h. Failures are reported through cmocka. */
 #ifndef GS_TESTS_SIMULATION_ROLLBACKS_H

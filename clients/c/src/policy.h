@@ -24,10 +24,10 @@ struct gs_policy {
      * idempotency key. */
     uint64_t volatile_types[GS_VOLATILE_TYPES];
     uint32_t volatile_count;
+    /* A ring buffer of the writes whose outcome is unknown, so that a resent write goes to the same region. */
     struct {
         uint64_t key;
         struct gs_region *region;
-        /* A ring buffer of the writes whose outcome is unknown, so that a resent write goes to the same region. */
     } uncertain[GS_UNCERTAIN_KEYS];
     uint32_t uncertain_count;
 };

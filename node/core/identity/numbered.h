@@ -17,10 +17,10 @@ struct gs_core;
 struct gs_numbered {
     gs_incarnation incarnation;
     int64_t right_step_ms; /* wall clock minus monotonic clock when peers last agreed on the time; 0: never */
+    /* This node's last stored batch, and its last signed batch. They differ only while a batch is being stored. */
     struct {
         uint64_t seq; /* the batch's last sequence number; 0: no batch yet */
         gs_hash hash;
-        /* This node's last stored batch, and its last signed batch. They differ only while a batch is being stored. */
     } stored, sealed;
 };
 

@@ -12,7 +12,7 @@ struct gs_kept_taker {
     int (*checkpoint)(void *context, uint64_t low, uint64_t position, struct gs_slice core);
     int (*entries)(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last, struct gs_slice entries);
     int (*states)(void *context, const struct gs_keep_state *states, uint32_t count);
-    bool marks_suffice; /* a state's bytes may be omitted if its summary (gs_keep_marks) is stored */
+    bool marks_suffice; /* the callback needs no bytes of a state whose summary (gs_keep_marks) is stored */
 };
 
 /* Reads the store's checkpoint, and passes it to the callbacks of `taker` on the caller's thread. Returns the result of

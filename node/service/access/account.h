@@ -45,7 +45,7 @@ int gs_account_reserve_write(struct gs_account *account, uint64_t bytes, struct 
 void gs_account_refund_write(struct gs_account *account, uint64_t bytes);
 /* Charges the player for memory that its write has added to an aggregate. That memory stays in use, so a player may add
  * per hour only 1/24 of its daily write budget, or 8 MiB if that is more. Beyond that, gs_account_reserve_write
- * fails. */
+ * fails. A daily budget of 0 disables this limit. */
 void gs_account_charge_growth(struct gs_account *account, uint64_t bytes);
 
 /* Returns GS_ETOOBIG if one response or message of this size would alone exceed the player's budget for unsent

@@ -22,7 +22,7 @@ const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_ch
 /* Rebuilds from the log the last state that a player could read before losing access, at version `ask->to`. The result
  * is borrowed until the next call. No later state may be sent instead, so even a large aggregate is rebuilt, in a
  * bounded share of the thread's time. Returns GS_EBUSY if the caller must retry shortly, or GS_EACCESS if the log no
- * longer has that version. */
+ * longer has that version or is corrupt. */
 int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view);
 
 /* Returns 0 if the player may read the aggregate. A cached permission is used only until the next gs_hub_iterate.
