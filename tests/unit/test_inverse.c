@@ -3,6 +3,8 @@
 #include "tests/unit/failing_memory.h"
 #include "tests/unit/replica_fixture.h"
 
+#include <stdio.h>
+
 static const char *const past_ops =
     "[{'op':'set','path':'/name','value':'Ada'},{'op':'increment','path':'/gold','by':100},"
     "{'op':'add','path':'/items','value':'sword'},{'op':'max','path':'/best','by':42},{'op':'enable','path':'/vip'},"
@@ -225,7 +227,8 @@ static void the_diff_of_a_board_exceeds_the_limit_of_one_value(void **state) {
     }
     const struct gs_slice name = gs_slice_make("b", 1);
     const struct gs_path path = {.depth = 1, .names = &name};
-    const union gs_store empty = {.map = &(struct gs_dot_map){0}};
+    struct gs_dot_map nothing = {0};
+    const union gs_store empty = {.map = &nothing};
     struct gs_op_list list = {.arena = &arena};
     assert_int_equal(
         gs_type_find(GS_TYPE_LEADERBOARD)->diff(&empty, &path, gs_slice_make(board.bytes, board.length), &list), 0);
