@@ -47,7 +47,7 @@ static void free_connection(uv_handle_t *poll) {
     free(poll->data);
 }
 
-void gs_http_connection_release(struct gs_http_connection *connection) {
+void gs_http_connection_close(struct gs_http_connection *connection) {
     gs_http_connection_break(connection);
     gs_http_connection_end_wait(connection);
     gs_caller_close(&connection->caller);
@@ -55,10 +55,6 @@ void gs_http_connection_release(struct gs_http_connection *connection) {
     atomic_fetch_sub(&connection->loop->connection_count, 1);
     atomic_fetch_sub(&connection->loop->server->connection_count, 1);
     uv_close((uv_handle_t *)&connection->poll, free_connection);
-}
-
-void gs_http_connection_close(struct gs_http_connection *connection) {
-    gs_http_connection_release(connection);
     (void)close(connection->socket);
 }
 

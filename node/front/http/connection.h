@@ -62,8 +62,6 @@ struct gs_http_connection {
 
 /* Closes the socket. The memory is freed later, by the loop. */
 void gs_http_connection_close(struct gs_http_connection *connection);
-/* Ends the HTTP connection, but leaves the socket open for a new owner. The event loop frees the memory later. */
-void gs_http_connection_release(struct gs_http_connection *connection);
 /* Discards the buffered input and output, and marks the connection as broken. The socket stays open. */
 void gs_http_connection_break(struct gs_http_connection *connection);
 

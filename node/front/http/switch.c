@@ -2,7 +2,9 @@
 
 #include "node/service/request/text.h"
 
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 static const char stream_path[] = "/stream";
 
@@ -47,30 +49,33 @@ static int check_request(const struct gs_http_exchange *exchange, struct gs_prob
     if (exchange->framing.length > 0 || exchange->framing.chunked) {
         return gs_problem_set(problem, GS_EREQUEST, NULL, "a WebSocket handshake must not have a body");
     }
-    if (exchange->connection->socket >= server->descriptors_max) { /* the store and the peers need the rest */
-        return gs_problem_set(problem, GS_EOVERLOADED, NULL, "the node is near its limit of open files");
-    }
     return 0;
 }
 
+/* The handler gets its own descriptor, because its thread may close that while this loop still unregisters the socket.
+ */
 int gs_http_switch_protocols(struct gs_http_exchange *exchange, struct gs_problem *problem) {
     struct gs_http_connection *connection = exchange->connection;
-    const struct gs_upgrade_handler *handler = &connection->loop->server->websockets;
-    const struct gs_upgrade upgrade = {.socket = connection->socket,
-                                       .peer = connection->peer,
-                                       .port = connection->caller.port,
-                                       .head = gs_http_head_for_service(&exchange->head),
-                                       .unread = connection->unread};
+    const struct gs_http_server *server = connection->loop->server;
     int error = check_request(exchange, problem);
     if (error != 0) {
         return error;
     }
-    (void)uv_poll_stop(&connection->poll); /* the new owner may close the socket before `accept` returns */
-    connection->polled_events = 0;
-    error = handler->accept(handler->context, &upgrade, problem);
+    const struct gs_upgrade upgrade = {.socket = fcntl(connection->socket, F_DUPFD_CLOEXEC, 0),
+                                       .peer = connection->peer,
+                                       .port = connection->caller.port,
+                                       .head = gs_http_head_for_service(&exchange->head),
+                                       .unread = connection->unread};
+    if (upgrade.socket < 0 || upgrade.socket >= server->descriptors_max) { /* the store and the peers need the rest */
+        error = gs_problem_set(problem, GS_EOVERLOADED, NULL, "the node is near its limit of open files");
+    } else {
+        error = server->websockets.accept(server->websockets.context, &upgrade, problem);
+    }
     if (error == 0) {
         gs_http_exchange_end(exchange);
-        gs_http_connection_release(connection);
+        gs_http_connection_close(connection);
+    } else if (upgrade.socket >= 0) {
+        (void)close(upgrade.socket);
     }
     return error;
 }
