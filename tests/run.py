@@ -198,10 +198,13 @@ class Run:
             targets = [] if kind == "plain" and not self.is_quick else self.targets(folder, tests)
             status, more = self.execute(["nice", "-n", "3", "ninja", "-C", folder, *targets], log)
             cpu_s += more
+        # The compiler cache ignores -Werror, so it can replay a mere warning from a build of the mutants.
+        if status == 0 and kind == "plain" and re.search(r"^\.\./\S+\.[ch]:\d+:\d+: warning: ", read(log), re.M):
+            status = 1
         self.record_time(f"{kind} build", "failed" if status else "built", since, cpu_s)
         if status != 0:
             lines = read(log).splitlines()
-            errors = [line for line in lines if re.search(r"error|ERROR|FAILED", line)][:5]
+            errors = [line for line in lines if re.search(r"error|ERROR|FAILED|: warning: ", line)][:5]
             self.problem(f"{kind} build", "\n".join([*lines[-TAIL_LINES:], f"log: {log}", *errors]))
             with self.lock:
                 self.done += tests
