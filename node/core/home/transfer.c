@@ -50,7 +50,8 @@ int gs_home_begin(struct gs_core *core, struct gs_slice type, struct gs_slice id
 }
 
 int gs_home_give(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
-    GS_ASSERT(is_held_by(core, type, id, core->origins.self)); /* step 2: only the holder transfers a home */
+    /* Step 2: only the holder transfers a home. In a drained region, gs_write_own rejects the transfer. */
+    GS_ASSERT(gs_drain_is_on(core) || is_held_by(core, type, id, core->origins.self));
     const struct gs_op op = make_transfer(to);
     return write_ops(core, type, id, "gs.home.moved", &op, 1);
 }
