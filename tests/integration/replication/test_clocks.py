@@ -121,6 +121,9 @@ class Clocks(unittest.TestCase):
                     self.wait_count(player, count, *self.cluster)
                 wait_for("nothing is held", lambda: not any(node.call("GET", "/quarantine").json["items"]
                                                             for node in self.cluster), 10)
+                # A periodic check logs the end of a condition, so the next round must not stop the node before it.
+                wait_for("the end is logged",
+                         lambda: self.eu.log().count(f"held {AP}: resolved") == self.eu.log().count('"event":"held"'))
         wait_for("the problem is over", lambda: self.eu.log().count(f"held {AP}: resolved") == 3)
         self.assertEqual(self.eu.log().count('"event":"held"'), 3)
 
