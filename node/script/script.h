@@ -62,6 +62,7 @@ struct gs_script_event {
     struct gs_slice type, id;   /* event.aggregateType and event.aggregateId, for the validated aggregate */
     struct gs_slice region;
     struct gs_slice data;
+    struct gs_slice time; /* milliseconds since 1970 */
     void *context;
     /* Supplies event.ops on demand, under the contract of gs_script_source. If it is NULL, event.ops is nil. */
     int (*ops)(void *context, struct gs_slice *ret_ops);
@@ -93,6 +94,10 @@ int gs_script_run(const struct gs_script *script, const struct gs_script_source 
                   const struct gs_script_source *after, const struct gs_script_event *event,
                   struct gs_script_result *ret_result, struct gs_problem *problem);
 
+struct gs_script_call;
+struct gs_script_location;
+struct gs_script_outcome;
+
 /* Pointers to the functions that compile and run scripts, for callers that must not link Lua. */
 struct gs_script_calls {
     int (*open)(struct gs_memory *memory, struct gs_scripts **ret_scripts);
@@ -103,6 +108,12 @@ struct gs_script_calls {
     int (*run)(const struct gs_script *script, const struct gs_script_source *before,
                const struct gs_script_source *after, const struct gs_script_event *event,
                struct gs_script_result *ret_result, struct gs_problem *problem);
+    /* See action.h. */
+    int (*compile_action)(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
+                          struct gs_script **ret_script, struct gs_script_location *location,
+                          struct gs_problem *problem);
+    int (*run_action)(const struct gs_script *script, const struct gs_script_call *call,
+                      struct gs_script_outcome *outcome, struct gs_problem *problem);
 };
 extern const struct gs_script_calls gs_script_calls;
 

@@ -21,6 +21,13 @@ struct looking {
     struct gs_arena *arena;
 };
 
+struct gs_scripts *gs_check_sandbox(struct gs_core *core) {
+    if (core->rules->scripts == NULL && core->config.scripts->open(NULL, &core->rules->scripts) != 0) {
+        return NULL;
+    }
+    return core->rules->scripts;
+}
+
 int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_script **ret_script,
                      struct gs_problem *problem) {
     const struct gs_script_calls *calls = core->config.scripts;
@@ -28,7 +35,7 @@ int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_scrip
         *ret_script = NULL;
         return 0;
     }
-    if (core->rules->scripts == NULL && calls->open(NULL, &core->rules->scripts) != 0) {
+    if (gs_check_sandbox(core) == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, "", "%s", gs_error_message(GS_ENOMEM));
     }
     return calls->compile(core->rules->scripts, text, ret_script, problem);
@@ -118,6 +125,18 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     }
     int kept = move_to_arena(&names, looking->arena, ret_names);
     return error != 0 ? error : kept;
+}
+
+const struct gs_script_source *gs_check_source(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
+                                               struct gs_arena *arena) {
+    struct looking *looking = gs_arena_alloc(arena, sizeof *looking);
+    struct gs_script_source *source = gs_arena_alloc(arena, sizeof *source);
+    if (looking == NULL || source == NULL) {
+        return NULL;
+    }
+    *looking = (struct looking){.aggregate = aggregate, .schema = schema, .arena = arena};
+    *source = (struct gs_script_source){looking, find, list_names, peek, count_entries};
+    return source;
 }
 
 struct telling {

@@ -1,0 +1,101 @@
+/* The Lua function of an action, which is compiled once and run for each call.
+ *
+ *   function run(ctx, args) … end
+ *
+ * Actions run in the sandbox of checks (script.h), under the same rules for threads and callbacks. The module has no
+ * side effects: every read and write of `ctx` is a callback to the host. A run depends only on its gs_script_call and
+ * on the callbacks' results. The replica core calls these functions through gs_script_calls. */
+#ifndef GS_NODE_SCRIPT_ACTION_H
+#define GS_NODE_SCRIPT_ACTION_H
+
+#include "node/script/script.h"
+
+enum {
+    GS_SCRIPT_ACTION_TEXT_MAX = 64 * 1024, /* The bytes of the source and the libraries that it loads, together. */
+    GS_SCRIPT_LIBRARIES_MAX = 64,          /* The members of `lib`. */
+    GS_SCRIPT_LIBRARY_NAME_MAX = 48,       /* A name consists of letters, digits, `_`, `-`, `.` and `/`. */
+    GS_SCRIPT_READS_MAX = 256,             /* The calls of ctx.read and ctx.entries in one run. */
+    GS_SCRIPT_RESULT_MAX = 64 * 1024,      /* The bytes of the result as MessagePack. */
+    GS_SCRIPT_REASON_MAX = 128,            /* The bytes of a rejection's reason. */
+    GS_SCRIPT_SEED_BYTES = 32,
+};
+
+/* Where compiling or running an action failed. */
+struct gs_script_location {
+    char library[GS_SCRIPT_LIBRARY_NAME_MAX + 1]; /* empty for the action's own source */
+    uint32_t line;                                /* 0 if it is unknown */
+};
+
+/* The aggregate that a function of `ctx` names. Both members are UTF-8; the host validates them further. */
+struct gs_script_target {
+    struct gs_slice type, id;
+};
+
+/* The implementation of `ctx`. Values are canonical MessagePack. Every slice that a callback receives is allocated in
+ * the call's arena, so the host may keep it. Whatever a callback returns must stay valid until the run ends.
+ *
+ * A callback returns 0, or any other number, which ends the run and which gs_script_run_action returns. It may describe
+ * the failure in `problem`, which is never NULL. GS_ECHECK denotes a mistake in the script. */
+struct gs_script_host {
+    void *context;
+    /* Yields the aggregate's state, or NULL if it does not exist. It is called for every ctx.read. */
+    int (*read)(void *context, const struct gs_script_target *target, const struct gs_script_source **ret_state,
+                struct gs_problem *problem);
+    /* `path` is a JSON Pointer, and `query` is a map. An empty `*ret_value` is nil in the script. */
+    int (*entries)(void *context, const struct gs_script_target *target, struct gs_slice path, struct gs_slice query,
+                   struct gs_slice *ret_value, struct gs_problem *problem);
+    /* `ops` is a nonempty array. Paths that the script gave as lists of names have become JSON Pointers. */
+    int (*change)(void *context, const struct gs_script_target *target, struct gs_slice ops,
+                  struct gs_problem *problem);
+    /* `state` is a map. `prefix` is NULL if the script gave none. `*ret_id` is plain text. */
+    int (*create)(void *context, struct gs_slice type, struct gs_slice state, const struct gs_slice *prefix,
+                  struct gs_slice *ret_id, struct gs_problem *problem);
+    int (*remove)(void *context, const struct gs_script_target *target, struct gs_problem *problem); /* ctx.delete */
+    /* `args` is a map, and `at_ms` is not negative. */
+    int (*schedule)(void *context, const struct gs_script_target *target, struct gs_slice key, struct gs_slice action,
+                    struct gs_slice args, int64_t at_ms, struct gs_problem *problem);
+    int (*cancel)(void *context, const struct gs_script_target *target, struct gs_slice key,
+                  struct gs_problem *problem);
+    /* NULL, or a counter to which callbacks, including those of states, add the cost of their work, at about 200
+     * machine instructions a step. After each callback, the sandbox charges the count to the run and resets it. The
+     * sandbox itself charges for each callback, each operation, and the bytes that pass in either direction. */
+    uint64_t *steps;
+};
+
+/* The inputs of one run. All members are borrowed. */
+struct gs_script_call {
+    const struct gs_script_host *host;
+    struct gs_arena *arena;                /* receives the callbacks' arguments and the outcome's slices */
+    struct gs_slice player, actor, region; /* plain text; an empty slice is nil in the script */
+    int64_t now_ms;
+    struct gs_slice args; /* a canonical map; an empty slice stands for {} */
+    uint8_t seed[GS_SCRIPT_SEED_BYTES];
+};
+
+struct gs_script_outcome {
+    struct gs_slice result; /* after success: the canonical value, which is nil if the function returned nothing */
+    struct gs_slice reason; /* after ctx.reject: 1 to GS_SCRIPT_REASON_MAX bytes of UTF-8 */
+    struct gs_script_location location; /* after any failure */
+    uint32_t steps;                     /* the cost of the run */
+};
+
+/* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a
+ * library is compiled when top-level code requires it. Nothing is borrowed. Free the script with gs_script_free.
+ *
+ * Returns 0, GS_ENOMEM, GS_ETOOBIG or GS_EINVAL. The problem's field is "/source", "/lib" or "/lib/NAME", and its
+ * detail begins with `line 3: ` or `library "NAME", line 3: `. `location` and `problem` may be NULL. */
+int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
+                             struct gs_script **ret_script, struct gs_script_location *location,
+                             struct gs_problem *problem);
+
+/* Runs a script from gs_script_compile_action, and always fills `outcome`. Returns
+ * - 0 if the function returned;
+ * - GS_EGUARD if it called ctx.reject;
+ * - GS_ECHECK if it raised an error or exceeded a limit;
+ * - GS_ENOMEM, or what a callback returned.
+ * Except for a rejection, the detail of `problem` (may be NULL) begins with the location, as for compiling. After a
+ * failure, the host must discard the changes that it has collected. */
+int gs_script_run_action(const struct gs_script *script, const struct gs_script_call *call,
+                         struct gs_script_outcome *outcome, struct gs_problem *problem);
+
+#endif
