@@ -425,6 +425,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
                 .version = GS_VERSION,
                 .location = config->location,
                 .reads = GS_FORM_NEWEST,
+                .shard = config->shard,
             },
         .cluster_name = config->cluster,
         .shard = config->shard,

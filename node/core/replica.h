@@ -55,6 +55,7 @@ struct gs_core {
 
     /* These fields track clients' commands and peers' batches in progress (write/, waits/, turns/, receive/). */
     struct gs_backlog *backlog;
+    struct gs_calls *calls;
     struct gs_spend *spend;
     struct gs_waits *waits;
     struct gs_turns *turns;

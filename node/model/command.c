@@ -1,5 +1,6 @@
 #include "node/model/command.h"
 #include "node/base/local_memory.h"
+#include "node/model/commands/call.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +33,18 @@ struct gs_command *gs_command_new(enum gs_command_kind kind) {
         command->kind = kind;
     }
     return command;
+}
+
+struct gs_action_call *gs_command_add_call(struct gs_command *command) {
+    GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    struct gs_action_call *call = gs_arena_alloc(&command->arena, sizeof *call);
+    if (call != NULL) {
+        *call = (struct gs_action_call){0};
+        command->request.write.call = call;
+        command->request.write.writes = &call->write;
+        command->request.write.count = 1;
+    }
+    return call;
 }
 
 static void release_written_views(const struct gs_write_request *request, const struct gs_write_results *results) {
@@ -67,7 +80,8 @@ void gs_command_report_views(struct gs_command *command) {
         for (uint32_t i = 0; command->result.read.views != NULL && i < command->request.read.count; i++) {
             bytes += count_document(command->result.read.views[i]);
         }
-    } else if (command->result.write.items != NULL && command->result.write.items[0].changes != NULL) {
+    } else if (command->request.write.call == NULL && command->result.write.items != NULL &&
+               command->result.write.items[0].changes != NULL) {
         bytes = count_document(command->result.write.items[0].changes[0].view);
     }
     set_held(command, bytes >= GS_VIEW_LARGE ? bytes : 0);
@@ -80,6 +94,9 @@ void gs_command_free(struct gs_command *command) {
     switch (command->kind) {
     case GS_COMMAND_WRITE:
         release_written_views(&command->request.write, &command->result.write);
+        if (command->request.write.call != NULL) {
+            gs_arena_close(&command->request.write.call->progress.arena);
+        }
         break;
     case GS_COMMAND_READ:
         release_views(command->result.read.views, command->request.read.count);

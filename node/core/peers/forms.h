@@ -50,7 +50,8 @@ enum gs_form {
      * node/core/volatile/precedence.h. */
     GS_FORM_ACCESS_CLOCKS = 25,
     GS_FORM_SUBJECTS = 26, /* erasures that hide an actor: node/model/actor.h */
-    GS_FORM_NEWEST = GS_FORM_SUBJECTS
+    GS_FORM_ACTIONS = 27,  /* actions and timers: node/core/actions */
+    GS_FORM_NEWEST = GS_FORM_ACTIONS
 };
 
 struct gs_core;

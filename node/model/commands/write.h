@@ -10,6 +10,7 @@
 #include "node/model/view.h"
 #include "node/model/violations.h"
 
+struct gs_action_call;
 struct gs_home_need;
 struct gs_idempotency_entry;
 
@@ -82,6 +83,8 @@ struct gs_write {
     uint32_t change_count;
     const struct gs_write_change *changes;
     const struct gs_budget_limits *limits; /* the limits of a player's write; borrowed. NULL: none apply */
+    /* The steps that the checks of all changes may use together, or 0 if only the limit of each check applies. */
+    uint32_t check_steps_max;
 };
 
 /* The result of a write for one aggregate. */
@@ -193,7 +196,8 @@ struct gs_write_request {
     /* wait until this many regions, including this one, have stored the events; 0 and 1 wait for no other region */
     uint32_t stored_in;
     struct gs_write_order order;
-    struct gs_new_id *new_id; /* the input for generating aggregate ids, or NULL if the client chose all ids */
+    struct gs_new_id *new_id;    /* the input for generating aggregate ids, or NULL if the client chose all ids */
+    struct gs_action_call *call; /* the action that computes the only write (call.h), or NULL */
 };
 
 struct gs_write_results {

@@ -1,0 +1,56 @@
+/* The call of an action: a GS_COMMAND_WRITE whose changes the core computes by running a function
+ * (node/core/actions/call.h).
+ *
+ * The outcome is in `command->error` and `command->result.write.items[0]`, as for any write. That result is `unchanged`
+ * if the call wrote nothing. If it is `replayed`, the function's result is only in the original event. Besides the
+ * errors of a write, it can have these:
+ *
+ *   GS_ENOTFOUND   no action has this name
+ *   GS_EACCESS     `command->player` is set, and the action is not for players
+ *   GS_EINVAL      the arguments do not match their declaration
+ *   GS_EGUARD      the function called ctx.reject
+ *   GS_ECHECK      the function raised an error or exceeded a limit */
+#ifndef GS_NODE_MODEL_COMMANDS_CALL_H
+#define GS_NODE_MODEL_COMMANDS_CALL_H
+
+#include "node/base/table.h"
+#include "node/model/commands/write.h"
+
+struct gs_call_hooks;
+struct gs_command;
+
+/* The core's private record of a call. */
+struct gs_call_progress {
+    struct gs_table_entry entry; /* in the table of unanswered calls, by idempotency key */
+    struct gs_arena arena;       /* holds what the latest run produced */
+    uint8_t seed[32];
+    uint32_t loads;  /* the runs that ended at an evicted aggregate */
+    bool holds_key;  /* `entry` is in the table */
+    bool is_current; /* no other write has come between the latest run and now */
+    bool is_open;    /* the core has accepted the call, and has not responded yet */
+};
+
+struct gs_action_call {
+    /* The caller sets `event_type` to the action's name, and `actor`, `idempotency` and `limits`. The core sets the
+     * changes and the detached data, which stay empty for a replay. */
+    struct gs_write write;
+    struct gs_slice args;              /* a canonical map; empty stands for {} */
+    struct gs_slice player;            /* the player id for ctx.player, or empty */
+    bool is_dry_run;                   /* the core writes nothing, and ignores the idempotency key */
+    const struct gs_call_hooks *hooks; /* NULL, except for calls that the core starts (node/core/actions/run.h) */
+
+    /* The core sets the remaining members, which are valid until the command is freed. */
+    struct gs_slice result; /* after a success that is not a replay: the function's result, as a canonical value */
+    struct gs_slice reason; /* with GS_EGUARD: the text from ctx.reject or from the failed `require`, or empty */
+    uint32_t line;          /* the line at which the function failed, or 0; the problem's field names the source */
+    bool crosses_shards;    /* the cause of GS_ECHECK is an aggregate of another shard */
+    uint64_t steps;         /* the cost of all runs */
+    /* After a dry run that would write: [{"aggregateType":…,"aggregateId":…,"ops":[…]}, …] as JSON. */
+    struct gs_slice changes_json;
+    struct gs_call_progress progress;
+};
+
+/* Turns a new GS_COMMAND_WRITE into a call. Returns the zeroed call, in the command's arena, or NULL. */
+struct gs_action_call *gs_command_add_call(struct gs_command *command);
+
+#endif
