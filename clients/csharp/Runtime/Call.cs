@@ -26,12 +26,10 @@ namespace GlobalState
             if (options != null)
                 Apply(options);
             int question = Target.IndexOf('?', StringComparison.Ordinal);
-            if (question >= 0)
-            {
-                foreach (string parameter in Target.Substring(question + 1).Split('&'))
-                    AddWait(parameter.StartsWith("wait=", StringComparison.Ordinal) ? parameter.Substring(5) : null);
-            }
+            AddWait(Parameter("wait"));
             Classify(question < 0 ? Target : Target.Substring(0, question), body ?? Json.Null);
+            if (!IsAction && options != null && (options.DryRun || options.Player != null))
+                throw new ArgumentException("Player and DryRun apply only to CallActionAsync.", nameof(options));
             if (IsWorkerCall && body != null)
                 WaitMs += body["waitMs"].Int64OrZero();
             WaitMs = Math.Max(0, Math.Min(WaitMs, MaxWaitMs));
@@ -61,6 +59,8 @@ namespace GlobalState
 
         /// <summary>True for POST /state/{type}, for which the node chooses the id.</summary>
         public bool Creates { get; private set; }
+
+        public bool IsAction { get; private set; }
 
         /// <summary>True for a subscription's take and done.</summary>
         public bool IsWorkerCall { get; private set; }
@@ -98,6 +98,15 @@ namespace GlobalState
             return "/" + Uri.EscapeDataString(name);
         }
 
+        /// <summary>Returns the last value of a query parameter, or null.</summary>
+        public string Parameter(string name)
+        {
+            int question = Target.IndexOf('?', StringComparison.Ordinal);
+            string found = question < 0 ? null : Target.Substring(question + 1).Split('&')
+                .LastOrDefault(parameter => parameter.StartsWith(name + "=", StringComparison.Ordinal));
+            return found == null ? null : Uri.UnescapeDataString(found.Substring(name.Length + 1));
+        }
+
         private static bool IsRepeatableChange(Json change) =>
             change["once"].Text != null || (change["prefix"].IsNull && change["ops"].Items.All(IsRepeatableOp) &&
                 change["changes"].Items.All(IsRepeatableChange) && change["events"].Items.All(IsRepeatableChange));
@@ -118,10 +127,11 @@ namespace GlobalState
         private void Apply(CallOptions options)
         {
             foreach (KeyValuePair<string, string> parameter in options.Parameters)
-            {
-                Target += (Target.Contains('?', StringComparison.Ordinal) ? "&" : "?") +
-                    Uri.EscapeDataString(parameter.Key) + "=" + Uri.EscapeDataString(parameter.Value);
-            }
+                AddParameter(parameter.Key, parameter.Value);
+            if (options.Player != null)
+                AddParameter("player", options.Player);
+            if (options.DryRun)
+                AddParameter("dryRun", "true");
             Headers = new Dictionary<string, string>(options.Headers, StringComparer.OrdinalIgnoreCase);
             if (Headers.ContainsKey("Authorization") || Headers.ContainsKey("Causal-Token"))
                 throw new ArgumentException("Use the client's AccessToken and AddCausalToken instead of headers.");
@@ -133,6 +143,10 @@ namespace GlobalState
             AddWait(Headers.GetValueOrDefault("Causal-Wait"));
         }
 
+        private void AddParameter(string name, string value) =>
+            Target += (Target.Contains('?', StringComparison.Ordinal) ? "&" : "?") +
+                Uri.EscapeDataString(name) + "=" + Uri.EscapeDataString(value);
+
         private void AddWait(string text) =>
             WaitMs += int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
 
@@ -142,19 +156,20 @@ namespace GlobalState
             bool post = Method == "POST";
             bool state = parts[1] == "state" && parts.Length > 2;
             bool events = post && path == "/events";
-            IsRead = Method == "GET" || Method == "HEAD" ||
+            IsAction = post && parts.Length == 3 && parts[1] == "actions";
+            IsRead = Method == "GET" || Method == "HEAD" || (IsAction && Parameter("dryRun") == "true") ||
                 (post && (path == "/state/read" || path == "/stream/ticket"));
             Creates = post && state && parts.Length == 3 && !IsRead;
             IsWorkerCall = post && parts.Length == 4 && parts[1] == "subscriptions" &&
                 (parts[3] == "take" || parts[3] == "done");
             IsRepeatable = (events || (state && Method == "PATCH")) && IsRepeatableChange(body);
             HasJsonResponse = Method != "HEAD" &&
-                (events || IsWorkerCall || (state && (parts.Length <= 4 || parts[4] == "entries")));
+                (events || IsAction || IsWorkerCall || (state && (parts.Length <= 4 || parts[4] == "entries")));
             // Only HTTP can cancel a waiting take, which would otherwise lease events to a stopped worker.
             IsSocketRoute = HasJsonResponse && (Body == null || Body.Length <= MaxSocketBodyChars) &&
                 !(IsWorkerCall && body["waitMs"].Int64OrZero() > 0);
-            Type = state ? parts[2] : body["aggregateType"].Text;
-            NeedsGeneratedKey = Key == null && !IsRead && (state || events);
+            Type = state ? parts[2] : IsAction ? null : body["aggregateType"].Text;
+            NeedsGeneratedKey = Key == null && !IsRead && (state || events || IsAction);
             if (Key?.Length == 0)
                 Key = null;
         }

@@ -14,7 +14,8 @@ namespace GlobalState
     {
         private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
         private readonly string keyPrefix = Guid.NewGuid().ToString("N") + "-";
-        private readonly Recent<Link> uncertainKeys = new Recent<Link>(1024);
+        private readonly Recent<Link> uncertainKeys = new Recent<Link>(10000);
+        private readonly KeyLocks keyLocks = new KeyLocks();
         private readonly Recent<string> volatileTypes = new Recent<string>(1024);
         private readonly HttpTransport http;
         private readonly TimeSpan timeout;
@@ -60,11 +61,42 @@ namespace GlobalState
             http.Dispose();
         }
 
-        public async Task<Response> RunAsync(Call call, CancellationToken cancel)
+        /// <summary>True if a write with this call's key is in progress or uncertain.</summary>
+        public bool IsUnsettled(Call call) =>
+            call.Key != null && !call.IsRead && (keyLocks.IsHeld(call.Key) || uncertainKeys.Find(call.Key) != null);
+
+        /// <summary>Starts the call's time limit, and captures the caller's synchronization context.</summary>
+        public Progress Begin(Call call) => new Progress(call, call.Timeout ?? timeout);
+
+        /// <summary>Returns the access token before any attempt. Retries a failing provider, as attempts do.</summary>
+        public async Task<Credential> CredentialAsync(Progress progress, CancellationToken cancel)
+        {
+            for (int retry = 0; ; retry++)
+            {
+                int delay = Timing.Backoff(retry);
+                try
+                {
+                    return await Tokens.GetAsync(progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
+                }
+                catch (Exception error)
+                {
+                    ThrowIfCanceled(cancel);
+                    if (Timing.Now + delay >= progress.Deadline)
+                        throw new NotSentException(error);
+                }
+                await Timing.EndsBy(Task.Delay(delay, Lifetime), long.MaxValue, cancel).ConfigureAwait(false);
+            }
+        }
+
+        public Task<Response> RunAsync(Call call, CancellationToken cancel) => RunAsync(call, Begin(call), cancel);
+
+        public async Task<Response> RunAsync(Call call, Progress progress, CancellationToken cancel)
         {
             if (Lifetime.IsCancellationRequested)
                 throw new ObjectDisposedException(nameof(GlobalStateClient));
-            var progress = new Progress(call, call.Timeout ?? timeout);
+            bool takesTurns = call.Key != null && !call.IsRead && !call.IsRepeatable;
+            if (takesTurns)
+                await keyLocks.AcquireAsync(call.Key, progress.Deadline, cancel).ConfigureAwait(false);
             if (call.Key != null && !call.IsRead && uncertainKeys.Find(call.Key) is Link earlier)
                 progress.MarkUncertain(earlier);
             if (call.NeedsGeneratedKey && (call.Type == null || volatileTypes.Find(call.Type) == null))
@@ -82,6 +114,8 @@ namespace GlobalState
                     uncertainKeys.Set(call.Key, progress.Pinned);
                 else if (call.Key != null && progress.Pinned != null)
                     uncertainKeys.Remove(call.Key);
+                if (takesTurns)
+                    keyLocks.Release(call.Key);
             }
         }
 
@@ -151,7 +185,7 @@ namespace GlobalState
 
         private bool DropsKey(Call call, ProblemException problem)
         {
-            if (!call.NeedsGeneratedKey || call.Key == null || problem.Code != "volatile_type" ||
+            if (!call.NeedsGeneratedKey || call.IsAction || call.Key == null || problem.Code != "volatile_type" ||
                 problem.Problem["field"].Text != "Idempotency-Key")
                 return false;
             if (call.Type != null)

@@ -23,7 +23,7 @@ namespace GlobalState
         /// <summary>The problem code, such as "guard_failed". Null if the response came from a proxy.</summary>
         public string Code => Problem["code"].Text;
 
-        /// <summary>The reason of a failed Op.Require or of insufficient_rights, otherwise null.</summary>
+        /// <summary>The reason of ctx.reject, a failed Op.Require or insufficient_rights, otherwise null.</summary>
         public string Reason => Problem["reason"].Text;
 
         /// <summary>The whole problem document (RFC 9457).</summary>

@@ -114,6 +114,27 @@ namespace GlobalState
             }
         }
 
+        /// <summary>Reads aggregates from one consistent snapshot, in the given order. A missing one is null.</summary>
+        public async Task<IReadOnlyList<State>> ReadStatesAsync(IEnumerable<(string Type, string Id)> aggregates,
+            CallOptions options = null, CancellationToken cancel = default)
+        {
+            Json body = Json.Map().With("aggregates",
+                Json.List(aggregates.Select(each => Json.Map().With("type", each.Item1).With("id", each.Item2))));
+            Json read = await BodyAsync("POST", "/state/read", body, options, cancel).ConfigureAwait(false);
+            return read["items"].Items.Select(item => item.IsNull ? null : new State(item)).ToList();
+        }
+
+        /// <summary>
+        /// Calls an action, which takes effect at most once. ctx.reject causes a ProblemException with its Reason.
+        /// </summary>
+        public async Task<ActionReply> CallActionAsync(
+            string name, Json args = null, CallOptions options = null, CancellationToken cancel = default)
+        {
+            string path = "/actions" + Call.Segment(name);
+            Json body = args == null || args.IsNull ? Json.Map() : args;
+            return new ActionReply(await SendAsync("POST", path, body, options, cancel).ConfigureAwait(false));
+        }
+
         /// <summary>Applies operations atomically, and returns the resulting state.</summary>
         public Task<State> PatchStateAsync(
             string type, string id, Patch patch, CallOptions options = null, CancellationToken cancel = default) =>
@@ -148,7 +169,7 @@ namespace GlobalState
             string type, string id, string path, CallOptions options = null, CancellationToken cancel = default) =>
             BodyAsync("GET", Path(type, id) + "/entries?path=" + Uri.EscapeDataString(path), null, options, cancel);
 
-        /// <summary>Writes an event or a batch of events. Patch.For builds their parts.</summary>
+        /// <summary>Writes an event or a batch of events. AtomicEvent and Patch.For build events.</summary>
         public Task<Json> PostEventsAsync(Json body, CallOptions options = null, CancellationToken cancel = default) =>
             BodyAsync("POST", "/events", body, options, cancel);
 
@@ -164,6 +185,8 @@ namespace GlobalState
             if (routing.Count > 0 && call.Headers?.ContainsKey("Shard") == true)
                 throw new ArgumentException("Use client.Shard(0) instead of the header Shard.", nameof(options));
             Dispatcher dispatcher = own ?? (routing.OfCall(call, body) is int shard ? shards[shard].own : null);
+            if (dispatcher == null && call.IsAction)
+                return RunInPlayersShardAsync(call, cancel);
             return dispatcher?.RunAsync(call, cancel) ?? Task.FromException<Response>(Routing.ShardRequired());
         }
 
@@ -215,6 +238,20 @@ namespace GlobalState
         }
 
         private static string Path(string type, string id) => "/state" + Call.Segment(type) + Call.Segment(id);
+
+        // An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
+        private async Task<Response> RunInPlayersShardAsync(Call call, CancellationToken cancel)
+        {
+            Progress progress = shards[0].own.Begin(call);
+            Dispatcher dispatcher = Dispatchers.FirstOrDefault(each => each.IsUnsettled(call));
+            if (dispatcher == null)
+            {
+                Credential credential = await shards[0].own.CredentialAsync(progress, cancel).ConfigureAwait(false);
+                string player = Routing.PlayerOfToken(credential.Token) ?? throw Routing.ShardRequired();
+                dispatcher = shards[routing.OfId(player)].own;
+            }
+            return await dispatcher.RunAsync(call, progress, cancel).ConfigureAwait(false);
+        }
 
         private async Task<Json> BodyAsync(
             string method, string path, Json body, CallOptions options, CancellationToken cancel) =>

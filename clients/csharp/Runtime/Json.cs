@@ -12,7 +12,7 @@ namespace GlobalState
     /// A JSON value. Integers keep all 64 bits, and a parsed number is written back unchanged. Booleans, numbers and
     /// strings convert to this type implicitly. Arrays and maps are mutable and not thread-safe.
     /// </summary>
-    public sealed class Json
+    public sealed partial class Json
     {
         internal const int MaxDepth = 256;
         private static readonly Json[] NoItems = Array.Empty<Json>();
@@ -80,6 +80,20 @@ namespace GlobalState
             return new Json(JsonKind.Number, value.ToString("R", CultureInfo.InvariantCulture));
         }
 
+        /// <summary>Uses only the digits that identify the float, so that 0.1f becomes 0.1.</summary>
+        public static implicit operator Json(float value)
+        {
+            double exact = value;
+            for (int digits = 7; digits <= 9 && float.IsFinite(value) && exact != Math.Floor(exact); digits++)
+            {
+                string text = exact.ToString(FormattableString.Invariant($"G{digits}"), CultureInfo.InvariantCulture);
+                var rounded = new Json(JsonKind.Number, text);
+                if (rounded.AsSingle().Equals(value))
+                    return rounded;
+            }
+            return exact;
+        }
+
         /// <summary>Creates an empty JSON object. Add members with <see cref="With"/> or the indexer.</summary>
         public static Json Map() => new Json(JsonKind.Map, new Dictionary<string, Json>());
 
@@ -133,6 +147,25 @@ namespace GlobalState
                 throw new InvalidCastException($"A double cannot represent {content}. Use AsInt64.");
             return number;
         }
+
+        /// <summary>Returns the nearest float.</summary>
+        public float AsSingle() =>
+            (float)double.Parse(As<string>(JsonKind.Number), NumberStyles.Float, CultureInfo.InvariantCulture);
+
+        /// <summary>Returns the fallback for a null or missing value. A value of another kind still throws.</summary>
+        public long AsInt64(long fallback) => IsNull ? fallback : AsInt64();
+
+        /// <inheritdoc cref="AsInt64(long)"/>
+        public double AsDouble(double fallback) => IsNull ? fallback : AsDouble();
+
+        /// <inheritdoc cref="AsInt64(long)"/>
+        public float AsSingle(float fallback) => IsNull ? fallback : AsSingle();
+
+        /// <inheritdoc cref="AsInt64(long)"/>
+        public bool AsBoolean(bool fallback) => IsNull ? fallback : AsBoolean();
+
+        /// <inheritdoc cref="AsInt64(long)"/>
+        public string AsString(string fallback) => IsNull ? fallback : AsString();
 
         /// <summary>Returns the value as compact JSON text.</summary>
         public override string ToString() => Write(new StringBuilder(), 0).ToString();

@@ -12,6 +12,11 @@ namespace GlobalState
 
         private Op(string name, string path) => json = Json.Map().With("op", name).WithOptional("path", path);
 
+        /// <summary>Builds a path from any names: Op.Path("members", "a/b") is "/members/a~1b".</summary>
+        public static string Path(params string[] names) => string.Concat(names.Select(name =>
+            "/" + (name ?? throw new ArgumentNullException(nameof(names)))
+                .Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)));
+
         public static Op Set(string path, Json value) => new Op("set", path).With("value", value);
 
         /// <summary>Removes a field. A bounded counter that is above its bound requires force.</summary>

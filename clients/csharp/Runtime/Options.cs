@@ -76,6 +76,12 @@ namespace GlobalState
         /// <summary>Replaces the client's timeout.</summary>
         public TimeSpan? Timeout { get; set; }
 
+        /// <summary>Only for actions: the player id for which a server makes the call.</summary>
+        public string Player { get; set; }
+
+        /// <summary>Only for actions that a server calls: returns the event without writing it.</summary>
+        public bool DryRun { get; set; }
+
         /// <summary>Adds a query parameter, such as "fields", "top" or "where". A name may be repeated.</summary>
         public CallOptions Query(string name, Json value)
         {

@@ -51,8 +51,7 @@ namespace GlobalState
                 MarkUncertain(link);
             else if (attempt.Error == null)
                 uncertain = null;
-            else if (attempt.Outcome == Outcome.Final && WasCallSent && problem.Code != null &&
-                     !Handshake.IsDenial(problem))
+            else if (attempt.Outcome == Outcome.Final && WasCallSent && problem.Code != null && FollowsLookup(problem))
                 uncertain?.Remove(link);
         }
 
@@ -66,5 +65,10 @@ namespace GlobalState
                 return new UncertainException(call.Key, lastError);
             return (Exception)lastProblem ?? new NotSentException(lastError);
         }
+
+        // True if the region looked up the key before it rejected the call (specification, rules 3.4 and 13.4).
+        private bool FollowsLookup(ProblemException problem) => !call.IsAction ? !Handshake.IsDenial(problem)
+            : (problem.Status == 422 && problem.Code != "too_large") || problem.Code == "insufficient_rights" ||
+                problem.Code == "wrong_season" || problem.Code == "erased" || problem.Code == "home_unreachable";
     }
 }

@@ -62,6 +62,33 @@ namespace GlobalState
         public Json Document { get; }
     }
 
+    /// <summary>The response to a successful call of an action.</summary>
+    public sealed class ActionReply
+    {
+        internal ActionReply(Response response)
+        {
+            Document = response.Body;
+            Replayed = response.Header("Idempotency-Replayed") == "true";
+        }
+
+        /// <summary>What the function returned. Json.Null if it returned nothing, or if ResultGone is true.</summary>
+        public Json Result => Document["result"];
+
+        /// <summary>Null if the call wrote nothing.</summary>
+        public string EventId => Document["eventId"].Text;
+
+        /// <summary>True if an earlier attempt was applied, but this region no longer has its result.</summary>
+        public bool ResultGone => Document["resultGone"].IsTrue;
+
+        /// <summary>True if the response is that of an earlier attempt with the same idempotency key.</summary>
+        public bool Replayed { get; }
+
+        /// <summary>The event that a dry run would have written, or Json.Null.</summary>
+        public Json Event => Document["event"];
+
+        public Json Document { get; }
+    }
+
     /// <summary>One page of a list of states.</summary>
     public sealed class StatePage
     {

@@ -22,7 +22,28 @@ namespace GlobalState
             new ProblemException(status, Json.Map().With("status", status).With("code", code).With("detail", detail));
 
         public static ProblemException ShardRequired() => Problem(400, "shard_required",
-            "no aggregate id determines the shard of this call: make it with a shard client, such as client.Shard(0)");
+            "no aggregate or player determines the shard of this call: use a shard client, such as client.Shard(0)");
+
+        /// <summary>
+        /// Returns the player id of an access token, or null for a server's or a malformed token. The token is not
+        /// verified, because the id only selects a shard (specification, rule 13.6).
+        /// </summary>
+        public static string PlayerOfToken(string token)
+        {
+            string payload = (token?.Split('.').ElementAtOrDefault(1) ?? "").Replace('-', '+').Replace('_', '/');
+            try
+            {
+                byte[] bytes = Convert.FromBase64String(payload.PadRight((payload.Length + 3) / 4 * 4, '='));
+                Json claims = Json.Parse(Encoding.UTF8.GetString(bytes));
+                string subject = claims["sub"].Text, scopes = claims["scope"].Text ?? "";
+                bool isServer = scopes.Split(' ').Any(scope => scope == "admin" || scope == "events:write");
+                return isServer || string.IsNullOrEmpty(subject) ? null : GlobalStateClient.PlayerIdOf(subject);
+            }
+            catch (FormatException)
+            {
+                return null;
+            }
+        }
 
         public int OfId(string id)
         {
@@ -47,6 +68,8 @@ namespace GlobalState
         public int? OfCall(Call call, Json body)
         {
             string[] target = call.Target.Split('?', 2), parts = target[0].Split('/');
+            if (call.IsAction && call.Parameter("player") is string player)
+                return OfId(player);
             if (target[0] == "/me")
                 return 0;
             if (call.Method == "POST" && (target[0] == "/events" || target[0] == "/state/read"))
@@ -55,10 +78,8 @@ namespace GlobalState
                 return OfId(Uri.UnescapeDataString(parts[3]));
             if (!call.Creates)
                 return null;
-            string prefix = target.Skip(1).SelectMany(query => query.Split('&'))
-                .LastOrDefault(parameter => parameter.StartsWith("prefix=", StringComparison.Ordinal));
             // Without a key of the application, any shard will do: its dispatcher generates a key that belongs to it.
-            return OfPrefix(prefix == null ? null : Uri.UnescapeDataString(prefix.Substring("prefix=".Length))) ??
+            return OfPrefix(call.Parameter("prefix")) ??
                 (call.Key != null ? OfKey(call.Key) : (Interlocked.Increment(ref turn) & int.MaxValue) % Count);
         }
 

@@ -10,10 +10,11 @@ import type { Call } from "./transport.js";
 const STREAM_BODY_MAX = 65_536; // characters; an oversized message would close the WebSocket for all calls
 const STREAM_ROUTE = new RegExp(`^(${[
     "(GET|PUT|PATCH|DELETE) /state/[^/]+/[^/]+", "GET /state/[^/]+/[^/]+/entries", "(GET|POST) /state/[^/]+",
-    "POST /events", "POST /subscriptions/[^/]+/(take|done)",
+    "POST /events", "POST /actions/[^/]+", "POST /subscriptions/[^/]+/(take|done)",
 ].join("|")})$`);
 /** The routes of replicated data, which any region can serve. All other routes concern one region. */
-const REPLICATED_ROUTE = /^\/(state|events|history|public|schema|bans|erasures|stream|subjects\/[^/]+\/ban)(\/|$)/;
+const REPLICATED_ROUTE =
+    /^\/(actions(?=\/)|state|events|history|public|schema|bans|erasures|stream|subjects\/[^/]+\/ban)(\/|$)/;
 const COMMON_HEADERS = {
     causalWait: "Causal-Wait", requestId: "X-Request-Id", auditReason: "Audit-Reason", traceparent: "traceparent",
 };
@@ -71,6 +72,9 @@ export class Calls {
     async invoke(id: OperationId, args: object, method: string = ROUTES[id][0]): Promise<Reply> {
         const { path, options } = bind(id, args as Record<string, unknown>);
         const call = this.#prepare(method, path, options);
+        if (call.isAction) {
+            return this.#sendAction(call, options, args);
+        }
         call.repeatable = (id === "patchState" || id === "postEvents") && isRepeatable(options.body ?? {});
         const given = args as { idempotencyKey?: unknown; type?: string; body?: { aggregateType?: string } };
         const type = (id === "postEvents" ? given.body?.aggregateType : given.type) ?? "";
@@ -98,10 +102,29 @@ export class Calls {
         }
     }
 
+    callAction(args: object): Promise<Reply> {
+        const route: Route =
+            ["POST", "/actions/{name}", ["player", "dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true];
+        const { path, options } = bind("postEvents", args as Record<string, unknown>, route);
+        return this.#sendAction(this.#prepare("POST", path, options), options, args);
+    }
+
     request(method: string, path: string, options: RequestOptions): Promise<Reply> {
         const call = this.#prepare(method, path, options);
+        if (call.isAction) {
+            return this.#sendAction(call, options, {});
+        }
         const { regions, retries } = this.shards.forCall(call, options.body);
         return retries.send({ ...call, region: options.via === undefined ? undefined : regions.find(options.via) });
+    }
+
+    async #sendAction(call: Call, { via }: RequestOptions, given: { idempotencyKey?: unknown }): Promise<Reply> {
+        if (!call.reads && given.idempotencyKey === undefined) {
+            call.headers["Idempotency-Key"] ??= newKey();
+            call.idempotent = true;
+        }
+        const { regions, retries } = this.shards.only ?? await this.shards.forAction(call);
+        return retries.send({ ...call, region: via === undefined ? undefined : regions.find(via) });
     }
 
     #prepare(method: string, path: string, options: RequestOptions): Call {
@@ -109,14 +132,16 @@ export class Calls {
         const headers = headersOf(options.headers ?? {});
         const body = options.body === undefined ? undefined : stringifyJson(options.body);
         const route = `${method} ${path.split("?", 1)[0]}`;
-        const reads = /^(GET|HEAD) |^POST \/(state\/read|stream\/ticket)$/.test(route);
+        const target = path + queryOf(query, path.includes("?") ? "&" : "?");
+        const isAction = /^POST \/actions\/[^/]+$/.test(route);
+        const reads = isAction ? /[?&]dryRun=true(&|$)/.test(target)
+            : /^(GET|HEAD) |^POST \/(state\/read|stream\/ticket)$/.test(route);
         const isWorker = /^POST \/subscriptions\/[^/]+\/(take|done)$/.test(route);
         const pollMs = isWorker ? Number((options.body as { waitMs?: number } | undefined)?.waitMs ?? 0) : 0;
         const feedMs = query["wait"] ?? /[?&]wait=(\d+)/.exec(path)?.[1];
         const waits = [headers["Wait"], headers["Causal-Wait"], feedMs, pollMs];
         return {
-            method, headers, body, reads, signal, timeout,
-            target: path + queryOf(query, path.includes("?") ? "&" : "?"),
+            method, target, headers, body, reads, isAction, signal, timeout,
             waitMs: Math.min(1e9, waits.reduce<number>((sum, wait) => sum + (Number(wait) || 0), 0)),
             idempotent: reads || isWorker || "Idempotency-Key" in headers || method === "PUT" || method === "DELETE",
             // Only HTTP can cancel a waiting `take`. On a WebSocket, it would lease events to a stopped worker.
@@ -144,8 +169,9 @@ export function hasOption(id: OperationId, name: string): boolean {
 }
 
 /** Assigns each argument to the path, the query, a header or the body. */
-function bind(id: OperationId, args: Record<string, unknown>): { path: string; options: RequestOptions } {
-    const [, template, parameters, headerNames, hasBody]: Route = ROUTES[id];
+function bind(id: OperationId, args: Record<string, unknown>, route: Route = ROUTES[id]):
+{ path: string; options: RequestOptions } {
+    const [, template, parameters, headerNames, hasBody] = route;
     const query: Record<string, unknown> = {};
     const headers: Record<string, string> = {};
     const options: Record<string, unknown> = { query, headers };

@@ -22,7 +22,7 @@ import { work, type WorkEvent, type WorkHandler, type WorkOptions } from "./work
 export type * from "./api.js";
 export type * as Api from "./generated/schemas.js";
 export { parseJson, stringifyJson } from "./json.js";
-export { type Condition, op } from "./ops.js";
+export { type Condition, op, pointer } from "./ops.js";
 export { playerId } from "./player_id.js";
 export { NoAnswer, Problem } from "./problem.js";
 export type {
@@ -71,6 +71,26 @@ export interface WriteOptions extends CallOptions {
 export interface StateWriteOptions extends WriteOptions {
     ifMatch?: string;
     ifNoneMatch?: "*";
+}
+
+export interface ActionOptions extends WriteOptions {
+    /** The player id for which a server calls the action. */
+    player?: string;
+    /** Returns the event without writing it. Only a server may set this. */
+    dryRun?: boolean;
+}
+
+export interface ActionReply<Result = unknown> {
+    /** What the function returned. It is null if the function returned nothing, or if `resultGone` is true. */
+    result: Result;
+    /** Absent if the call wrote nothing. */
+    eventId?: string;
+    /** An earlier attempt was applied, but this region no longer has its result. */
+    resultGone: boolean;
+    /** The response is that of an earlier attempt with the same idempotency key. */
+    replayed: boolean;
+    /** The event that a dry run would have written. */
+    event?: Free;
 }
 
 /** Limits the state that a write returns. */
@@ -199,6 +219,14 @@ export class GlobalState {
     postEvents(events: NewEventBatch<Int>, options?: WriteOptions): Promise<EventBatch>;
     async postEvents(events: object, options: WriteOptions = {}): Promise<unknown> {
         return (await this.#invoke("postEvents", options, { body: events })).body;
+    }
+
+    /** Calls an action, which takes effect at most once. `ctx.reject` causes a `Problem` with its `reason`. */
+    async callAction<Result = unknown>(name: string, args: object = {}, options: ActionOptions = {}):
+    Promise<ActionReply<Result>> {
+        const { headers, body } = await this.#calls.callAction({ ...options, name, body: args });
+        const replayed = headers["idempotency-replayed"] === "true";
+        return { result: null as Result, resultGone: false, replayed, ...body as object };
     }
 
     /** Returns the events that a region applied after the cursor `since`, waiting up to `wait` milliseconds for one. */

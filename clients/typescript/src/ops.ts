@@ -15,6 +15,11 @@ export interface Condition<N extends Int = Int> {
     reason?: string;
 }
 
+/** Builds a path from names that may contain "/" or "~": `pointer("members", "a/b")` is "/members/a~1b". */
+export function pointer(...names: string[]): string {
+    return names.map((name) => `/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`).join("");
+}
+
 /** Each `path` is a JSON Pointer, such as "/gold". */
 export const op = {
     set: (path: string, value: unknown): Op => ({ op: "set", path, value }),

@@ -6,10 +6,13 @@ import type { Region, Regions } from "./regions.js";
 import { pauseAfter, sleep, throwIfAborted, within } from "./timing.js";
 import type { Call, Transport } from "./transport.js";
 
-const UNCERTAIN_KEYS_MAX = 1024;
+const UNCERTAIN_KEYS_MAX = 10_000;
+/** Like most 422 responses, these codes show that the region did not find the key and ran the action. */
+const AFTER_RUN = new Set(["insufficient_rights", "wrong_season", "erased", "home_unreachable"]);
 
 export class Retries {
     readonly #uncertain = new Map<string, Region>(); // by idempotency key: the region that may have applied the write
+    readonly #running = new Map<string, Promise<Reply>>(); // by idempotency key
 
     constructor(
         private readonly regions: Regions,
@@ -17,12 +20,51 @@ export class Retries {
         private readonly timeout: number,
     ) {}
 
+    /** Writes with the same key take turns, because they could otherwise choose different regions. */
     async send(call: Call): Promise<Reply> {
-        const key = call.headers["Idempotency-Key"];
+        const key = keyOf(call);
+        const end = this.#endOf(call);
+        if (key === undefined || call.repeatable) {
+            return this.#run(call, key, end);
+        }
+        for (let other; (other = this.#running.get(key)) !== undefined;) {
+            if (!await within(other.then(() => true, () => true), end - Date.now(), call.signal)) {
+                throw new NoAnswer(true, key, new Error("another call with this idempotency key is in progress"));
+            }
+        }
+        const reply = this.#run(call, key, end).finally(() => this.#running.delete(key));
+        this.#running.set(key, reply);
+        return reply;
+    }
+
+    /** True if a write with this call's key is in progress or uncertain. */
+    isUnsettled(call: Call): boolean {
+        const key = keyOf(call);
+        return key !== undefined && (this.#running.has(key) || this.#uncertain.has(key));
+    }
+
+    /** Returns the current access token. Throws if the token function throws or outlasts the call. */
+    async token(call: Call, end = this.#endOf(call)): Promise<string | undefined> {
+        const result = this.transport.token();
+        if (typeof result !== "object") {
+            return result;
+        }
+        const got = await within(Promise.all([result]), Math.max(1000, end - Date.now()), call.signal);
+        if (got === undefined) {
+            throw new NoAnswer(false, keyOf(call), new Error("the token function has not returned"));
+        }
+        return got[0];
+    }
+
+    #endOf(call: Call): number {
+        return Date.now() + (call.timeout ?? this.timeout) + call.waitMs;
+    }
+
+    async #run(call: Call, key: string | undefined, end: number): Promise<Reply> {
         const earlier = key === undefined ? undefined : this.#uncertain.get(key);
         const unsure = new Set<Region>(earlier && [earlier]);
         try {
-            const reply = await this.#attempt(call, unsure);
+            const reply = await this.#attempt(call, unsure, end);
             unsure.clear();
             return reply;
         } finally {
@@ -40,22 +82,13 @@ export class Retries {
     }
 
     /** Updates `unsure`, the regions that may have applied the write. */
-    async #attempt(call: Call, unsure: Set<Region>): Promise<Reply> {
-        const end = Date.now() + (call.timeout ?? this.timeout) + call.waitMs;
+    async #attempt(call: Call, unsure: Set<Region>, end: number): Promise<Reply> {
         const key = call.headers["Idempotency-Key"];
         const choose = (): Region =>
             (call.repeatable ? undefined : [...unsure][0]) ?? call.region ?? this.regions.choose();
         const currentToken = async (): Promise<string | undefined> => {
             try {
-                const result = this.transport.token();
-                if (typeof result !== "object") {
-                    return result;
-                }
-                const got = await within(Promise.all([result]), Math.max(1000, end - Date.now()), call.signal);
-                if (got === undefined) {
-                    throw new NoAnswer(false, key, new Error("the token function has not returned"));
-                }
-                return got[0];
+                return await this.token(call, end);
             } catch (error) {
                 throw unsure.size > 0 && !call.signal?.aborted ? new NoAnswer(true, key, error) : error;
             }
@@ -79,7 +112,7 @@ export class Retries {
                     renewed = true;
                     continue;
                 }
-                settle(rejection, region, unsure);
+                settle(call, rejection, region, unsure);
                 throw unsure.size > 0 ? new NoAnswer(true, key, rejection) : rejection;
             }
             if (outcome.unsure && !call.reads) {
@@ -104,9 +137,19 @@ export class Retries {
     }
 }
 
+/** A read, such as a dry run, has no effect on the write whose key it carries. */
+function keyOf(call: Call): string | undefined {
+    return call.reads ? undefined : call.headers["Idempotency-Key"];
+}
+
+function followsKeyLookup(call: Call, { status, code }: Problem): boolean {
+    return call.isAction ? (status === 422 && code !== "too_large") || AFTER_RUN.has(code)
+        : status !== 401 && status !== 403;
+}
+
 /** Removes the regions in which this rejection proves that no earlier attempt was applied. */
-function settle(rejection: Error, region: Region, unsure: Set<Region>): void {
-    if (rejection instanceof Problem && rejection.status !== 401 && rejection.status !== 403) {
+function settle(call: Call, rejection: Error, region: Region, unsure: Set<Region>): void {
+    if (rejection instanceof Problem && followsKeyLookup(call, rejection)) {
         unsure.delete(region);
         if (rejection.code === "volatile_type") {
             unsure.clear();

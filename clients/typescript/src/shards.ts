@@ -4,6 +4,7 @@ import type { Live } from "./live.js";
 import { problem } from "./problem.js";
 import type { Regions } from "./regions.js";
 import type { Retries } from "./retries.js";
+import { playerOfToken } from "./token_player.js";
 import type { Call, Transport } from "./transport.js";
 
 export const SHARDS_MAX = 64;
@@ -42,6 +43,24 @@ export class Shards {
     /** `body` is the call's body before encoding, and `key` is its idempotency key. */
     forCall(call: Call, body: unknown, key = call.headers["Idempotency-Key"]): Shard {
         return this.only ?? this.at(this.#place(call, body, key));
+    }
+
+    /** Returns the shard of the player for whom an action is called. */
+    async forAction(call: Call): Promise<Shard> {
+        const named = /[?&]player=([^&]*)/.exec(call.target)?.[1];
+        if (named !== undefined) {
+            return this.at(this.indexOf(decodeURIComponent(named)));
+        }
+        // An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
+        const earlier = this.all.find(({ retries }) => retries.isUnsettled(call));
+        if (earlier !== undefined) {
+            return earlier;
+        }
+        const player = playerOfToken(await this.at(0).retries.token(call));
+        if (player === undefined) {
+            throw problem(400, "shard_required", "the call is for no player; set the option player, or use gs.shard(0)");
+        }
+        return this.at(this.indexOf(player));
     }
 
     forQuery({ aggregates }: Subscribe): Shard {

@@ -30,6 +30,8 @@ export interface Call {
     idempotent: boolean;
     /** The call can be retried in any region after an uncertain attempt. */
     repeatable?: boolean;
+    /** The call runs an action. */
+    isAction?: boolean;
     /** A WebSocket can carry the call. */
     streamable?: boolean;
     /** The only region that may receive the call. */
@@ -180,6 +182,10 @@ export class Transport {
                 region.failed();
             }
             return { error, unsure: wasSent(error), pauseMs: 0 };
+        }
+        if (call.isAction && reply.status < 400 && typeof reply.body !== "object") { // from a proxy
+            region.failed();
+            return { error: new Error(`the response of ${region.url} is not JSON`), unsure: true, pauseMs: 0 };
         }
         const causal = reply.headers["causal-token"];
         if (causal !== undefined) {
