@@ -1,6 +1,6 @@
 #include "node/cli/import_known.h"
 
-#include "node/cli/schema_shards.h"
+#include "node/cli/schema_text.h"
 
 #include <globalstate/json.h>
 
@@ -68,8 +68,8 @@ static int compare_schema(const struct gs_import_known *known, struct gs_http_cl
                           const struct gs_shards *shards, const char *type, struct gs_problem *problem) {
     struct gs_buffer document = {0};
     int error = fetch_schema(client, shards->url, type, &document, problem);
-    if (error == 0 && !gs_schema_shards_equal(gs_slice_make(known->document.bytes, known->document.length),
-                                              gs_slice_make(document.bytes, document.length))) {
+    if (error == 0 && !gs_schema_text_equal(gs_slice_make(known->document.bytes, known->document.length),
+                                            gs_slice_make(document.bytes, document.length))) {
         error = gs_problem_set(problem, GS_EINVAL, "",
                                "the schema of %s differs from that in shard %u; run globalstate schema apply first",
                                type, shards->first);

@@ -2,87 +2,314 @@
 
 #include "gossip/batch.h"
 #include "node/cli/files.h"
-#include "node/cli/schema_text.h"
-
-#include <globalstate/json.h>
+#include "node/cli/items.h"
+#include "node/script/requires.h"
 
 #include <dirent.h>
 #include <errno.h>
-#include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
-#define SUFFIX ".json"
+static const struct {
+    const char *subdirectory, *noun, *example;
+} kinds[] = {
+    [GS_FILE_TYPE] = {"", "a type", "player"},
+    [GS_FILE_ACTION] = {"actions/", "an action", "openBox"},
+    [GS_FILE_LIBRARY] = {"lib/", "a library", "loot"},
+};
 
-static int make_path(const char *directory, struct gs_slice type, char path[PATH_MAX], struct gs_problem *problem) {
-    int length = snprintf(path, PATH_MAX, "%s/%.*s" SUFFIX, directory, (int)type.length, (const char *)type.bytes);
+/* The files NAME.json and NAME.lua of one directory. */
+struct entry {
+    struct gs_slice name; /* followed by a NUL */
+    bool has_json, has_lua;
+    bool is_needed, is_used; /* a library: by the current action, and by any action */
+};
+
+struct listing {
+    struct entry *entries; /* sorted by name */
+    uint32_t count, capacity;
+};
+
+struct reader {
+    const char *directory;
+    struct listing listings[GS_FILE_LIBRARY + 1];
+    struct gs_problem problem; /* of the current type or action */
+};
+
+int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
+                          char ret_path[PATH_MAX], struct gs_problem *problem) {
+    const bool needs_slash = directory[0] != '\0' && directory[strlen(directory) - 1] != '/';
+    int length = snprintf(ret_path, PATH_MAX, "%s%s%s%.*s%s", directory, needs_slash ? "/" : "",
+                          kinds[kind].subdirectory, (int)name.length, (const char *)name.bytes, suffix);
     if (length < 0 || length >= PATH_MAX) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "the path of the directory is too long");
     }
-    return gs_id_valid(type) ? 0
+    return gs_id_valid(name) ? 0
                              : gs_problem_set(problem, GS_EINVAL, NULL,
-                                              "%s: a type's name has 1 to 128 of the characters A-Z a-z 0-9 _ . : -, "
-                                              "as in player.json",
-                                              path);
+                                              "%s: %s's name has 1 to 128 of the characters A-Z a-z 0-9 _ . : -, "
+                                              "as in %s%s",
+                                              ret_path, kinds[kind].noun, kinds[kind].example, suffix);
 }
 
-static int read_schema(const char *path, struct gs_buffer *schema, struct gs_problem *problem) {
-    int error = gs_file_read_json(path, GS_SCHEMA_FILE_BYTES_MAX, GS_VALUE_DEPTH_MAX, schema, problem);
-    if (error == 0 && gs_value_kind(gs_slice_make(schema->bytes, schema->length)) != GS_KIND_MAP) {
-        error =
-            gs_problem_set(problem, GS_EINVAL, NULL,
-                           "%s must contain an object, such as {\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", path);
+/* Editors and macOS leave hidden files with the same suffixes. A type's name may begin with a dot. */
+static bool is_relevant(enum gs_file_kind kind, const char *file) {
+    const char *suffix = strrchr(file, '.');
+    if (suffix == NULL || suffix == file || strncmp(file, ".#", 2) == 0 || strncmp(file, "._", 2) == 0 ||
+        strcmp(file, ".luarc.json") == 0 || (file[0] == '.' && kind != GS_FILE_TYPE)) {
+        return false;
     }
-    return error;
+    return strcmp(suffix, ".lua") == 0 || (strcmp(suffix, ".json") == 0 && kind != GS_FILE_LIBRARY);
 }
 
-static int add_file(const char *directory, const char *name, struct gs_schema_folder *folder,
-                    struct gs_problem *problem) {
-    const size_t type_length = strlen(name) - strlen(SUFFIX);
-    struct gs_buffer schema = {0};
-    char path[PATH_MAX];
-    int error = make_path(directory, gs_slice_make(name, type_length), path, problem);
-    error = error != 0 ? error : read_schema(path, &schema, problem);
-    if (error == 0) {
-        char *type = gs_arena_copy(&folder->arena, name, type_length + 1);
-        const void *copy = gs_arena_copy(&folder->arena, schema.bytes, schema.length);
-        if (type == NULL || copy == NULL) {
-            error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-        } else {
-            type[type_length] = '\0';
-            folder->files[folder->count++] = (struct gs_schema_file){type, gs_slice_make(copy, schema.length)};
+static char *copy_text(struct gs_arena *arena, struct gs_slice text) {
+    char *copy = gs_arena_alloc(arena, text.length + 1);
+    if (copy != NULL) {
+        memcpy(copy, text.length > 0 ? (const char *)text.bytes : "", text.length);
+        copy[text.length] = '\0';
+    }
+    return copy;
+}
+
+static struct entry *find_entry(const struct listing *listing, struct gs_slice name) {
+    for (uint32_t i = 0; i < listing->count; i++) {
+        if (gs_slice_compare(listing->entries[i].name, name) == 0) {
+            return &listing->entries[i];
         }
     }
-    gs_buffer_close(&schema);
+    return NULL;
+}
+
+static int add_entry(struct listing *listing, const char *file, struct gs_arena *arena) {
+    const char *suffix = strrchr(file, '.');
+    const struct gs_slice name = gs_slice_make(file, (size_t)(suffix - file));
+    struct entry *entry = find_entry(listing, name);
+    if (entry == NULL) {
+        const char *copy = copy_text(arena, name);
+        if (copy == NULL || gs_arena_grow(arena, (void *)&listing->entries, listing->count, &listing->capacity, 16,
+                                          sizeof *entry) != 0) {
+            return GS_ENOMEM;
+        }
+        entry = &listing->entries[listing->count++];
+        *entry = (struct entry){.name = gs_characters_of(copy)};
+    }
+    *(strcmp(suffix, ".lua") == 0 ? &entry->has_lua : &entry->has_json) = true;
+    return 0;
+}
+
+static int compare_entries(const void *a, const void *b) {
+    return gs_slice_compare(((const struct entry *)a)->name, ((const struct entry *)b)->name);
+}
+
+static DIR *open_directory(const char *directory, enum gs_file_kind kind, char ret_path[PATH_MAX]) {
+    (void)snprintf(ret_path, PATH_MAX, "%s%s%s", directory, kind == GS_FILE_TYPE ? "" : "/", kinds[kind].subdirectory);
+    return opendir(ret_path);
+}
+
+static int list(struct reader *reader, enum gs_file_kind kind, struct gs_arena *arena, struct gs_problem *problem) {
+    struct listing *listing = &reader->listings[kind];
+    char path[PATH_MAX];
+    DIR *stream = open_directory(reader->directory, kind, path);
+    if (stream == NULL) {
+        return kind != GS_FILE_TYPE && (errno == ENOENT || errno == ENOTDIR)
+                   ? 0
+                   : gs_problem_set(problem, GS_EIO, NULL, "cannot read the directory %s: %s", path, strerror(errno));
+    }
+    int error = 0;
+    for (const struct dirent *file = readdir(stream); file != NULL && error == 0; file = readdir(stream)) {
+        error = is_relevant(kind, file->d_name) ? add_entry(listing, file->d_name, arena) : 0;
+        if (listing->count > GS_SCHEMA_FILES_MAX) {
+            error = gs_problem_set(problem, GS_ETOOBIG, NULL, "%s has more than %d files", path, GS_SCHEMA_FILES_MAX);
+        }
+    }
+    (void)closedir(stream);
+    if (listing->count > 0) {
+        qsort(listing->entries, listing->count, sizeof *listing->entries, compare_entries);
+    }
     return error;
 }
 
-/* Editors and macOS leave hidden files that end in .json. */
-static int is_schema_file(const struct dirent *entry) {
-    const size_t length = strlen(entry->d_name);
-    return length > strlen(SUFFIX) && strcmp(entry->d_name + length - strlen(SUFFIX), SUFFIX) == 0 &&
-           strncmp(entry->d_name, ".#", 2) != 0 && strncmp(entry->d_name, "._", 2) != 0;
+static int read_object(const char *path, const char *example, struct gs_buffer *object, struct gs_problem *problem) {
+    int error = gs_file_read_json(path, GS_SCHEMA_FILE_BYTES_MAX, GS_VALUE_DEPTH_MAX, object, problem);
+    return error == 0 && gs_value_kind(gs_contents_of(object)) != GS_KIND_MAP
+               ? gs_problem_set(problem, GS_EINVAL, NULL, "%s must contain an object, such as %s", path, example)
+               : error;
+}
+
+static int require_utf8(const char *path, struct gs_slice text, struct gs_problem *problem) {
+    for (unsigned line = 1; text.length > 0; line++) {
+        const uint8_t *end = memchr(text.bytes, '\n', text.length);
+        const size_t length = end == NULL ? text.length : (size_t)(end - text.bytes) + 1;
+        if (!gs_utf8_valid(text.bytes, length)) {
+            return gs_problem_set(problem, GS_EUTF8, NULL, "%s:%u: the file must be saved as UTF-8", path, line);
+        }
+        text = gs_slice_make(text.bytes + length, text.length - length);
+    }
+    return 0;
+}
+
+/* Adds a Lua file to `map` as the member `name`. If the member exists, it must have the same text. */
+static int add_source(const char *path, struct gs_buffer *map, struct gs_slice name, struct gs_problem *problem) {
+    struct gs_buffer text = {0};
+    struct gs_buffer value = {0};
+    const struct gs_slice present = gs_items_find(gs_contents_of(map), name);
+    int error = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &text, problem);
+    error = error != 0 ? error : require_utf8(path, gs_contents_of(&text), problem);
+    if (error == 0 && present.length > 0 && gs_slice_compare(gs_item_text(present), gs_contents_of(&text)) != 0) {
+        error = gs_problem_set(problem, GS_EINVAL, NULL,
+                               "%s conflicts with the member \"%.*s\" of its JSON file; remove one of them", path,
+                               (int)name.length, (const char *)name.bytes);
+    }
+    if (error == 0) {
+        gs_write_str(&value, text.bytes, text.length);
+        gs_items_set(map, name, gs_contents_of(&value));
+        error = value.failed != 0 ? value.failed : map->failed;
+    }
+    gs_buffer_close(&text);
+    gs_buffer_close(&value);
+    return error;
+}
+
+/* Marks the libraries that the file `path` loads. A computed name may be that of any library. */
+static int mark_required(struct reader *reader, const char *path, struct gs_slice source) {
+    const struct listing *libraries = &reader->listings[GS_FILE_LIBRARY];
+    for (struct gs_require use = {0}; gs_require_find_next(source, &use);) {
+        if (use.name.length > 0 && find_entry(libraries, use.name) == NULL) {
+            return gs_problem_set(&reader->problem, GS_EINVAL, NULL, "%s:%d: the library lib/%.*s.lua does not exist",
+                                  path, use.line, (int)use.name.length, (const char *)use.name.bytes);
+        }
+        for (uint32_t i = 0; i < libraries->count; i++) {
+            struct entry *library = &libraries->entries[i];
+            if (use.name.length == 0 || gs_slice_compare(library->name, use.name) == 0) {
+                library->is_needed = library->is_used = true;
+            }
+        }
+    }
+    return 0;
+}
+
+static const struct entry *next_missing(const struct listing *libraries, const struct gs_buffer *lib) {
+    for (uint32_t i = 0; i < libraries->count; i++) {
+        const struct entry *library = &libraries->entries[i];
+        if (library->is_needed && gs_items_find(gs_contents_of(lib), library->name).length == 0) {
+            return library;
+        }
+    }
+    return NULL;
+}
+
+static int add_libraries(struct reader *reader, const char *action_path, struct gs_buffer *definition) {
+    const struct listing *libraries = &reader->listings[GS_FILE_LIBRARY];
+    const struct entry *library = NULL;
+    struct gs_buffer lib = {0};
+    for (uint32_t i = 0; i < libraries->count; i++) {
+        libraries->entries[i].is_needed = false;
+    }
+    int error = mark_required(reader, action_path, gs_map_text(gs_contents_of(definition), "source"));
+    while (error == 0 && (library = next_missing(libraries, &lib)) != NULL) {
+        char path[PATH_MAX];
+        error =
+            gs_schema_folder_path(reader->directory, GS_FILE_LIBRARY, library->name, ".lua", path, &reader->problem);
+        error = error != 0 ? error : add_source(path, &lib, library->name, &reader->problem);
+        if (error == 0) {
+            error = mark_required(reader, path, gs_item_text(gs_items_find(gs_contents_of(&lib), library->name)));
+        }
+    }
+    gs_items_set(definition, gs_characters_of("lib"), gs_contents_of(&lib));
+    gs_buffer_close(&lib);
+    return error != 0 ? error : definition->failed;
+}
+
+/* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
+static int read_type(struct reader *reader, const char *json, const char *lua, struct gs_buffer *definition) {
+    struct gs_problem *problem = &reader->problem;
+    if (json == NULL) {
+        return gs_problem_set(problem, GS_EINVAL, NULL,
+                              "%s has no schema; add a .json file of the same name, or move it to actions/ or lib/",
+                              lua);
+    }
+    int error = read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, problem);
+    return error != 0 || lua == NULL ? error : add_source(lua, definition, gs_characters_of("check"), problem);
+}
+
+static int read_action(struct reader *reader, const char *json, const char *lua, struct gs_buffer *definition) {
+    struct gs_problem *problem = &reader->problem;
+    if (lua == NULL) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%s has no source; add a .lua file of the same name", json);
+    }
+    int error = json == NULL ? 0 : read_object(json, "{\"players\":true}", definition, problem);
+    if (error == 0 && gs_map_get(gs_contents_of(definition), "lib").length > 0) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "%s must not contain \"lib\"; libraries are files in lib/",
+                              json);
+    }
+    error = error != 0 ? error : add_source(lua, definition, gs_characters_of("source"), problem);
+    return error != 0 ? error : add_libraries(reader, lua, definition);
+}
+
+static int read_entry(struct reader *reader, enum gs_file_kind kind, const struct entry *entry,
+                      struct gs_schema_folder *folder) {
+    struct gs_buffer definition = {0};
+    char json[PATH_MAX];
+    char lua[PATH_MAX];
+    int error = 0;
+    if (entry->has_json) {
+        error = gs_schema_folder_path(reader->directory, kind, entry->name, ".json", json, &reader->problem);
+    }
+    if (error == 0 && entry->has_lua) {
+        error = gs_schema_folder_path(reader->directory, kind, entry->name, ".lua", lua, &reader->problem);
+    }
+    if (error == 0) {
+        error = (kind == GS_FILE_TYPE ? read_type : read_action)(reader, entry->has_json ? json : NULL,
+                                                                 entry->has_lua ? lua : NULL, &definition);
+    }
+    const char *message = error != 0 ? copy_text(&folder->arena, gs_characters_of(reader->problem.detail)) : NULL;
+    definition.length = error == 0 ? definition.length : 0;
+    error = error == GS_ENOMEM || (error != 0 && message == NULL)
+                ? GS_ENOMEM
+                : gs_schema_folder_add(folder, kind, entry->name, gs_contents_of(&definition));
+    if (error == 0) {
+        folder->files[folder->count - 1].error = message;
+    }
+    gs_buffer_close(&definition);
+    return error;
+}
+
+static int list_unused(const struct listing *libraries, struct gs_schema_folder *folder) {
+    folder->unused = (const char **)gs_arena_alloc(&folder->arena, (libraries->count + 1) * sizeof *folder->unused);
+    for (uint32_t i = 0; i < libraries->count && folder->unused != NULL; i++) {
+        if (!libraries->entries[i].is_used) {
+            folder->unused[folder->unused_count++] = (const char *)libraries->entries[i].name.bytes;
+        }
+    }
+    return folder->unused == NULL ? GS_ENOMEM : 0;
+}
+
+int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
+    struct reader reader = {.directory = directory};
+    int error = 0;
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY && error == 0; kind++) {
+        error = list(&reader, kind, &folder->arena, problem);
+    }
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_ACTION; kind++) {
+        for (uint32_t i = 0; i < reader.listings[kind].count && error == 0; i++) {
+            const struct entry *entry = &reader.listings[kind].entries[i];
+            const bool is_hidden = !entry->has_json && entry->name.bytes[0] == '.';
+            error = is_hidden ? 0 : read_entry(&reader, kind, entry, folder);
+        }
+    }
+    error = error != 0 ? error : list_unused(&reader.listings[GS_FILE_LIBRARY], folder);
+    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory") : error;
 }
 
 int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
-    struct dirent **entries = NULL;
-    const int count = scandir(directory, &entries, is_schema_file, alphasort);
-    if (count < 0) {
-        return gs_problem_set(problem, GS_EIO, NULL, "cannot read the directory %s: %s", directory, strerror(errno));
+    int error = gs_schema_folder_scan(directory, folder, problem);
+    for (uint32_t i = 0; i < folder->count && error == 0; i++) {
+        if (folder->files[i].error != NULL) {
+            error = gs_problem_set(problem, GS_EINVAL, NULL, "%s", folder->files[i].error);
+        }
     }
-    int error = 0;
-    if (count > GS_SCHEMA_FILES_MAX) {
-        error =
-            gs_problem_set(problem, GS_ETOOBIG, NULL, "%s has more than %d schemas", directory, GS_SCHEMA_FILES_MAX);
-    } else if ((folder->files = gs_arena_alloc(&folder->arena, ((size_t)count + 1) * sizeof *folder->files)) == NULL) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
-    for (int i = 0; i < count; i++) {
-        error = error != 0 ? error : add_file(directory, entries[i]->d_name, folder, problem);
-        free(entries[i]);
-    }
-    free((void *)entries);
     return error;
 }
 
@@ -91,33 +318,73 @@ void gs_schema_folder_close(struct gs_schema_folder *folder) {
     *folder = (struct gs_schema_folder){0};
 }
 
-static bool has_schema(const char *path, struct gs_slice schema) {
-    struct gs_buffer present = {0};
-    struct gs_buffer differences = {0};
-    bool is_readable = read_schema(path, &present, &(struct gs_problem){0}) == 0;
-    if (is_readable) {
-        gs_schema_text_compare(gs_slice_make(present.bytes, present.length), schema, &differences);
-    }
-    bool is_equal = is_readable && differences.length == 0 && differences.failed == 0;
-    gs_buffer_close(&differences);
-    gs_buffer_close(&present);
-    return is_equal;
+static bool is_default(struct gs_slice name, struct gs_slice value) {
+    static const char packed_false[] = "\xc2";
+    return (gs_slice_is(name, "players") && gs_slice_is(value, packed_false)) ||
+           (gs_slice_is(name, "lib") && gs_items_of(value).left == 0);
 }
 
-int gs_schema_folder_write(const char *directory, struct gs_slice type, struct gs_slice schema, bool *ret_written,
-                           struct gs_problem *problem) {
-    struct gs_buffer text = {0};
-    char path[PATH_MAX];
-    int error = make_path(directory, type, path, problem);
-    bool writes = error == 0 && !has_schema(path, schema);
-    if (writes) {
-        gs_schema_text_write(schema, &text);
-        error = text.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory")
-                                 : gs_file_replace(path, text.bytes, text.length, problem);
+int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
+                         struct gs_slice definition) {
+    struct gs_buffer map = {0};
+    gs_buffer_append(&map, definition.bytes, definition.length);
+    for (struct gs_items each = gs_items_of(definition); kind == GS_FILE_ACTION && gs_items_next(&each);) {
+        if (is_default(each.name, each.value)) {
+            gs_items_set(&map, each.name, (struct gs_slice){0});
+        }
     }
-    gs_buffer_close(&text);
-    if (error == 0) {
-        *ret_written = writes;
+    const struct gs_schema_file file = {
+        .kind = kind,
+        .name = copy_text(&folder->arena, name),
+        .definition = gs_slice_make(gs_arena_copy(&folder->arena, map.bytes, map.length), map.length)};
+    const bool is_copied = map.failed == 0 && file.name != NULL && file.definition.bytes != NULL;
+    gs_buffer_close(&map);
+    if (!is_copied ||
+        gs_arena_grow(&folder->arena, (void *)&folder->files, folder->count, &folder->capacity, 16, sizeof file) != 0) {
+        return GS_ENOMEM;
     }
-    return error;
+    folder->files[folder->count++] = file;
+    return 0;
+}
+
+const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder *folder,
+                                                   const struct gs_schema_file *file) {
+    for (uint32_t i = 0; i < folder->count; i++) {
+        if (folder->files[i].kind == file->kind && strcmp(folder->files[i].name, file->name) == 0) {
+            return &folder->files[i];
+        }
+    }
+    return NULL;
+}
+
+/* The files' hashes are combined with XOR, because a directory has no fixed order. */
+static void stamp_file(int directory, const char *name, struct gs_folder_stamp *stamp) {
+    struct stat status = {0};
+    uint8_t hash[sizeof stamp->hash];
+    (void)fstatat(directory, name, &status, 0);
+    const int64_t facts[] = {(int64_t)status.st_ino, status.st_size,        status.st_mtim.tv_sec,
+                             status.st_mtim.tv_nsec, status.st_ctim.tv_sec, status.st_ctim.tv_nsec};
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)name, strlen(name), (const uint8_t *)facts, sizeof facts);
+    for (size_t i = 0; i < sizeof hash; i++) {
+        stamp->hash[i] ^= hash[i];
+    }
+    stamp->file_count++;
+}
+
+struct gs_folder_stamp gs_schema_folder_stamp(const char *directory) {
+    struct gs_folder_stamp stamp = {0};
+    for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_LIBRARY; kind++) {
+        char path[PATH_MAX];
+        DIR *stream = open_directory(directory, kind, path);
+        if (stream == NULL) {
+            continue;
+        }
+        for (const struct dirent *file = readdir(stream); file != NULL; file = readdir(stream)) {
+            if (is_relevant(kind, file->d_name)) {
+                stamp_file(dirfd(stream), file->d_name, &stamp);
+            }
+        }
+        (void)closedir(stream);
+    }
+    return stamp;
 }

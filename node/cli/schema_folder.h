@@ -1,32 +1,73 @@
-/* A directory of schemas: one file TYPE.json for each aggregate type. Other files are ignored. */
+/* Reads a schema directory:
+ *
+ *     TYPE.json           the schema of an aggregate type
+ *     TYPE.lua            its check (optional)
+ *     actions/NAME.lua    the source of an action
+ *     actions/NAME.json   its `players`, `args` and `result` (optional)
+ *     lib/NAME.lua        a library, which actions load with require("NAME")
+ *
+ * Other files, and the temporary files of editors, are ignored. The reader assembles the request bodies that the files
+ * stand for. It leaves their validation to the node. */
 #ifndef GS_NODE_CLI_SCHEMA_FOLDER_H
 #define GS_NODE_CLI_SCHEMA_FOLDER_H
 
 #include <globalstate/error.h>
 #include <globalstate/memory.h>
 
-enum { GS_SCHEMA_FILE_BYTES_MAX = 1 << 20, GS_SCHEMA_FILES_MAX = 10000 };
+#include <limits.h>
 
+enum { GS_SCHEMA_FILE_BYTES_MAX = 1 << 20, GS_SCHEMA_FILES_MAX = 10000 /* in each of the three directories */ };
+
+enum gs_file_kind { GS_FILE_TYPE, GS_FILE_ACTION, GS_FILE_LIBRARY };
+
+/* One type or one action. */
 struct gs_schema_file {
-    const char *type;
-    struct gs_slice schema; /* the file's content as a canonical MessagePack map */
+    enum gs_file_kind kind; /* never GS_FILE_LIBRARY */
+    const char *name;
+    /* A canonical MessagePack map. For a type, it is the body of PUT /schema/{type}, including `check`. For an action,
+     * it is the body of PUT /actions/{name}, whose `lib` has only the libraries that the action needs. */
+    struct gs_slice definition;
+    const char *error; /* NULL, or a message that names the invalid file; `definition` is then empty */
 };
 
-/* The schema files of one directory. Zero-initialize the struct. `arena` owns all its memory. */
+/* Zero-initialize the struct. `arena` owns all its memory. */
 struct gs_schema_folder {
     struct gs_arena arena;
-    struct gs_schema_file *files; /* sorted by type */
-    uint32_t count;
+    struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
+    uint32_t count, capacity;
+    const char **unused; /* the names of the libraries that no action needs */
+    uint32_t unused_count;
 };
 
-/* Reads every TYPE.json file of `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO,
- * GS_EINVAL, GS_ETOOBIG, GS_ENOMEM, or an error of the JSON parser. The problem's detail names the file that failed. */
+/* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,
+ * or GS_EINVAL if a file is invalid. The problem's detail names the file that failed. */
 int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
+/* The same, but an invalid file only sets the `error` of the types and actions that depend on it. */
+int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
 void gs_schema_folder_close(struct gs_schema_folder *folder);
 
-/* Writes the schema to TYPE.json in `directory`, unless that file already has an equal schema, however it is formatted.
- * Returns 0, GS_EINVAL, GS_EIO or GS_ENOMEM. */
-int gs_schema_folder_write(const char *directory, struct gs_slice type, struct gs_slice schema, bool *ret_written,
-                           struct gs_problem *problem);
+/* Appends a copy of a definition, without an action's members that have their default value. Returns 0 or GS_ENOMEM. */
+int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
+                         struct gs_slice definition);
+/* Returns the entry of `folder` that has the kind and name of `file`, or NULL. */
+const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder *folder,
+                                                   const struct gs_schema_file *file);
+
+/* Returns what precedes the name in a message. */
+static inline const char *gs_schema_file_label(const struct gs_schema_file *file) {
+    return file->kind == GS_FILE_ACTION ? "action " : "";
+}
+
+/* Writes the path of a file, whose `suffix` is ".json" or ".lua". Returns 0, or GS_EINVAL if the name is invalid or the
+ * path is too long. */
+int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
+                          char ret_path[PATH_MAX], struct gs_problem *problem);
+
+/* Summarizes the names, sizes and modification times of the files that the reader would read. */
+struct gs_folder_stamp {
+    uint8_t hash[16];
+    uint32_t file_count;
+};
+struct gs_folder_stamp gs_schema_folder_stamp(const char *directory);
 
 #endif

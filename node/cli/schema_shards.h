@@ -2,13 +2,11 @@
 #ifndef GS_NODE_CLI_SCHEMA_SHARDS_H
 #define GS_NODE_CLI_SCHEMA_SHARDS_H
 
+#include "node/cli/schema_folder.h"
 #include "node/cli/shards.h"
 
-/* Prints a line on stderr for each type whose schema differs among the selected shards, and returns the number of those
- * types. `lists[I]` is shard I's response to GET /schema, as canonical MessagePack. */
-uint32_t gs_schema_shards_report(const struct gs_shards *shards, const struct gs_buffer *lists);
-
-/* True if two schemas in canonical MessagePack are equal. An empty slice stands for a type without a schema. */
-bool gs_schema_shards_equal(struct gs_slice a, struct gs_slice b);
+/* Prints a line on stderr for each type or action that differs among the selected shards, and returns their number.
+ * `lists[I]` has the definitions of shard I. */
+uint32_t gs_schema_shards_report(const struct gs_shards *shards, const struct gs_schema_folder *lists);
 
 #endif

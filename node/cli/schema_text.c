@@ -1,11 +1,16 @@
 #include "node/cli/schema_text.h"
 
 #include "node/base/system/terminal.h"
+#include "node/cli/items.h"
 #include "node/core/rules/schema_split.h"
 
 #include <globalstate/codec.h>
 #include <globalstate/json.h>
 #include <globalstate/whole.h>
+
+#include <string.h>
+
+enum { LOOKAHEAD_LINES = 64 };
 
 /* A canonical map, read in the order of its names. */
 struct members {
@@ -55,7 +60,7 @@ void gs_schema_text_write(struct gs_slice schema, struct gs_buffer *out) {
     gs_buffer_byte(out, '{');
     for (struct members members = members_of(schema, true); members.has; advance(&members), is_first = false) {
         begin_member(&members, is_first, "  ", out);
-        if (gs_slice_is(members.name, "fields")) {
+        if (gs_slice_is(members.name, "fields") || gs_slice_is(members.name, "args")) {
             write_fields(members.value, out);
         } else {
             gs_json_write(members.value, out);
@@ -76,14 +81,86 @@ static void write_line(char sign, const struct members *members, struct gs_buffe
     gs_buffer_close(&line);
 }
 
-/* At the top, `fields` is left out. */
-static void compare_members(struct gs_slice before, struct gs_slice after, bool is_top, struct gs_buffer *out) {
+/* Removes the first line from `text`, and returns it with its line feed. */
+static struct gs_slice take_line(struct gs_slice *text) {
+    if (text->length == 0) {
+        return *text;
+    }
+    const uint8_t *end = memchr(text->bytes, '\n', text->length);
+    const struct gs_slice line =
+        gs_slice_make(text->bytes, end == NULL ? text->length : (size_t)(end - text->bytes) + 1);
+    *text = gs_slice_make(text->bytes + line.length, text->length - line.length);
+    return line;
+}
+
+/* Counts the lines of each text that precede the closest common line. */
+static void count_differing(struct gs_slice old, struct gs_slice new, unsigned ret_counts[2]) {
+    unsigned best = LOOKAHEAD_LINES;
+    ret_counts[0] = ret_counts[1] = 1;
+    for (unsigned i = 0; i < best; i++) {
+        const struct gs_slice line = take_line(&old);
+        struct gs_slice rest = new;
+        for (unsigned j = 0; i + j < best; j++) {
+            if (gs_slice_compare(line, take_line(&rest)) == 0) {
+                best = i + j;
+                ret_counts[0] = i;
+                ret_counts[1] = j;
+            }
+        }
+    }
+}
+
+/* Appends the lines in which two versions of a Lua source differ. Of a new or removed source, it appends the size. */
+static void compare_sources(const struct members *old, const struct members *new, int order, struct gs_buffer *out) {
+    const struct members *named = order <= 0 ? old : new;
+    struct gs_slice texts[2] = {gs_item_text(old->value), gs_item_text(new->value)};
+    unsigned numbers[2] = {1, 1};
+    gs_buffer_printf(out, "  %c %s", order < 0 ? '-' : order > 0 ? '+' : '~', named->is_top ? "" : "library ");
+    gs_terminal_escape(named->name, out);
+    gs_buffer_printf(out, " (%zu bytes)\n", texts[order < 0 ? 0 : 1].length);
+    while (order == 0 && texts[0].length + texts[1].length > 0) {
+        unsigned counts[2];
+        count_differing(texts[0], texts[1], counts);
+        for (int side = 0; side < 2; side++) {
+            if (counts[0] + counts[1] == 0) {
+                (void)take_line(&texts[side]);
+                numbers[side]++;
+            }
+            for (unsigned i = 0; i < counts[side] && texts[side].length > 0; i++) {
+                struct gs_slice line = take_line(&texts[side]);
+                while (line.length > 0 &&
+                       (line.bytes[line.length - 1] == '\n' || line.bytes[line.length - 1] == '\r')) {
+                    line.length--;
+                }
+                gs_buffer_printf(out, "    %c %u: ", "-+"[side], numbers[side]++);
+                for (; line.length > 0 && line.bytes[0] == '\t';
+                     line = gs_slice_make(line.bytes + 1, line.length - 1)) {
+                    gs_buffer_text(out, "    ");
+                }
+                gs_terminal_escape(line, out);
+                gs_buffer_byte(out, '\n');
+            }
+        }
+    }
+}
+
+enum level { TOP, FIELDS, LIBRARIES };
+
+/* At the top, `fields` and `lib` are left out. */
+static void compare_members(struct gs_slice before, struct gs_slice after, enum level level, struct gs_buffer *out) {
+    const bool is_top = level == TOP;
     struct members old = members_of(before, is_top);
     struct members new = members_of(after, is_top);
     while (old.has || new.has) {
         int order = !old.has ? 1 : !new.has ? -1 : gs_slice_compare(old.name, new.name);
-        bool is_fields = is_top && gs_slice_is(order <= 0 ? old.name : new.name, "fields");
-        bool differs = !is_fields && (order != 0 || !gs_value_same(old.value, new.value));
+        const struct gs_slice name = order <= 0 ? old.name : new.name;
+        bool is_nested = is_top && (gs_slice_is(name, "fields") || gs_slice_is(name, "lib"));
+        bool differs = !is_nested && (order != 0 || !gs_value_same(old.value, new.value));
+        if (differs &&
+            (level == LIBRARIES || (is_top && (gs_slice_is(name, "check") || gs_slice_is(name, "source"))))) {
+            compare_sources(&old, &new, order, out);
+            differs = false;
+        }
         if (order <= 0) {
             if (differs) {
                 write_line('-', &old, out);
@@ -100,6 +177,18 @@ static void compare_members(struct gs_slice before, struct gs_slice after, bool 
 }
 
 void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out) {
-    compare_members(before, after, true, out);
-    compare_members(gs_map_get(before, "fields"), gs_map_get(after, "fields"), false, out);
+    compare_members(before, after, TOP, out);
+    compare_members(gs_map_get(before, "fields"), gs_map_get(after, "fields"), FIELDS, out);
+    compare_members(gs_map_get(before, "lib"), gs_map_get(after, "lib"), LIBRARIES, out);
+}
+
+bool gs_schema_text_equal(struct gs_slice a, struct gs_slice b) {
+    struct gs_buffer differences = {0};
+    if (a.length == 0 || b.length == 0) {
+        return a.length == b.length;
+    }
+    gs_schema_text_compare(a, b, &differences);
+    const bool is_equal = differences.length == 0 && differences.failed == 0;
+    gs_buffer_close(&differences);
+    return is_equal;
 }

@@ -1,5 +1,6 @@
 /* Formats a schema, or the differences between two schemas, as readable text. This module does no I/O. Schemas are
- * passed as canonical MessagePack. The members that GET /schema/{type} adds to a schema are ignored. */
+ * passed as canonical MessagePack. The members that GET /schema/{type} adds to a schema are ignored. The functions also
+ * accept the definition of an action. */
 #ifndef GS_NODE_CLI_SCHEMA_TEXT_H
 #define GS_NODE_CLI_SCHEMA_TEXT_H
 
@@ -10,5 +11,8 @@ void gs_schema_text_write(struct gs_slice schema, struct gs_buffer *out);
 
 /* Appends a line for each difference, with control characters escaped; nothing if the schemas are equal. */
 void gs_schema_text_compare(struct gs_slice before, struct gs_slice after, struct gs_buffer *out);
+
+/* An empty slice stands for a type without a schema. */
+bool gs_schema_text_equal(struct gs_slice a, struct gs_slice b);
 
 #endif

@@ -1,5 +1,7 @@
 #include "node/script/syntax.h"
 
+#include "node/script/requires.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -92,4 +94,62 @@ int gs_syntax_find_forbidden(struct gs_slice text, const char **ret_reason) {
         }
     }
     return 0;
+}
+
+static void skip_blanks(struct place *place) {
+    while (isspace(peek(place, 0))) {
+        move(place, 1);
+    }
+}
+
+/* Returns NAME if the text continues with ("NAME") or "NAME". */
+static struct gs_slice literal_argument(struct place place) {
+    skip_blanks(&place);
+    const bool has_parentheses = peek(&place, 0) == '(';
+    move(&place, has_parentheses ? 1 : 0);
+    skip_blanks(&place);
+    const uint8_t *start = place.at;
+    if (peek(&place, 0) == '"' || peek(&place, 0) == '\'') {
+        pass_quoted(&place);
+    }
+    const size_t length = (size_t)(place.at - start);
+    skip_blanks(&place);
+    const bool is_plain =
+        length > 2 && memchr(start, '\\', length) == NULL && (!has_parentheses || peek(&place, 0) == ')');
+    return is_plain ? gs_slice_make(start + 1, length - 2) : (struct gs_slice){0};
+}
+
+/* Skips a name together with the members that follow it, so that `op.require` is one word. */
+static struct gs_slice read_word(struct place *place) {
+    const uint8_t *start = place->at;
+    for (int byte = peek(place, 0);
+         isalnum(byte) || byte == '_' || ((byte == '.' || byte == ':') && isalpha(peek(place, 1)));
+         byte = peek(place, 0)) {
+        move(place, 1);
+    }
+    return gs_slice_make(start, (size_t)(place->at - start));
+}
+
+bool gs_require_find_next(struct gs_slice source, struct gs_require *found) {
+    if (found->end >= source.length) {
+        return false;
+    }
+    struct place place = {source.bytes + found->end, source.bytes + source.length, found->line > 0 ? found->line : 1};
+    while (place.at < place.end) {
+        const int byte = peek(&place, 0);
+        if (byte == '-' && peek(&place, 1) == '-') {
+            pass_comment(&place);
+        } else if (byte == '"' || byte == '\'') {
+            pass_quoted(&place);
+        } else if (!isalpha(byte) && byte != '_') {
+            move(&place, pass_long(&place) ? 0 : 1);
+        } else if (gs_slice_is(read_word(&place), "require")) {
+            *found = (struct gs_require){literal_argument(place), place.line, (size_t)(place.at - source.bytes)};
+            skip_blanks(&place);
+            if (peek(&place, 0) != '=') { /* otherwise it is the key of a table */
+                return true;
+            }
+        }
+    }
+    return false;
 }

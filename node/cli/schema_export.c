@@ -1,0 +1,142 @@
+#include "node/cli/schema_export.h"
+
+#include "node/cli/files.h"
+#include "node/cli/items.h"
+#include "node/cli/schema_text.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct writer {
+    const char *directory;
+    struct gs_problem *problem;
+    bool has_written; /* a file of the current type or action */
+};
+
+static int make_directory(const char *path, struct gs_problem *problem) {
+    return mkdir(path, 0777) == 0 || errno == EEXIST
+               ? 0
+               : gs_problem_set(problem, GS_EIO, NULL, "cannot create %s: %s", path, strerror(errno));
+}
+
+static int write_file(struct writer *writer, char *path, struct gs_slice text) {
+    char *slash = strrchr(path, '/');
+    *slash = '\0';
+    int error = slash == path ? 0 : make_directory(path, writer->problem);
+    *slash = '/';
+    writer->has_written = true;
+    return error != 0 ? error : gs_file_replace(path, text.bytes, text.length, writer->problem);
+}
+
+/* `source` is a string value. If it is absent, the file is removed, because applying it would add the source again. */
+static int write_source(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, struct gs_slice source) {
+    struct gs_buffer present = {0};
+    char path[PATH_MAX];
+    int error = gs_schema_folder_path(writer->directory, kind, name, ".lua", path, writer->problem);
+    if (error != 0) {
+        return error;
+    }
+    if (source.length == 0) {
+        const bool is_removed = unlink(path) == 0;
+        writer->has_written = writer->has_written || is_removed;
+        return is_removed || errno == ENOENT
+                   ? 0
+                   : gs_problem_set(writer->problem, GS_EIO, NULL, "cannot remove %s: %s", path, strerror(errno));
+    }
+    const bool is_equal = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &present, NULL) == 0 &&
+                          gs_slice_compare(gs_contents_of(&present), gs_item_text(source)) == 0;
+    gs_buffer_close(&present);
+    return is_equal ? 0 : write_file(writer, path, gs_item_text(source));
+}
+
+/* Writes the Lua files, and removes their members from `rest`. `present` is the content of the JSON file. */
+static int write_sources(struct writer *writer, const struct gs_schema_file *file, struct gs_slice present,
+                         struct gs_buffer *rest) {
+    const struct gs_slice name = gs_characters_of(file->name);
+    const char *member = file->kind == GS_FILE_TYPE ? "check" : "source";
+    char path[PATH_MAX];
+    int error = gs_schema_folder_path(writer->directory, file->kind, name, ".lua", path, writer->problem);
+    if (error != 0 ||
+        (gs_map_get(present, "check").length > 0 && file->kind == GS_FILE_TYPE && access(path, F_OK) != 0)) {
+        return error;
+    }
+    error = write_source(writer, file->kind, name, gs_map_get(file->definition, member));
+    for (struct gs_items lib = gs_items_of(gs_map_get(file->definition, "lib")); error == 0 && gs_items_next(&lib);) {
+        error = write_source(writer, GS_FILE_LIBRARY, lib.name, lib.value);
+    }
+    gs_items_set(rest, gs_characters_of(member), (struct gs_slice){0});
+    gs_items_set(rest, gs_characters_of("lib"), (struct gs_slice){0});
+    return error != 0 ? error : rest->failed;
+}
+
+/* Adds the content of a JSON file to `present`. It is empty if the file is invalid, or is required and missing. */
+static int read_present(const char *path, const struct gs_schema_file *file, struct gs_schema_folder *present) {
+    struct gs_buffer value = {0};
+    if (file->kind == GS_FILE_ACTION && access(path, F_OK) != 0) {
+        gs_write_map(&value, 0);
+    } else if (gs_file_read_json(path, GS_SCHEMA_FILE_BYTES_MAX, GS_VALUE_DEPTH_MAX, &value, NULL) != 0 ||
+               gs_value_kind(gs_contents_of(&value)) != GS_KIND_MAP) {
+        value.length = 0;
+    }
+    int error = gs_schema_folder_add(present, file->kind, gs_characters_of(file->name), gs_contents_of(&value));
+    gs_buffer_close(&value);
+    return error;
+}
+
+static int write_definition(struct writer *writer, const struct gs_schema_file *file) {
+    struct gs_schema_folder present = {0};
+    struct gs_buffer rest = {0};
+    struct gs_buffer text = {0};
+    char path[PATH_MAX];
+    gs_buffer_append(&rest, file->definition.bytes, file->definition.length);
+    int error = gs_schema_folder_path(writer->directory, file->kind, gs_characters_of(file->name), ".json", path,
+                                      writer->problem);
+    error = error != 0 ? error : rest.failed != 0 ? rest.failed : read_present(path, file, &present);
+    error = error != 0 ? error : write_sources(writer, file, present.files[0].definition, &rest);
+    if (error == 0 && !gs_schema_text_equal(present.files[0].definition, gs_contents_of(&rest))) {
+        gs_schema_text_write(gs_contents_of(&rest), &text);
+        error = text.failed != 0 ? text.failed : write_file(writer, path, gs_contents_of(&text));
+    }
+    gs_schema_folder_close(&present);
+    gs_buffer_close(&rest);
+    gs_buffer_close(&text);
+    return error;
+}
+
+static int compare_libraries(const struct gs_schema_folder *stored, uint32_t index, struct gs_problem *problem) {
+    const struct gs_schema_file *file = &stored->files[index];
+    for (struct gs_items lib = gs_items_of(gs_map_get(file->definition, "lib")); gs_items_next(&lib);) {
+        for (uint32_t i = 0; i < index; i++) {
+            const struct gs_slice other = gs_items_find(gs_map_get(stored->files[i].definition, "lib"), lib.name);
+            if (other.length > 0 && gs_slice_compare(other, lib.value) != 0) {
+                return gs_problem_set(problem, GS_EINVAL, NULL,
+                                      "no file was written, because the actions %s and %s have different versions of "
+                                      "the library %.*s; store both with the same version",
+                                      stored->files[i].name, file->name, (int)lib.name.length,
+                                      (const char *)lib.name.bytes);
+            }
+        }
+    }
+    return 0;
+}
+
+int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
+                     struct gs_problem *problem) {
+    uint32_t written = 0;
+    int error = 0;
+    for (uint32_t i = 0; i < stored->count && error == 0; i++) {
+        error = compare_libraries(stored, i, problem);
+    }
+    error = error != 0 ? error : make_directory(directory, problem);
+    for (uint32_t i = 0; i < stored->count && error == 0; i++) {
+        struct writer writer = {.directory = directory, .problem = problem};
+        error = write_definition(&writer, &stored->files[i]);
+        written += writer.has_written ? 1 : 0;
+    }
+    if (error == 0) {
+        *ret_written = written;
+    }
+    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory") : error;
+}

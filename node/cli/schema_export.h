@@ -1,0 +1,13 @@
+/* Writes definitions as the files of a schema directory (schema_folder.h). */
+#ifndef GS_NODE_CLI_SCHEMA_EXPORT_H
+#define GS_NODE_CLI_SCHEMA_EXPORT_H
+
+#include "node/cli/schema_folder.h"
+
+/* Writes all of `stored` to `directory`, and counts the types and actions whose files have changed. A file that already
+ * has an equal content keeps its formatting, and a check that TYPE.json contains stays there. Returns 0, GS_EIO,
+ * GS_ENOMEM or GS_EINVAL. If two actions have different libraries of the same name, nothing is written. */
+int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
+                     struct gs_problem *problem);
+
+#endif
