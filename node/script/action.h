@@ -18,7 +18,15 @@ enum {
     GS_SCRIPT_RESULT_MAX = 64 * 1024,      /* The bytes of the result as MessagePack. */
     GS_SCRIPT_REASON_MAX = 128,            /* The bytes of a rejection's reason. */
     GS_SCRIPT_SEED_BYTES = 32,
+    GS_SCRIPT_STRING_MAX = 128 * 1024, /* The bytes of one Lua string, including Lua's header. */
+    GS_SCRIPT_TIME_MAX_MS = 7,         /* The processor time of compiling or of one run. */
 };
+
+/* Enables the time limit of actions. `thread_time_ns` returns the processor time of the calling thread.
+ *
+ * The step limit ends ordinary scripts first. The time limit is for work inside Lua that steps cannot measure, such as
+ * colliding table keys or quadratic parsing. It never applies to checks, which all regions must evaluate alike. */
+void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*thread_time_ns)(void));
 
 /* Where compiling or running an action failed. */
 struct gs_script_location {

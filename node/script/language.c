@@ -63,7 +63,8 @@ static int base_pairs(lua_State *lua) {
 }
 
 static int table_on(lua_State *lua) {
-    lua_Integer index = lua_tointeger(lua, 2) + 1;
+    luaL_checktype(lua, 1, LUA_TTABLE); /* A script can call the iterator with any arguments. */
+    lua_Integer index = (lua_Integer)((lua_Unsigned)lua_tointeger(lua, 2) + 1);
     lua_pushinteger(lua, index);
     return lua_rawgeti(lua, 1, index) == LUA_TNIL ? 1 : 2;
 }

@@ -11,6 +11,7 @@
 
 enum {
     LOOKUP_STEPS = 8,  /* what it takes to call back and to make a value, in instructions of Lua */
+    ENTRY_STEPS = 3,   /* to encode one entry of a collection */
     BYTES_A_STEP = 16, /* of a value that is passed over */
 };
 
@@ -46,6 +47,16 @@ static void check_callback(lua_State *lua, int error) {
     if (error != 0) {
         gs_room_of(lua)->error = error;
         gs_room_fail(lua, "the state could not be read");
+    }
+    gs_room_spend_host_steps(lua);
+}
+
+/* An action pays for a collection before it is read, because reading a large one would exceed the time limit. */
+static void prepay(lua_State *lua, const struct gs_script_source *source, const struct gs_path *path) {
+    uint32_t entries = 0;
+    if (gs_room_of(lua)->is_action && source->count != NULL && path->depth > 0) {
+        check_callback(lua, source->count(source->context, path, &entries));
+        gs_room_spend(lua, (size_t)entries * ENTRY_STEPS);
     }
 }
 
@@ -127,6 +138,9 @@ static struct gs_script_found find(lua_State *lua, const struct gs_script_source
         ret_names[path->depth] = name;
         gs_room_spend(lua, LOOKUP_STEPS);
         const struct gs_path member = {path->depth + 1, ret_names};
+        if (!peeks) {
+            prepay(lua, source, &member);
+        }
         check_callback(lua, (peeks ? source->peek : source->find)(source->context, &member, &found));
         gs_room_spend(lua, found.value.length / BYTES_A_STEP);
     }
@@ -154,6 +168,7 @@ static void push_member(lua_State *lua, const struct seen *seen, struct gs_slice
 static void read_list(lua_State *lua, struct seen *seen) {
     if (seen->unread != NULL) {
         struct gs_script_found found = {.kind = GS_SCRIPT_ABSENT};
+        prepay(lua, seen->unread, &seen->path);
         check_callback(lua, seen->unread->find(seen->unread->context, &seen->path, &found));
         gs_room_spend(lua, found.value.length / BYTES_A_STEP);
         set_body(seen, found.value);
@@ -167,6 +182,7 @@ static void count(lua_State *lua, struct seen *seen) {
     if (seen->source != NULL && !seen->is_counted) {
         struct gs_slice names = {0};
         gs_room_spend(lua, seen->is_measured ? 0 : LOOKUP_STEPS);
+        prepay(lua, seen->source, &seen->path);
         check_callback(lua, seen->source->names(seen->source->context, &seen->path, &names));
         gs_room_spend(lua, names.length / BYTES_A_STEP);
         set_body(seen, names);
@@ -278,6 +294,9 @@ static int seen_length(lua_State *lua) {
 }
 
 static int seen_change(lua_State *lua) {
+    if (gs_room_of(lua)->is_action) {
+        gs_room_fail(lua, "states and arguments are read-only: use ctx.change, or make a copy with table.copy");
+    }
     return gs_room_fail(lua, "a check cannot change the state or the event");
 }
 
@@ -350,6 +369,41 @@ void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source)
     } else {
         push_at(lua, &(struct gs_path){0})->source = source;
     }
+}
+
+void gs_script_proxy_push_value(lua_State *lua, struct gs_slice value) {
+    push_value(lua, value);
+}
+
+static void write_seen(lua_State *lua, struct seen *seen, struct gs_buffer *out) {
+    count(lua, seen);
+    (seen->is_list ? gs_write_array : gs_write_map)(out, seen->count);
+    if (seen->source == NULL) {
+        gs_room_spend(lua, seen->body.length / BYTES_A_STEP);
+        gs_buffer_append(out, seen->body.bytes, seen->body.length);
+        return;
+    }
+    struct gs_reader reader = reader_at(seen, seen->body.bytes);
+    for (uint32_t i = 0; i < seen->count; i++) {
+        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
+        struct gs_slice names[GS_PATH_DEPTH_MAX];
+        struct gs_script_found found = find(lua, seen->source, &seen->path, name, seen->source->peek != NULL, names);
+        const struct gs_path path = {seen->path.depth + 1, names};
+        gs_write_str(out, name.bytes, name.length);
+        if (found.kind == GS_SCRIPT_VALUE) {
+            gs_buffer_append(out, found.value.bytes, found.value.length);
+        } else if (found.kind == GS_SCRIPT_MAP) {
+            write_seen(lua, &(struct seen){.source = seen->source, .path = path}, out);
+        } else if (found.kind == GS_SCRIPT_LIST) {
+            write_seen(lua, &(struct seen){.unread = seen->source, .path = path}, out);
+        } else {
+            gs_write_nil(out);
+        }
+    }
+}
+
+void gs_script_proxy_write(lua_State *lua, int index, struct gs_buffer *out) {
+    write_seen(lua, lua_touserdata(lua, index), out);
 }
 
 static int walk_on(lua_State *lua) {

@@ -13,6 +13,12 @@ void gs_script_proxy_open(lua_State *lua);
 /* Pushes a read-only proxy for the aggregate in `source` onto the Lua stack, or nil if `source` is NULL. */
 void gs_script_proxy_push(lua_State *lua, const struct gs_script_source *source);
 
+/* Pushes a canonical value, which must stay valid until the run ends. A list or a map becomes a proxy. */
+void gs_script_proxy_push_value(lua_State *lua, struct gs_slice value);
+
+/* Appends the whole canonical value of the proxy at `index` to `out`. */
+void gs_script_proxy_write(lua_State *lua, int index, struct gs_buffer *out);
+
 /* These implement pairs and ipairs for the proxy at stack index 1. They push an iterator that takes no arguments, and
  * return 1. */
 int gs_script_proxy_pairs(lua_State *lua);

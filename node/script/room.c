@@ -1,5 +1,6 @@
 #include "node/script/room.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,8 +10,15 @@ enum {
     COUNT_EVERY = 16, /* The number of instructions between budget checks. */
     /* Comparing or copying a string of any length is one instruction, so this many bytes cost an extra step. */
     TEXT_BYTES_A_STEP = 256,
+    ACTION_TEXT_BYTES_A_STEP = 8192, /* Actions pay less, because the time limit covers their worst case. */
+    LONG_TEXT_BYTES = 8192,          /* With a longer string, an action's budget is checked at every instruction. */
+    CLOCK_EVERY_STEPS = 256,
+    /* The most that one interval between readings counts, so that a stall of the machine does not fail a run. */
+    INTERVAL_MAX_NS = 2500 * 1000,
     REASON_MAX = 240,
 };
+
+static void count(lua_State *lua, lua_Debug *frame);
 
 static size_t aligned(size_t size) {
     return (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
@@ -18,7 +26,7 @@ static size_t aligned(size_t size) {
 
 static void *reject(struct gs_scripts *scripts) {
     if (!scripts->full && scripts->lua != NULL) {
-        scripts->line = gs_room_line(scripts->lua);
+        (void)gs_room_locate(scripts->lua);
     }
     scripts->full = true;
     return NULL;
@@ -33,17 +41,47 @@ static void *take(struct gs_scripts *scripts, size_t size) {
     return bytes;
 }
 
+/* Records a string that is longer than all earlier ones. Returns false if it is too long. */
+static bool admit_text(struct gs_scripts *scripts, size_t size) {
+    if (scripts->is_action && size > LONG_TEXT_BYTES && scripts->text_longest <= LONG_TEXT_BYTES) {
+        lua_sethook(scripts->lua, count, LUA_MASKCOUNT, 1);
+    }
+    scripts->text_longest = size;
+    return !scripts->is_action || size <= GS_SCRIPT_STRING_MAX;
+}
+
+/* Resizes an array of the parser. The size of the source bounds these arrays. */
+static void *resize_code(struct gs_scripts *scripts, void *pointer, size_t old_size, size_t size) {
+    if (size <= old_size) {
+        return size == 0 ? NULL : pointer;
+    }
+    void *bigger = scripts->code != NULL ? gs_arena_alloc(scripts->code, size) : NULL;
+    if (bigger == NULL) {
+        scripts->error = GS_ENOMEM;
+        scripts->full = true;
+    } else if (pointer != NULL) {
+        memcpy(bigger, pointer, old_size);
+    }
+    return bigger;
+}
+
 /* Only the newest allocation can grow or be freed in place. The others remain until the sandbox is restored. */
 void *gs_room_resize(void *context, void *pointer, size_t old_size, size_t size) {
     struct gs_scripts *scripts = context;
     if (pointer == NULL) {
         /* For a new object, Lua passes its type as the old size. */
-        if (old_size == LUA_TSTRING && size > scripts->text_longest) {
-            scripts->text_longest = size;
+        if (old_size == LUA_TSTRING && size > scripts->text_longest && !admit_text(scripts, size)) {
+            return reject(scripts);
+        }
+        if (scripts->code != NULL && old_size == 0) {
+            return resize_code(scripts, NULL, 0, size);
         }
         return size == 0 ? NULL : take(scripts, size);
     }
-    size_t start = (size_t)((uint8_t *)pointer - scripts->block);
+    size_t start = (uintptr_t)pointer - (uintptr_t)scripts->block;
+    if (start >= GS_SCRIPT_MEMORY) {
+        return resize_code(scripts, pointer, old_size, size);
+    }
     if (start + aligned(old_size) == scripts->used && aligned(size) <= GS_SCRIPT_MEMORY - start) {
         scripts->used = start + aligned(size);
         return size == 0 ? NULL : pointer;
@@ -64,7 +102,10 @@ int gs_room_save(const struct gs_scripts *scripts, struct gs_room_image *ret_ima
         return GS_ENOMEM;
     }
     memcpy(bytes, scripts->block, scripts->used);
-    *ret_image = (struct gs_room_image){.bytes = bytes, .length = scripts->used};
+    *ret_image = (struct gs_room_image){.bytes = bytes,
+                                        .length = scripts->used,
+                                        .is_action = scripts->is_action,
+                                        .text_longest = scripts->is_action ? scripts->text_longest : 0};
     return 0;
 }
 
@@ -72,10 +113,17 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     memcpy(scripts->block, image->bytes, image->length);
     scripts->used = image->length;
     scripts->steps_left = GS_SCRIPT_STEPS_MAX;
-    scripts->text_longest = 0;
+    scripts->text_longest = image->text_longest;
     scripts->full = false;
     scripts->line = 0;
     scripts->error = 0;
+    scripts->chunk = NULL;
+    scripts->is_action = image->is_action;
+    scripts->context = NULL;
+    scripts->host_steps = NULL;
+    scripts->clock_due = GS_SCRIPT_STEPS_MAX - CLOCK_EVERY_STEPS;
+    scripts->clock_ns = 0;
+    scripts->elapsed_ns = 0;
 }
 
 void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image) {
@@ -89,6 +137,23 @@ struct gs_scripts *gs_room_of(lua_State *lua) {
     return scripts;
 }
 
+/* The first reading starts the measurement, so a short run makes no system call. */
+void gs_room_check_time(lua_State *lua) {
+    struct gs_scripts *scripts = gs_room_of(lua);
+    if (!scripts->is_action || scripts->thread_time_ns == NULL) {
+        scripts->clock_due = INT64_MIN;
+        return;
+    }
+    const uint64_t now_ns = scripts->thread_time_ns();
+    const uint64_t interval_ns = scripts->clock_ns != 0 ? now_ns - scripts->clock_ns : 0;
+    scripts->elapsed_ns += interval_ns < INTERVAL_MAX_NS ? interval_ns : INTERVAL_MAX_NS;
+    scripts->clock_ns = now_ns;
+    scripts->clock_due = scripts->steps_left - CLOCK_EVERY_STEPS;
+    if (scripts->elapsed_ns > GS_SCRIPT_TIME_MAX_MS * UINT64_C(1000000)) {
+        gs_room_fail(lua, "the limit of %d ms of processor time was exceeded", GS_SCRIPT_TIME_MAX_MS);
+    }
+}
+
 void gs_room_spend(lua_State *lua, size_t steps) {
     struct gs_scripts *scripts = gs_room_of(lua);
     if (steps >= (size_t)scripts->steps_left) {
@@ -96,11 +161,33 @@ void gs_room_spend(lua_State *lua, size_t steps) {
         gs_room_fail(lua, "the limit of %d steps was exceeded", GS_SCRIPT_STEPS_MAX);
     }
     scripts->steps_left -= (int64_t)steps;
+    if (scripts->steps_left < scripts->clock_due) {
+        gs_room_check_time(lua);
+    }
+}
+
+void gs_room_spend_instructions(lua_State *lua, size_t count) {
+    struct gs_scripts *scripts = gs_room_of(lua);
+    size_t surcharge = scripts->text_longest / TEXT_BYTES_A_STEP;
+    if (scripts->is_action) {
+        scripts->clock_due += (int64_t)(count * surcharge);
+        surcharge = scripts->text_longest / ACTION_TEXT_BYTES_A_STEP;
+    }
+    gs_room_spend(lua, count * (1 + surcharge));
+}
+
+void gs_room_spend_host_steps(lua_State *lua) {
+    uint64_t *counter = gs_room_of(lua)->host_steps;
+    if (counter != NULL && *counter > 0) {
+        const uint64_t steps = *counter;
+        *counter = 0;
+        gs_room_spend(lua, steps);
+    }
 }
 
 static void count(lua_State *lua, lua_Debug *frame) {
     (void)frame;
-    gs_room_spend(lua, COUNT_EVERY * (1 + gs_room_of(lua)->text_longest / TEXT_BYTES_A_STEP));
+    gs_room_spend_instructions(lua, (size_t)lua_gethookcount(lua));
 }
 
 void gs_room_watch(lua_State *lua) {
@@ -118,17 +205,41 @@ int gs_room_fail(lua_State *lua, const char *format, ...) {
     __builtin_unreachable();
 }
 
+void gs_room_abort(lua_State *lua, int error) {
+    gs_room_of(lua)->error = error;
+    gs_room_fail(lua, "%s", gs_error_message(error));
+}
+
 const char *gs_room_type(lua_State *lua, int index) {
     int type = lua_type(lua, index);
+    if (type == LUA_TLIGHTUSERDATA) {
+        return "null";
+    }
     return lua_typename(lua, type == LUA_TUSERDATA ? LUA_TTABLE : type); /* Proxies appear as tables. */
 }
 
-int gs_room_line(lua_State *lua) {
+int gs_room_locate(lua_State *lua) {
+    struct gs_scripts *scripts = gs_room_of(lua);
     lua_Debug frame;
     for (int level = 0; lua_getstack(lua, level, &frame) != 0; level++) {
-        if (lua_getinfo(lua, "l", &frame) != 0 && frame.currentline > 0) {
-            return frame.currentline;
+        if (lua_getinfo(lua, "Sl", &frame) != 0 && frame.currentline > 0) {
+            scripts->line = frame.currentline;
+            scripts->chunk = frame.source + 1; /* after the "=" */
+            break;
         }
     }
-    return 0;
+    return 1;
+}
+
+static_assert(GS_SCRIPT_MEMORY == 2 * 1024 * 1024 && GS_SCRIPT_STRING_MAX == 128 * 1024, "as the messages say");
+
+const char *gs_room_reason(const struct gs_scripts *scripts, int status) {
+    if (scripts->is_action && scripts->text_longest > GS_SCRIPT_STRING_MAX) {
+        return "the memory limit of 128 KiB for one string was exceeded";
+    }
+    if (scripts->full || status == LUA_ERRMEM) {
+        return "the memory limit of 2 MiB was exceeded";
+    }
+    return lua_type(scripts->lua, -1) == LUA_TSTRING ? lua_tostring(scripts->lua, -1)
+                                                     : "error was called without a string message";
 }

@@ -8,7 +8,7 @@
 #ifndef GS_NODE_SCRIPT_ROOM_H
 #define GS_NODE_SCRIPT_ROOM_H
 
-#include "node/script/script.h"
+#include "node/script/action.h"
 
 #include <lua.h>
 
@@ -16,20 +16,40 @@
 struct gs_room_image {
     uint8_t *bytes; /* owned */
     size_t length;
+    bool is_action;
+    size_t text_longest; /* as in gs_scripts; 0 for a check */
+};
+
+struct gs_script {
+    struct gs_scripts *scripts;
+    struct gs_room_image image; /* with the message handler and the function on the stack */
+    struct gs_arena code;       /* An action's bytecode, which no run changes. */
 };
 
 struct gs_scripts {
     struct gs_memory *memory;
     uint8_t *block; /* GS_SCRIPT_MEMORY bytes, aligned for any type */
     size_t used;
-    lua_State *lua;            /* The Lua state, which is allocated in `block`. */
-    struct gs_room_image bare; /* The image with the global environment but no script. */
+    lua_State *lua;                   /* The Lua state, which is allocated in `block`. */
+    struct gs_room_image bare;        /* The image with the global environment but no script. */
+    uint64_t (*thread_time_ns)(void); /* may be NULL */
+    struct gs_buffer encoded;         /* The value being encoded. It is here because Lua errors skip C frames. */
     /* The remaining members describe the current run. */
     int64_t steps_left;
     size_t text_longest; /* The length in bytes of the longest string created. */
     bool full;           /* An allocation has failed. */
     int line;            /* The script line at which an error arose, or 0 if it is unknown. */
     int error;           /* The error that a callback returned, or 0. */
+    const char *chunk;   /* The name of the chunk that contains `line`, or NULL. */
+    bool is_action;
+    struct gs_script_context *context; /* The state of `ctx` while an action's function runs. */
+    /* While Lua parses an action, its arrays are allocated here, so that runs need not copy them. They are all either
+     * temporary or immutable: instructions, constants and debug information. */
+    struct gs_arena *code;
+    uint64_t *host_steps; /* see gs_script_host; may be NULL */
+    int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */
+    uint64_t clock_ns;    /* The last reading, or 0. */
+    uint64_t elapsed_ns;
 };
 
 /* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */
@@ -51,13 +71,28 @@ struct gs_scripts *gs_room_of(lua_State *lua);
  * depends on its input. */
 void gs_room_spend(lua_State *lua, size_t steps);
 
+/* Charges for `count` Lua instructions, each of which may compare the run's longest string. */
+void gs_room_spend_instructions(lua_State *lua, size_t count);
+
+/* Charges the steps that the host's callbacks have counted. */
+void gs_room_spend_host_steps(lua_State *lua);
+
+/* Aborts an action that has exceeded its time limit. gs_room_spend calls this regularly. */
+void gs_room_check_time(lua_State *lua);
+
+/* Ends the script with `error`, which is not the script's fault. Does not return. */
+void gs_room_abort(lua_State *lua, int error) __attribute__((noreturn));
+
 /* Ends the script with a reason. Does not return. */
 int gs_room_fail(lua_State *lua, const char *format, ...) __attribute__((format(printf, 2, 3), noreturn));
 
 /* Returns the type name that a script sees for the value at `index`. */
 const char *gs_room_type(lua_State *lua, int index);
 
-/* Returns the number of the script line that is executing, or 0 if it is unknown. */
-int gs_room_line(lua_State *lua);
+/* Records the executing line and its chunk in the sandbox. It is also the message handler for lua_pcall. */
+int gs_room_locate(lua_State *lua);
+
+/* Returns why a script ended with `status`, from the message on top of the stack. It may begin with "CHUNK:LINE: ". */
+const char *gs_room_reason(const struct gs_scripts *scripts, int status);
 
 #endif

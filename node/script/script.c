@@ -5,18 +5,12 @@
 #include "node/script/room.h"
 #include "node/script/syntax.h"
 
-#include <assert.h>
 #include <lauxlib.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* What Lua puts before the line of an error, and the name of the function that is called. */
 #define NAME "check"
-
-struct gs_script {
-    struct gs_scripts *scripts;
-    struct gs_room_image image; /* with the function on top of the stack */
-};
 
 /* The arguments of a run, for the function that pushes them. */
 struct call {
@@ -59,6 +53,7 @@ int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts) {
         return GS_ENOMEM;
     }
     scripts->memory = memory;
+    scripts->encoded.memory = memory;
     scripts->block = gs_memory_alloc(memory, GS_SCRIPT_MEMORY);
     int error = scripts->block == NULL ? GS_ENOMEM : fill(scripts);
     if (error != 0) {
@@ -73,18 +68,11 @@ int gs_scripts_open(struct gs_memory *memory, struct gs_scripts **ret_scripts) {
 void gs_scripts_close(struct gs_scripts *scripts) {
     if (scripts != NULL) {
         gs_room_free(scripts, &scripts->bare);
+        gs_buffer_close(&scripts->encoded);
         gs_memory_free(scripts->memory, scripts->block, GS_SCRIPT_MEMORY);
         gs_memory_free(scripts->memory, scripts, sizeof *scripts);
     }
 }
-
-/* The message handler, which runs before the stack is unwound. */
-static int note_line(lua_State *lua) {
-    gs_room_of(lua)->line = gs_room_line(lua);
-    return 1;
-}
-
-static_assert(GS_SCRIPT_MEMORY == 2 * 1024 * 1024, "as report says");
 
 /* What ended a script, from the message on top of the stack. Lua's own messages begin with "check:LINE: ". */
 static int report(struct gs_scripts *scripts, int status, int code, struct gs_problem *problem) {
@@ -92,11 +80,8 @@ static int report(struct gs_scripts *scripts, int status, int code, struct gs_pr
         return gs_problem_set(problem, scripts->error, "/check", "%s", gs_error_message(scripts->error));
     }
     long line = scripts->line;
-    const char *reason = lua_type(scripts->lua, -1) == LUA_TSTRING ? lua_tostring(scripts->lua, -1)
-                                                                   : "error was called without a string message";
-    if (scripts->full || status == LUA_ERRMEM) {
-        reason = "the memory limit of 2 MiB was exceeded";
-    } else if (strncmp(reason, NAME ":", strlen(NAME ":")) == 0) {
+    const char *reason = gs_room_reason(scripts, status);
+    if (strncmp(reason, NAME ":", strlen(NAME ":")) == 0) {
         char *end = NULL;
         long named = strtol(reason + strlen(NAME ":"), &end, 10);
         if (named > 0 && strncmp(end, ": ", 2) == 0) {
@@ -112,7 +97,7 @@ static int report(struct gs_scripts *scripts, int status, int code, struct gs_pr
 static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_problem *problem) {
     lua_State *lua = scripts->lua;
     const char *reason = NULL;
-    lua_pushcfunction(lua, note_line);
+    lua_pushcfunction(lua, gs_room_locate);
     int status = luaL_loadbufferx(lua, (const char *)text.bytes, text.length, "=" NAME, "t");
     int line = status == LUA_OK ? gs_syntax_find_forbidden(text, &reason) : 0;
     if (line > 0) {
@@ -125,7 +110,7 @@ static int compile(struct gs_scripts *scripts, struct gs_slice text, struct gs_p
         return report(scripts, status, GS_EINVAL, problem);
     }
     lua_settop(lua, 0);
-    lua_pushcfunction(lua, note_line);
+    lua_pushcfunction(lua, gs_room_locate);
     lua_pushglobaltable(lua);
     lua_pushstring(lua, NAME);
     if (lua_rawget(lua, -2) != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
@@ -164,6 +149,7 @@ void gs_script_free(struct gs_script *script) {
     if (script != NULL) {
         struct gs_scripts *scripts = script->scripts;
         gs_room_free(scripts, &script->image);
+        gs_arena_close(&script->code);
         gs_memory_free(scripts->memory, script, sizeof *script);
     }
 }
@@ -171,17 +157,17 @@ void gs_script_free(struct gs_script *script) {
 /* The event as a source: its members are what the caller has. */
 struct event_source {
     const struct gs_script_event *event;
-    uint8_t names[64]; /* those that are there, as a canonical array */
+    uint8_t names[80]; /* those that are there, as a canonical array */
 };
 
-enum { EVENT_MEMBERS = 7 };
-static const char *const member_names[EVENT_MEMBERS] = {"actor", "eventType", "aggregateType", "aggregateId", "region",
-                                                        "data",  "ops"};
+enum { EVENT_MEMBERS = 8 };
+static const char *const member_names[EVENT_MEMBERS] = {"actor",  "eventType", "aggregateType", "aggregateId",
+                                                        "region", "data",      "time",          "ops"};
 
 /* Whether the event has the member; `ops` has a value only once it is asked for. */
 static bool has_member(const struct gs_script_event *event, size_t index, struct gs_slice *ret_value) {
     const struct gs_slice values[EVENT_MEMBERS] = {event->actor,  event->event_type, event->type, event->id,
-                                                   event->region, event->data,       {0}};
+                                                   event->region, event->data,       event->time, {0}};
     *ret_value = values[index];
     return index == EVENT_MEMBERS - 1 ? event->ops != NULL : values[index].length > 0;
 }
@@ -310,4 +296,6 @@ const struct gs_script_calls gs_script_calls = {
     .compile = gs_script_compile,
     .free = gs_script_free,
     .run = gs_script_run,
+    .compile_action = gs_script_compile_action,
+    .run_action = gs_script_run_action,
 };

@@ -72,7 +72,7 @@ globalstate_failpoints = executable(
 # A state for scripts to look into, from JSON.
 script_state_lib = static_library(
   'gs_script_state',
-  files('script_state.c'),
+  files('script_host.c', 'script_state.c'),
   include_directories: root_include,
   dependencies: [script, crdt],
 )

@@ -60,7 +60,8 @@ LAYERS = {
     "node/core": Layer(
         "node/core",
         CORE_LIBC | {"sodium.h"},
-        (PUBLIC, "gossip/", *PURE_BASE, "node/model/", "node/core/", "node/script/script.h"),
+        (PUBLIC, "gossip/", *PURE_BASE, "node/model/", "node/core/", "node/script/script.h",
+         "node/script/action.h"),
     ),
     "node/script": Layer(
         "node/script",

@@ -164,6 +164,7 @@ unit_tests = [
   ['jwt_keys', files('test_jwt_keys.c'), [auth]],
   ['auth', files('test_auth.c'), [auth]],
   ['script', files('test_script.c'), [script_state]],
+  ['script_action', files('test_script_action.c'), [script_state]],
   ['script_pattern', files('test_script_pattern.c'), [script]],
   ['check_sizes', files('test_check_sizes.c'), [core, script]],
   ['script_programs', files('test_script_programs.c'), [script_state]],

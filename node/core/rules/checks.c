@@ -166,6 +166,14 @@ static struct gs_slice text_value(struct gs_slice text, struct gs_arena *arena) 
     return kept;
 }
 
+static struct gs_slice time_value(gs_hlc clock, struct gs_arena *arena) {
+    struct gs_buffer value = {0};
+    struct gs_slice kept = {0};
+    gs_write_uint(&value, gs_hlc_ms(clock));
+    (void)move_to_arena(&value, arena, &kept);
+    return kept;
+}
+
 /* Sets `*ret_left` to false if the change deletes the aggregate or removes all its fields. */
 static int is_left(const struct gs_check_case *check_case, struct looking *after, bool *ret_left) {
     bool takes_all = false;
@@ -215,6 +223,7 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                                           .id = text_value(check_case->id, arena),
                                           .region = text_value(check_case->region, arena),
                                           .data = gs_map_get(check_case->detached, "data"),
+                                          .time = time_value(check_case->delta->clock, arena),
                                           .context = &telling,
                                           .ops = list_ops};
     int error = after.preview == NULL ? GS_ENOMEM : is_left(check_case, &after, &left);

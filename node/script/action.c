@@ -1,0 +1,123 @@
+#include "node/script/action.h"
+
+#include "node/script/context.h"
+#include "node/script/modules.h"
+#include "node/script/proxy.h"
+#include "node/script/sort.h"
+#include "node/script/values.h"
+
+#include <stdio.h>
+
+void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*thread_time_ns)(void)) {
+    scripts->thread_time_ns = thread_time_ns;
+}
+
+static int report(const struct gs_script_location *location, int code, const char *field, const char *reason,
+                  struct gs_problem *problem) {
+    if (location->library[0] != '\0') {
+        return gs_problem_set(problem, code, field, "library \"%s\", line %u: %s", location->library, location->line,
+                              reason);
+    }
+    return location->line > 0 ? gs_problem_set(problem, code, field, "line %u: %s", location->line, reason)
+                              : gs_problem_set(problem, code, field, "%s", reason);
+}
+
+/* Calls the function at stack index 1 with the `ctx` at index 2, and encodes its result. */
+static int call_run(lua_State *lua) {
+    const struct gs_script_context *context = gs_room_of(lua)->context;
+    gs_script_context_fill(lua, 2);
+    gs_script_proxy_push_value(lua, context->call->args.length > 0 ? context->call->args : GS_SCRIPT_EMPTY_MAP);
+    lua_call(lua, 2, 1);
+    const struct gs_slice result = gs_script_encode(lua, 1, "result", GS_VALUE_DEPTH_MAX).value;
+    if (result.length > GS_SCRIPT_RESULT_MAX) {
+        gs_room_fail(lua, "the result has %zu bytes; the limit is %d", result.length, GS_SCRIPT_RESULT_MAX);
+    }
+    context->outcome->result = gs_script_context_copy(lua, result);
+    return 0;
+}
+
+/* Runs the modules at stack index 1. Returns call_run and its two arguments, which stay on the image's stack. */
+static int load(lua_State *lua) {
+    gs_script_values_open(lua);
+    gs_script_sort_open(lua);
+    gs_script_modules_load(lua, lua_touserdata(lua, 1));
+    lua_pushcfunction(lua, call_run);
+    if (lua_getglobal(lua, "run") != LUA_TFUNCTION || lua_iscfunction(lua, -1)) {
+        gs_room_fail(lua, "the source does not define function run(ctx, args)");
+    }
+    gs_script_context_push(lua);
+    return 3;
+}
+
+static int compile(struct gs_script *script, struct gs_script_modules *modules, struct gs_script_location *location,
+                   struct gs_problem *problem) {
+    struct gs_scripts *scripts = script->scripts;
+    gs_room_restore(scripts, &scripts->bare);
+    scripts->is_action = true;
+    lua_pushcfunction(scripts->lua, gs_room_locate);
+    lua_pushcfunction(scripts->lua, load);
+    lua_pushlightuserdata(scripts->lua, modules);
+    const int status = lua_pcall(scripts->lua, 1, 3, 1);
+    if (status == LUA_OK && !scripts->full) {
+        return gs_room_save(scripts, &script->image);
+    }
+    const char *reason = gs_script_modules_locate(scripts, gs_room_reason(scripts, status), location);
+    char field[GS_PROBLEM_FIELD_MAX] = "/source";
+    if (location->library[0] != '\0') {
+        (void)snprintf(field, sizeof field, "/lib/%s", location->library);
+    }
+    return report(location, scripts->error != 0 ? scripts->error : GS_EINVAL, field, reason, problem);
+}
+
+int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
+                             struct gs_script **ret_script, struct gs_script_location *location,
+                             struct gs_problem *problem) {
+    struct gs_script_location unused;
+    struct gs_script_modules modules = {.source = source, .libraries = libraries};
+    location = location != NULL ? location : &unused;
+    *location = (struct gs_script_location){0};
+    int error = gs_script_modules_check(&modules, problem);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_script *script = gs_memory_alloc(scripts->memory, sizeof *script);
+    error = GS_ENOMEM;
+    if (script != NULL) {
+        *script = (struct gs_script){.scripts = scripts, .code.memory = scripts->memory};
+        modules.code = &script->code;
+        error = compile(script, &modules, location, problem);
+    }
+    if (error != 0) {
+        gs_script_free(script);
+        return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
+    }
+    *ret_script = script;
+    return 0;
+}
+
+int gs_script_run_action(const struct gs_script *script, const struct gs_script_call *call,
+                         struct gs_script_outcome *outcome, struct gs_problem *problem) {
+    struct gs_scripts *scripts = script->scripts;
+    struct gs_problem cause = {0};
+    struct gs_script_context context = {.call = call, .outcome = outcome, .problem = &cause};
+    *outcome = (struct gs_script_outcome){0};
+    gs_room_restore(scripts, &script->image);
+    scripts->context = &context;
+    scripts->host_steps = call->host->steps;
+    const int status = lua_pcall(scripts->lua, 2, 0, 1);
+    scripts->context = NULL;
+    outcome->steps = (uint32_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
+    if (status == LUA_OK) {
+        return 0;
+    }
+    const char *reason = gs_script_modules_locate(scripts, gs_room_reason(scripts, status), &outcome->location);
+    if (outcome->reason.length > 0) {
+        return gs_problem_set(problem, GS_EGUARD, NULL, "the action rejected the call: %.*s",
+                              (int)outcome->reason.length, (const char *)outcome->reason.bytes);
+    }
+    if (scripts->error == 0) {
+        return report(&outcome->location, GS_ECHECK, NULL, reason, problem);
+    }
+    return report(&outcome->location, scripts->error, cause.field, cause.detail[0] != '\0' ? cause.detail : reason,
+                  problem);
+}

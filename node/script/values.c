@@ -1,0 +1,350 @@
+#include "node/script/values.h"
+
+#include "node/script/proxy.h"
+
+#include <lauxlib.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The names of the empty metatables that mark tables. */
+#define LIST_MARK "json.list"
+#define MAP_MARK "json.map"
+
+enum {
+    DEPTH_MAX = GS_VALUE_DEPTH_MAX + 2,
+    ENTRY_STEPS = 4, /* to encode or decode one entry of a table */
+    SORT_STEPS = 4,  /* in addition, for each member of a large map */
+    BYTES_PER_STEP = 16,
+    SMALL_MAP = 8,   /* The most members that are sorted by insertion, without an allocation. */
+    STACK_SLOTS = 6, /* The temporary values of one level. */
+    SHOWN_NAME_MAX = 32,
+};
+
+/* A table that is being encoded, and its current entry. */
+struct level {
+    const void *table;
+    struct gs_slice name; /* the bytes are NULL in a list */
+    uint32_t index;
+};
+
+struct encoder {
+    lua_State *lua;
+    struct gs_buffer *out;
+    const char *label;
+    uint32_t depth, depth_max;
+    struct level *levels;
+    struct gs_script_encoded result;
+};
+
+struct member {
+    struct gs_slice name;
+    int value; /* a stack index */
+};
+
+static void encode(struct encoder *encoder, int index);
+
+/* Ends the script with a message such as "result.items[2] is a function". */
+__attribute__((noreturn)) static void fail(const struct encoder *encoder, const char *fault) {
+    char path[96] = "";
+    for (uint32_t i = 0; i < encoder->depth; i++) {
+        const struct level *level = &encoder->levels[i];
+        const size_t used = strlen(path);
+        const int shown = level->name.length < SHOWN_NAME_MAX ? (int)level->name.length : SHOWN_NAME_MAX;
+        if (level->name.bytes != NULL) {
+            (void)snprintf(path + used, sizeof path - used, ".%.*s", shown, (const char *)level->name.bytes);
+        } else {
+            (void)snprintf(path + used, sizeof path - used, "[%u]", level->index);
+        }
+    }
+    gs_room_fail(encoder->lua, "%s%s %s", encoder->label, path, fault);
+}
+
+static void reach_depth(struct encoder *encoder, uint32_t depth) {
+    if (depth > encoder->depth_max) {
+        fail(encoder, "is nested too deeply");
+    }
+    encoder->result.depth = depth > encoder->result.depth ? depth : encoder->result.depth;
+}
+
+static void check_buffer(lua_State *lua, const struct gs_buffer *buffer) {
+    if (buffer->failed != 0) {
+        gs_room_abort(lua, buffer->failed);
+    }
+}
+
+/* Accounts for the nodes and the depth of a value that is already encoded. */
+static void measure(struct encoder *encoder, struct gs_reader *reader, uint32_t depth) {
+    const enum gs_kind kind = gs_peek_kind(reader);
+    if (kind != GS_KIND_ARRAY && kind != GS_KIND_MAP) {
+        (void)gs_skip_value(reader);
+        return;
+    }
+    reach_depth(encoder, depth + 1);
+    const uint32_t count = kind == GS_KIND_MAP ? gs_read_map(reader, UINT32_MAX) : gs_read_array(reader, UINT32_MAX);
+    gs_room_spend(encoder->lua, count);
+    encoder->result.nodes += count;
+    for (uint32_t i = 0; i < count; i++) {
+        if (kind == GS_KIND_MAP) {
+            (void)gs_skip_value(reader);
+        }
+        measure(encoder, reader, depth + 1);
+    }
+}
+
+static void encode_proxy(struct encoder *encoder, int index) {
+    const size_t start = encoder->out->length;
+    struct gs_reader reader;
+    gs_script_proxy_write(encoder->lua, index, encoder->out);
+    check_buffer(encoder->lua, encoder->out);
+    gs_reader_init(&reader, encoder->out->bytes + start, encoder->out->length - start);
+    measure(encoder, &reader, encoder->depth);
+}
+
+/* Returns the string at `index`, and charges for passing over it. */
+static struct gs_slice read_string(lua_State *lua, int index) {
+    size_t length = 0;
+    const char *text = lua_tolstring(lua, index, &length);
+    if (length >= BYTES_PER_STEP) {
+        gs_room_spend(lua, length / BYTES_PER_STEP);
+    }
+    return gs_slice_make(text, length);
+}
+
+static int compare_members(const void *left, const void *right) {
+    return gs_slice_compare(((const struct member *)left)->name, ((const struct member *)right)->name);
+}
+
+static void sort_members(lua_State *lua, struct member *members, uint32_t count) {
+    if (count > SMALL_MAP) {
+        gs_room_spend(lua, (size_t)count * SORT_STEPS);
+        qsort(members, count, sizeof *members, compare_members);
+        return;
+    }
+    for (uint32_t i = 1; i < count; i++) {
+        const struct member moved = members[i];
+        uint32_t place = i;
+        for (; place > 0 && compare_members(&moved, &members[place - 1]) < 0; place--) {
+            members[place] = members[place - 1];
+        }
+        members[place] = moved;
+    }
+}
+
+/* Encodes the `count` pairs of a name and a value that are on top of the stack, and pops them. */
+static void encode_map(struct encoder *encoder, uint32_t count) {
+    lua_State *lua = encoder->lua;
+    const int base = lua_gettop(lua) - 2 * (int)count;
+    struct member few[SMALL_MAP];
+    struct member *members = count <= SMALL_MAP ? few : lua_newuserdatauv(lua, count * sizeof *members, 0);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_slice name = read_string(lua, base + 2 * (int)i + 1);
+        if (!gs_utf8_valid(name.bytes, name.length) || memchr(name.bytes, 0, name.length) != NULL) {
+            fail(encoder, "has a key that is not valid UTF-8 or contains a zero byte");
+        }
+        members[i] = (struct member){.name = name, .value = base + 2 * (int)i + 2};
+    }
+    sort_members(lua, members, count);
+    gs_write_map(encoder->out, count);
+    struct level *level = &encoder->levels[encoder->depth++];
+    for (uint32_t i = 0; i < count; i++) {
+        level->name = members[i].name;
+        gs_write_str(encoder->out, level->name.bytes, level->name.length);
+        encode(encoder, members[i].value);
+    }
+    encoder->depth--;
+    lua_settop(lua, base);
+}
+
+static void encode_list(struct encoder *encoder, int index, uint32_t count) {
+    gs_write_array(encoder->out, count);
+    struct level *level = &encoder->levels[encoder->depth++];
+    for (level->index = 1; level->index <= count; level->index++) {
+        if (lua_rawgeti(encoder->lua, index, level->index) == LUA_TNIL) {
+            fail(encoder, "is missing: a list needs the keys 1 to n, and a map needs string keys");
+        }
+        encode(encoder, lua_gettop(encoder->lua));
+        lua_pop(encoder->lua, 1);
+    }
+    encoder->depth--;
+}
+
+/* Returns GS_KIND_ARRAY or GS_KIND_MAP for a marked table, and otherwise GS_KIND_NIL. */
+static enum gs_kind read_mark(lua_State *lua, int index) {
+    if (lua_getmetatable(lua, index) == 0) {
+        return GS_KIND_NIL;
+    }
+    luaL_getmetatable(lua, LIST_MARK);
+    const bool is_list = lua_rawequal(lua, -1, -2);
+    lua_pop(lua, 2);
+    return is_list ? GS_KIND_ARRAY : GS_KIND_MAP;
+}
+
+static void enter_table(struct encoder *encoder, int index) {
+    const void *table = lua_topointer(encoder->lua, index);
+    for (uint32_t i = 0; i < encoder->depth; i++) {
+        if (encoder->levels[i].table == table) {
+            fail(encoder, "is a table that contains itself");
+        }
+    }
+    reach_depth(encoder, encoder->depth + 1);
+    encoder->levels[encoder->depth] = (struct level){.table = table};
+}
+
+/* A table is charged each time that it occurs, so the step limit bounds the expansion of shared tables. */
+static void encode_table(struct encoder *encoder, int index) {
+    lua_State *lua = encoder->lua;
+    uint32_t names = 0;
+    uint32_t elements = 0;
+    enter_table(encoder, index);
+    luaL_checkstack(lua, 2 * SMALL_MAP + STACK_SLOTS, NULL);
+    const enum gs_kind mark = read_mark(lua, index);
+    for (lua_pushnil(lua); lua_next(lua, index) != 0;) {
+        if (lua_type(lua, -2) == LUA_TSTRING) {
+            if (++names > SMALL_MAP) {
+                luaL_checkstack(lua, STACK_SLOTS, NULL);
+            }
+            lua_pushvalue(lua, -2); /* The pair stays on the stack for encode_map. */
+        } else if (lua_isinteger(lua, -2)) {
+            elements++;
+            lua_pop(lua, 1);
+        } else {
+            fail(encoder, "has a key that is neither a string nor an integer");
+        }
+    }
+    gs_room_spend(lua, (size_t)(names + elements) * ENTRY_STEPS);
+    encoder->result.nodes += names + elements;
+    if (elements == 0 && mark != GS_KIND_ARRAY) {
+        encode_map(encoder, names);
+    } else if (names == 0 && mark != GS_KIND_MAP) {
+        encode_list(encoder, index, elements);
+    } else {
+        fail(encoder, "mixes a list and a map: a list needs the keys 1 to n, and a map needs string keys");
+    }
+}
+
+static void encode(struct encoder *encoder, int index) {
+    lua_State *lua = encoder->lua;
+    switch (lua_type(lua, index)) {
+    case LUA_TBOOLEAN:
+        gs_write_bool(encoder->out, lua_toboolean(lua, index));
+        return;
+    case LUA_TNUMBER:
+        if (lua_isinteger(lua, index)) {
+            gs_write_int(encoder->out, lua_tointeger(lua, index));
+        } else if (isfinite(lua_tonumber(lua, index))) {
+            gs_write_double(encoder->out, lua_tonumber(lua, index));
+        } else {
+            fail(encoder, "is NaN or infinite, which JSON cannot represent");
+        }
+        return;
+    case LUA_TSTRING: {
+        const struct gs_slice text = read_string(lua, index);
+        if (!gs_utf8_valid(text.bytes, text.length)) {
+            fail(encoder, "is not valid UTF-8");
+        }
+        gs_write_str(encoder->out, text.bytes, text.length);
+        return;
+    }
+    case LUA_TTABLE:
+        encode_table(encoder, index);
+        return;
+    case LUA_TUSERDATA:
+        encode_proxy(encoder, index);
+        return;
+    case LUA_TFUNCTION:
+        fail(encoder, "is a function, which JSON cannot represent");
+    default:
+        gs_write_nil(encoder->out);
+    }
+}
+
+struct gs_script_encoded gs_script_encode(lua_State *lua, int index, const char *label, uint32_t depth_max) {
+    struct level levels[DEPTH_MAX];
+    struct gs_buffer *out = &gs_room_of(lua)->encoded;
+    struct encoder encoder = {
+        .lua = lua, .out = out, .label = label, .depth_max = depth_max, .levels = levels, .result.nodes = 1};
+    out->length = 0;
+    out->failed = 0;
+    encode(&encoder, lua_absindex(lua, index));
+    check_buffer(lua, out);
+    encoder.result.value = gs_slice_make(out->bytes, out->length);
+    return encoder.result;
+}
+
+/* Pushes the reader's next value, with writable tables for its lists and maps. */
+static void decode(lua_State *lua, struct gs_reader *reader) {
+    const enum gs_kind kind = gs_peek_kind(reader);
+    luaL_checkstack(lua, STACK_SLOTS, NULL);
+    gs_room_spend(lua, ENTRY_STEPS);
+    if (kind == GS_KIND_ARRAY) {
+        const uint32_t count = gs_read_array(reader, INT32_MAX);
+        lua_createtable(lua, (int)count, 0);
+        luaL_setmetatable(lua, LIST_MARK);
+        for (uint32_t i = 1; i <= count; i++) {
+            decode(lua, reader);
+            lua_rawseti(lua, -2, i);
+        }
+    } else if (kind == GS_KIND_MAP) {
+        const uint32_t count = gs_read_map(reader, INT32_MAX);
+        lua_createtable(lua, 0, (int)count);
+        for (uint32_t i = 0; i < count; i++) {
+            gs_script_proxy_push_value(lua, gs_skip_value(reader));
+            decode(lua, reader);
+            lua_rawset(lua, -3);
+        }
+    } else if (kind == GS_KIND_NIL) {
+        gs_read_nil(reader);
+        lua_pushlightuserdata(lua, NULL);
+    } else {
+        gs_script_proxy_push_value(lua, gs_skip_value(reader));
+    }
+}
+
+static int table_copy(lua_State *lua) {
+    lua_settop(lua, 1);
+    if (lua_type(lua, 1) == LUA_TTABLE || lua_type(lua, 1) == LUA_TUSERDATA) {
+        const struct gs_slice value = gs_script_encode(lua, 1, "table.copy: value", DEPTH_MAX).value;
+        struct gs_reader reader;
+        gs_reader_init(&reader, value.bytes, value.length);
+        decode(lua, &reader);
+    }
+    return 1;
+}
+
+static int mark_table(lua_State *lua, const char *mark) {
+    lua_settop(lua, 1);
+    if (lua_isnil(lua, 1)) {
+        lua_newtable(lua);
+    } else if (lua_type(lua, 1) == LUA_TUSERDATA) {
+        return 1; /* A proxy already is a list or a map. */
+    } else if (!lua_istable(lua, 1)) {
+        gs_room_fail(lua, "%s requires a table, not %s", mark, gs_room_type(lua, 1));
+    }
+    luaL_setmetatable(lua, mark);
+    return 1;
+}
+
+static int json_list(lua_State *lua) {
+    return mark_table(lua, LIST_MARK);
+}
+
+static int json_map(lua_State *lua) {
+    return mark_table(lua, MAP_MARK);
+}
+
+void gs_script_values_open(lua_State *lua) {
+    static const luaL_Reg functions[] = {{"list", json_list}, {"map", json_map}, {NULL, NULL}};
+    luaL_newmetatable(lua, LIST_MARK);
+    luaL_newmetatable(lua, MAP_MARK);
+    lua_createtable(lua, 0, 3);
+    luaL_setfuncs(lua, functions, 0);
+    lua_pushlightuserdata(lua, NULL);
+    lua_setfield(lua, -2, "null");
+    lua_setglobal(lua, "json");
+    lua_getglobal(lua, "table");
+    lua_pushcfunction(lua, table_copy);
+    lua_setfield(lua, -2, "copy");
+    lua_pop(lua, 3);
+}

@@ -1,0 +1,312 @@
+#include "failing_memory.h"
+#include "node/script/room.h"
+#include "tests/support/script_host.h"
+
+#include <globalstate/json.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+/* Both the state of every aggregate and the arguments. */
+#define VALUE                                                                                                      \
+    "{\"bag\":{\"axe\":{\"n\":2},\"bow\":{}},\"big\":9007199254740993,\"list\":[3,null,[],{}],\"no\":[],\"null\":" \
+    "null,\"one\":1.0}"
+#define STEPS "the limit of 100000 steps was exceeded"
+
+static struct gs_scripts *scripts;
+
+static struct gs_slice text_of(const char *text) {
+    return gs_slice_make(text, strlen(text));
+}
+
+static struct gs_buffer parse(const char *json) {
+    struct gs_buffer value = {0};
+    assert_int_equal(gs_json_parse(json, strlen(json), GS_VALUE_DEPTH_MAX, &value, NULL), 0);
+    return value;
+}
+
+static struct gs_script *compile(const char *source) {
+    struct gs_script *script = NULL;
+    assert_int_equal(gs_script_compile_action(scripts, text_of(source), (struct gs_slice){0}, &script, NULL, NULL), 0);
+    return script;
+}
+
+/* Returns the writes and the result, or "CODE FIELD: DETAIL". The text is valid until the next call. */
+static const char *run(const char *source, const char *libraries_json) {
+    static char text[1024];
+    struct gs_buffer libraries = parse(libraries_json);
+    struct gs_script *script = NULL;
+    struct gs_script_outcome outcome = {0};
+    struct gs_problem problem = {0};
+    struct script_host host;
+    script_host_open(&host, VALUE);
+    host.call.args = gs_slice_make(host.state.value.bytes, host.state.value.length);
+    int error = gs_script_compile_action(scripts, text_of(source), gs_slice_make(libraries.bytes, libraries.length),
+                                         &script, NULL, &problem);
+    gs_buffer_close(&libraries);
+    error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, &problem);
+    if (error == 0) {
+        gs_json_write(outcome.result, &host.log);
+        (void)snprintf(text, sizeof text, "%.*s", (int)host.log.length, (const char *)host.log.bytes);
+    } else {
+        (void)snprintf(text, sizeof text, "%s %s: %s", gs_error_name(error), problem.field, problem.detail);
+    }
+    gs_script_free(script);
+    script_host_close(&host);
+    return text;
+}
+
+static const char *run_body(const char *body) {
+    char source[1024];
+    (void)snprintf(source, sizeof source, "function run(ctx, args) %s end", body);
+    return run(source, "{}");
+}
+
+static void expect(const char *body, const char *expected) {
+    assert_string_equal(run_body(body), expected);
+}
+
+static void expect_error(const char *body, const char *part) {
+    const char *text = run_body(body);
+    if (strstr(text, "rule_failed") != text || strstr(text, part) == NULL) {
+        fail_msg("%s\n  gives %s\n  not   %s", body, text, part);
+    }
+}
+
+static void context_reaches_the_host(void **state) {
+    (void)state;
+    expect("return {ctx.player == nil, ctx.actor, ctx.region, ctx.now}", "[true,\"bot\",\"eu\",1800000000000]");
+    expect("return {ctx.read('h', 'a').bag.axe.n, ctx.read('h', 'none') == nil}", "[2,true]");
+    expect("ctx.change('h', 'a', {{op = 'set', path = '/x', value = {path = {'y'}}}}) ctx.change('h', 'a', {})",
+           "change h a [{\"op\":\"set\",\"path\":\"/x\",\"value\":{\"path\":[\"y\"]}}]; null");
+    expect("ctx.change('h', 'a', {{path = {'a/b', '~', 7}, value = 1}, {path = '/k'}, {path = {'z'}}})",
+           "change h a [{\"path\":\"/a~1b/~0/7\",\"value\":1},{\"path\":\"/k\"},{\"path\":\"/z\"}]; null");
+    expect("ctx.create('i', {}, 'p') return ctx.create('i', args.bag.axe)",
+           "create i p {}; create i - {\"n\":2}; \"new\"");
+    expect("ctx.delete('h', 'a') ctx.cancel('h', 'a', 'k')", "delete h a; cancel h a k; null");
+    expect("ctx.schedule('h', 'a', 'k', 'heal', nil, 1e3)", "schedule h a k heal 1000 {}; null");
+    expect("return ctx.entries('h', 'a', '/b', {limit = 3}).limit", "entries h a /b {\"limit\":3}; 3");
+    expect("ctx.entries('h', 'a', {'b', 'c'})", "entries h a /b/c {}; null");
+    expect("ctx.reject('no_box') error('not reached')", "guard_failed : the action rejected the call: no_box");
+    expect("\nctx.read('h', 'cold') error('not reached')", "busy id: line 2: not loaded");
+}
+
+static void mistakes_are_explained(void **state) {
+    (void)state;
+    expect_error("\n\nctx.read('h', ctx.player)", "line 3: ctx.read: id must be a string, not nil");
+    expect_error("ctx.delete('h', '\\xff')", "id is not valid UTF-8");
+    expect_error("ctx.change('h', 'a', {op = 'set'})", "ops must be a list");
+    expect_error("ctx.change('h', 'a')", "ops must be a list");
+    expect_error("ctx.change('h', 'a', {{path = {true}}})", "names in a path");
+    expect_error("ctx.create('h', {1})", "state must be a table with string keys");
+    expect_error("ctx.schedule('h', 'a', 'k', 'heal', {}, 0.5)", "must be an integer");
+    expect_error("ctx.reject('')", "1 to 128 bytes");
+    expect_error("ctx.random(1) ctx.reject('unlucky')", "ctx.reject after ctx.random");
+    expect_error("ctx.random(0)", "at least 1");
+    expect_error("ctx.random(1, 6)", "one argument");
+    expect_error("ctx.read('h', 'a').gold = 1", "read-only");
+    expect_error("table.insert(args.list, 1)", "read-only");
+    expect_error("table.sort(args.list)", "read-only");
+    expect_error("ipairs({})(5, 0)", "table expected");
+}
+
+static void values_keep_their_kind(void **state) {
+    (void)state;
+    expect("return args", VALUE);
+    expect("return ctx.read('h', 'a')", VALUE);
+    expect("return table.copy(table.copy(ctx.read('h', 'a')))", VALUE);
+    expect("return {args.no, args.bag.bow, args.big, args.one}", "[[],{},9007199254740993,1.0]");
+    expect("return {{}, json.map(), json.list(), json.null, false, 4 / 2, 5 // 2, math.mininteger}",
+           "[{},{},[],null,false,2.0,2,-9223372036854775808]");
+    expect("local t = table.copy({1}) table.remove(t) return {t, t}", "[[],[]]");
+    expect("local t = {} for i = 1, 10 do t[tostring(i)] = 0 end return t",
+           "{\"1\":0,\"10\":0,\"2\":0,\"3\":0,\"4\":0,\"5\":0,\"6\":0,\"7\":0,\"8\":0,\"9\":0}");
+}
+
+static void values_outside_json_are_errors(void **state) {
+    (void)state;
+    expect_error("local t = {} t.a = {t} return t", "result.a[1] is a table that contains itself");
+    expect_error("return {1, a = 2}", "result mixes a list and a map");
+    expect_error("return json.list({a = 2})", "mixes");
+    expect_error("return json.map({1})", "mixes");
+    expect_error("return {1, nil, 3}", "result[2] is missing");
+    expect_error("return {[0] = 1}", "result[1] is missing");
+    expect_error("return {[1.5] = 1}", "neither a string nor an integer");
+    expect_error("return {x = 0 / 0}", "result.x is NaN or infinite");
+    expect_error("return math.huge", "NaN or infinite");
+    expect_error("return {'\\xc0\\x80'}", "result[1] is not valid UTF-8");
+    expect_error("return {['\\xff'] = 1}", "has a key that is not valid UTF-8");
+    expect_error("return {['\\0'] = 1}", "zero byte");
+    expect_error("ctx.change('h', 'a', {{value = run}})", "ctx.change: ops[1].value is a function");
+    expect("local t = 1 for i = 1, 16 do t = {t} end return t", "[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]");
+    expect_error("local t = 1 for i = 1, 17 do t = {t} end return t", "nested too deeply");
+    expect_error("local t = args for i = 1, 14 do t = {t} end return t", "nested too deeply");
+    expect_error("local t = {} for i = 1, 12 do t = {t, t, t, t, t, t, t, t} end return t", STEPS);
+}
+
+static void sorting_is_stable(void **state) {
+    (void)state;
+    expect("local t = {'b', 'c', 'a'} table.sort(t) table.sort({}) return table.concat(t)", "\"abc\"");
+    expect("local t = {} for i = 1, 300 do t[i] = {key = ctx.random(9), at = i} end "
+           "table.sort(t, function(a, b) return a.key < b.key end) "
+           "for i = 2, #t do assert(t[i - 1].key * 1000 + t[i - 1].at < t[i].key * 1000 + t[i].at) end return #t",
+           "300");
+    expect_error("table.sort({1, 'a'})", "attempt to compare");
+}
+
+static void libraries_load_once_and_are_named_in_errors(void **state) {
+    (void)state;
+    const char *source = "local a = require('a') function run() return a.f(require('a')) end";
+    assert_string_equal(run(source, "{\"a\":\"require('b') require('b') return {f = function() return n end}\","
+                                    "\"b\":\"n = (n or 0) + 1\",\"unused\":\"?\"}"),
+                        "1");
+    assert_string_equal(run(source, "{}"), "invalid_argument /source: line 1: there is no library \"a\"");
+    assert_string_equal(run(source, "{\"a\":\"\\n?\"}"),
+                        "invalid_argument /lib/a: library \"a\", line 2: unexpected symbol near '?'");
+    assert_string_equal(run(source, "{\"a\":\"require('b')\",\"b\":\"\\nrequire('a')\"}"),
+                        "invalid_argument /lib/b: library \"b\", line 2: the library \"a\" is required in a cycle");
+    assert_string_equal(run(source, "{\"a\":\"return {f = function()\\nwhile true do end end}\"}"),
+                        "rule_failed : library \"a\", line 2: " STEPS);
+    assert_non_null(strstr(run(source, "{\"a\":\"return ...\"}"), "library \"a\", line 1: variable arguments"));
+    assert_non_null(strstr(run(source, "{\"a\":1}"), "maps names to sources"));
+    assert_non_null(strstr(run(source, "{\"a:1\":\"\"}"), "a library's name"));
+    assert_non_null(strstr(run("function run() require('a') end", "{\"a\":\"\"}"), "top-level code"));
+    assert_non_null(strstr(run("", "{}"), "does not define function run"));
+}
+
+static void limits_end_a_run(void **state) {
+    (void)state;
+    expect_error("while true do end", STEPS);
+    expect_error("local s = 'x' while true do s = s .. s end", "128 KiB for one string");
+    expect_error("local s = ('x'):rep(999) while true do local t = s .. s end", "2 MiB");
+    expect("for i = 1, 256 do ctx.read('h', 'a') end", "null");
+    expect_error("for i = 1, 257 do ctx.read('h', 'a') end", "256 reads");
+    expect_error("return ('x'):rep(256):rep(256)", "the limit is 65536");
+    assert_string_equal(run("while true do end", "{}"), "invalid_argument /source: line 1: " STEPS);
+    static char text[GS_SCRIPT_ACTION_TEXT_MAX + 16];
+    (void)snprintf(text, sizeof text, "{\"a\":\"%*s\"}", GS_SCRIPT_ACTION_TEXT_MAX, "");
+    assert_non_null(strstr(run(text, "{}"), "too_large /source: the source has"));
+    assert_non_null(strstr(run("require('a')", text), "too_large /source: line 1"));
+}
+
+static void the_host_charges_steps_and_states_are_lazy(void **state) {
+    (void)state;
+    struct gs_script *script = compile("function run(ctx) ctx.read('h', 'a') return ctx.read('h', 'b').big end");
+    struct gs_script_outcome outcome;
+    struct script_host host;
+    script_host_open(&host, VALUE);
+    host.read_steps = 40000;
+    assert_int_equal(gs_script_run_action(script, &host.call, &outcome, NULL), 0);
+    assert_in_range(outcome.steps, 80000, 80200);
+    assert_int_equal(host.state.finds + host.state.names, 1);
+    host.read_steps = 50000;
+    assert_int_equal(gs_script_run_action(script, &host.call, &outcome, NULL), GS_ECHECK);
+    script_host_close(&host);
+    gs_script_free(script);
+}
+
+static uint64_t clock_ns, tick_ns, stall_ns;
+
+/* Each reading takes tick_ns, and the next one also stall_ns. */
+static uint64_t read_clock(void) {
+    const uint64_t now_ns = clock_ns += tick_ns;
+    clock_ns += stall_ns;
+    stall_ns = 0;
+    return now_ns;
+}
+
+static void the_time_limit_ends_slow_actions_only(void **state) {
+    (void)state;
+    static char source[20000];
+    (void)snprintf(source, sizeof source, "%*s", (int)sizeof source - 1, "function run() end");
+    gs_scripts_set_clock(scripts, read_clock);
+    tick_ns = 1000000;
+    expect_error("for i = 1, 9000 do end", "processor time");
+    assert_non_null(strstr(run(source, "{}"), "processor time"));
+    struct gs_script *check = NULL;
+    assert_int_equal(gs_script_compile(scripts, text_of("for i = 1, 9000 do end function check() end"), &check, NULL),
+                     0);
+    gs_script_free(check);
+    tick_ns = 1000;
+    stall_ns = 5000000000;
+    assert_string_equal(run(source, "{}"), "null");
+    gs_scripts_set_clock(scripts, NULL);
+}
+
+static void draws_are_uniform(void **state) {
+    (void)state;
+    expect("local seen = {0, 0, 0} for i = 1, 1500 do local n = ctx.random(3) seen[n] = seen[n] + 1 end "
+           "return math.min(seen[1], seen[2], seen[3]) > 440",
+           "true");
+    /* A plain remainder would put 3/4 of these draws, not 2/3, in the lower two thirds. */
+    expect("local low = 0 for i = 1, 3000 do if ctx.random(3 << 61) <= 1 << 62 then low = low + 1 end end "
+           "return low > 1900 and low < 2100",
+           "true");
+}
+
+static void runs_depend_only_on_their_call(void **state) {
+    (void)state;
+    struct gs_script *script = compile(
+        "local n = {0} function run(ctx) n[1] = n[1] + 1 local roll = ctx.random(1 << 60) ctx.random = nil "
+        "while ctx.player do n = {n, n, n, n, {}, {}, {}, ('x'):rep(9):rep(9):rep(9)} end return {n, roll} end");
+    struct gs_script_outcome first;
+    struct gs_script_outcome later;
+    struct script_host host;
+    script_host_open(&host, "{}");
+    assert_int_equal(gs_script_run_action(script, &host.call, &first, NULL), 0);
+    host.call.player = text_of("ada"); /* Exhausting the memory runs Lua's emergency collection. */
+    assert_int_equal(gs_script_run_action(script, &host.call, &later, NULL), GS_ECHECK);
+    assert_true(scripts->full);
+    expect("return 1", "1");
+    host.call.player = text_of("");
+    assert_int_equal(gs_script_run_action(script, &host.call, &later, NULL), 0);
+    assert_int_equal(gs_slice_compare(first.result, later.result), 0);
+    host.call.seed[GS_SCRIPT_SEED_BYTES - 1] = 1;
+    assert_int_equal(gs_script_run_action(script, &host.call, &later, NULL), 0);
+    assert_int_not_equal(gs_slice_compare(first.result, later.result), 0);
+    script_host_close(&host);
+    gs_script_free(script);
+}
+
+static void a_run_does_not_copy_bytecode(void **state) {
+    (void)state;
+    struct gs_buffer source = {0};
+    gs_buffer_text(&source, "function run(a) ");
+    for (int i = 0; i < 4000; i++) {
+        gs_buffer_printf(&source, "a = a * %d\n", i);
+    }
+    gs_buffer_append(&source, "end", sizeof "end");
+    struct gs_script *large = compile((const char *)source.bytes);
+    struct gs_script *small = compile("function run(a) end");
+    assert_int_equal(large->image.length, small->image.length);
+    gs_script_free(large);
+    gs_script_free(small);
+    gs_buffer_close(&source);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(context_reaches_the_host),
+        cmocka_unit_test(mistakes_are_explained),
+        cmocka_unit_test(values_keep_their_kind),
+        cmocka_unit_test(values_outside_json_are_errors),
+        cmocka_unit_test(sorting_is_stable),
+        cmocka_unit_test(libraries_load_once_and_are_named_in_errors),
+        cmocka_unit_test(limits_end_a_run),
+        cmocka_unit_test(the_host_charges_steps_and_states_are_lazy),
+        cmocka_unit_test(the_time_limit_ends_slow_actions_only),
+        cmocka_unit_test(draws_are_uniform),
+        cmocka_unit_test(runs_depend_only_on_their_call),
+        cmocka_unit_test(a_run_does_not_copy_bytecode),
+    };
+    if (gs_scripts_open(NULL, &scripts) != 0) {
+        return 1;
+    }
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    gs_scripts_close(scripts);
+    return failed;
+}
