@@ -9,7 +9,8 @@ def next_schema(session: Session, step: Step) -> Schema:
     keys = session.keys_of(step["type"])
     existing = [key for key in keys if world.state(key, step["in"]).exists]
     has_history = any(world.history(key, world.events) for key in keys)
-    new = Schema(document, old if existing else None)
+    renames_again = any(field.get("was", "")[1:] in old.aliases for field in Schema(document).fields.values())
+    new = Schema(document, old if existing or renames_again else None)
     if not world.is_linked:
         raise Skip("a schema change while the regions are separated")
     if document is None and not old.document:

@@ -8,7 +8,7 @@ from values import pointer
 
 class Schema:
     def __init__(self, document: Optional[dict[str, Any]] = None, earlier: Optional["Schema"] = None) -> None:
-        """`earlier` is the schema that this one replaces, if the type has aggregates: their stored names stay."""
+        """`earlier` is the schema that this one replaces, if its stored names stay."""
         self.document = document or {}
         self.aliases: dict[str, str] = {}  # from a name in the root to the name under which the field is stored
         remembered = earlier.aliases if earlier else {}

@@ -104,6 +104,16 @@ class Renames(unittest.TestCase):
         self.schema(counter("coins"))
         self.assertEqual(self.patch(op("increment", "/coins", by=1))["state"], {"coins": 1})
 
+    def test_renamed_again_before_the_first_aggregate_arrives(self):
+        self.schema(counter("coins", "gold"))
+        self.cluster.network.isolate(US)
+        self.addCleanup(self.cluster.network.heal)
+        self.patch(op("increment", "/coins", by=500))
+        self.schema(counter("gems", "coins"), US, settle=False)
+        self.cluster.network.heal()
+        self.cluster.wait_linked()
+        self.assert_everywhere({"gold": 500, "coins": 500, "gems": 500})
+
     def test_data_under_the_new_name(self):
         """Among aggregates of which most are evicted."""
         for first in range(0, 1500, 500):
