@@ -8,6 +8,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "node/auth/auth.h"
+#include "node/auth/claims.h"
 #include "node/auth/signature_cache.h"
 #include "node/auth/verifier.h"
 
@@ -87,21 +88,38 @@ static bool contains(struct gs_slice text, const char *part) {
     return false;
 }
 
+/* `client_id` and `azp` count only in a token without `aud`. */
+static bool names_audience(struct gs_slice claims) {
+    static const char audience[] = "\xa1\x61";
+    const struct gs_slice named = gs_claims_get(claims, "aud");
+    if (named.bytes != NULL) {
+        return contains(named, audience);
+    }
+    return contains(gs_map_get(claims, "client_id"), audience) || contains(gs_map_get(claims, "azp"), audience);
+}
+
 static void check_principal(struct gs_slice json, const struct gs_principal *principal) {
     const size_t prefix = sizeof GS_PLAYER_PREFIX - 1;
     struct gs_buffer parsed = {0};
-    FUZZ_REQUIRE(gs_json_parse_rounded((const char *)json.bytes, json.length, 8, &parsed, NULL) == 0);
+    /* A token may have unused claims that are repeated, too deep or not valid Unicode. */
+    const int error = gs_json_parse_rounded((const char *)json.bytes, json.length, 8, &parsed, NULL);
+    FUZZ_REQUIRE(error != GS_EJSON);
+    if (error != 0) {
+        gs_buffer_close(&parsed);
+        FUZZ_REQUIRE(gs_claims_parse(json, &parsed) == 0);
+    }
     const struct gs_slice claims = gs_slice_make(parsed.bytes, parsed.length);
     const struct gs_slice sub = gs_map_text(claims, "sub");
     FUZZ_REQUIRE(gs_slice_compare(gs_map_text(claims, "iss"), gs_slice_make("i", 1)) == 0);
-    FUZZ_REQUIRE(contains(gs_map_get(claims, "aud"), "\xa1\x61") && principal->expires_s > NOW);
+    FUZZ_REQUIRE(names_audience(claims) && principal->expires_s > NOW);
     FUZZ_REQUIRE(sub.length > 0 && principal->subject.length <= GS_SUBJECT_MAX);
     if (principal->player) {
         FUZZ_REQUIRE(principal->scopes == 0 && gs_slice_compare(principal->player_sub, sub) == 0);
         FUZZ_REQUIRE(principal->subject.length == prefix + sub.length);
         FUZZ_REQUIRE(memcmp(principal->subject.bytes, GS_PLAYER_PREFIX, prefix) == 0);
     } else {
-        FUZZ_REQUIRE(contains(gs_map_get(claims, "scope"), "gs.") || contains(gs_map_get(claims, "scp"), "gs."));
+        FUZZ_REQUIRE(contains(gs_map_get(claims, "scope"), "gs.") || contains(gs_map_get(claims, "scp"), "gs.") ||
+                     contains(gs_map_get(claims, "roles"), "gs."));
         FUZZ_REQUIRE(gs_slice_compare(principal->subject, sub) == 0);
     }
     gs_buffer_close(&parsed);

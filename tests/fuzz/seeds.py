@@ -161,7 +161,9 @@ def provider_inputs(_data):
     for header, size in (({"alg": "RS256", "kid": "rs"}, 256), ({"alg": "ES256"}, 64), ({"alg": "EdDSA"}, 64)):
         yield b"\x01" + encode(json.dumps(header).encode()) + b".e30." + encode(b"\x05" * size)
     for more in ({}, {"scope": "openid gs.admin"}, {"scp": ["gs.state:read", "x"], "aud": ["b", "a"]},
-                 {"scope": ["gs.player"], "aggregates": ["a/*"], "jti": "j", "nbf": 5}):
+                 {"scope": ["gs.player"], "aggregates": ["a/*"], "jti": "j", "nbf": 5},
+                 {"name": "\ud83d"}, {"profile": [[[[[[[[[1]]]]]]]]]}, {"roles": ["gs.admin"]},
+                 {"aud": None, "client_id": "a"}, {"aud": None, "azp": "a"}):
         yield b"\x02" + json.dumps({"iss": "i", "aud": "a", "sub": "auth0|1", "exp": 1800000000, **more}).encode()
     yield (b"\x03-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n"
            b"-----END PUBLIC KEY-----\n")
