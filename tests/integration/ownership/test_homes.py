@@ -179,6 +179,7 @@ class Together(Homes):
         for region in (EU, US):
             self.assertIn(self.cluster[region].call("PATCH", shield, take("x") if region == EU else {"ops": []}).status,
                           (200, 201))
+            self.cluster.wait_converged()
         self.cluster[AP].start()
         self.cluster.wait_linked()
         wait_for("all have agreed", lambda: self.cluster[AP].call("GET", shield + "/home").json.get("agreed"))

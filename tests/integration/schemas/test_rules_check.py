@@ -118,10 +118,12 @@ def expect(events, since="", until="~"):
 
 
 class History:
-    """Writes at random. A register and an element of a set are one region's, so that the model needs no merging."""
+    """Writes at random. The model needs no merging: a register or an element of a set belongs to one region, or its
+    writes are ordered by causal tokens."""
 
     def __init__(self, nodes, seed):
         self.random, self.nodes, self.last = random.Random(seed), nodes, None
+        self.tokens = {}  # of the last write to a shared register, by aggregate
         self.clients = {(node.region, actor): node.client(token(actor, "admin"))
                         for node in nodes for actor in ("ada", "bob", "eve")}
 
@@ -147,8 +149,13 @@ class History:
             self.last = node
             client = self.clients[node.region, self.random.choice(["ada", "bob", "eve"])]
             path = f"/state/hero/h{self.random.randrange(12)}"
-            answer = client.call("PATCH", path, {"ops": self.ops(node.region)})
+            ops = self.ops(node.region)
+            is_shared = any(op["path"] in ("/name", "/level") for op in ops)
+            headers = {"Causal-Token": self.tokens.get(path), "Causal-Wait": "10000"} if is_shared else {}
+            answer = client.call("PATCH", path, {"ops": ops}, headers)
             assert answer.status == 200, answer
+            if is_shared:
+                self.tokens[path] = answer.headers["causal-token"]
 
     def close(self):
         for client in self.clients.values():
