@@ -21,6 +21,7 @@ int gs_cli_player_id(int argc, char **argv);
 int gs_cli_ban(int argc, char **argv);
 int gs_cli_unban(int argc, char **argv);
 int gs_cli_schema(int argc, char **argv);
+int gs_cli_action(int argc, char **argv);
 int gs_cli_status(int argc, char **argv);
 int gs_cli_forks(int argc, char **argv);
 int gs_cli_sync(int argc, char **argv);

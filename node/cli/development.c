@@ -121,9 +121,8 @@ int gs_development_prepare(struct gs_development *development, struct gs_serve_c
     return error == 0 && needs_secret ? prepare_secret(development, config, problem) : error;
 }
 
-static void print_token(const struct gs_serve_config *config) {
+int gs_development_mint_token(const struct gs_serve_config *config, struct gs_buffer *token) {
     struct gs_token_keys keys;
-    struct gs_buffer token = {0};
     const int64_t now_s = (int64_t)(gs_wall_ms() / 1000);
     const struct gs_jwt_claims claims = {.subject = "developer",
                                          .scope = "admin",
@@ -131,12 +130,21 @@ static void print_token(const struct gs_serve_config *config) {
                                          .audience = config->jwt_audience,
                                          .issued_s = now_s,
                                          .expires_s = now_s + TOKEN_SECONDS};
-    if (gs_token_keys_read(config, &keys, &(struct gs_problem){0}) == 0 &&
-        gs_jwt_mint(&(struct gs_jwt_key){.algorithm = GS_JWT_HS256, .bytes = keys.auth.secret}, &claims, &token) == 0) {
-        gs_print("Administrator's token (valid for 30 days):\n%.*s\n", (int)token.length, (const char *)token.bytes);
+    int error = gs_token_keys_read(config, &keys, &(struct gs_problem){0});
+    if (error == 0) {
+        error = gs_jwt_mint(&(struct gs_jwt_key){.algorithm = GS_JWT_HS256, .bytes = keys.auth.secret}, &claims, token);
+    }
+    gs_buffer_byte(token, '\0');
+    gs_token_keys_close(&keys);
+    return error != 0 ? error : token->failed;
+}
+
+static void print_token(const struct gs_serve_config *config) {
+    struct gs_buffer token = {0};
+    if (gs_development_mint_token(config, &token) == 0) {
+        gs_print("Administrator's token (valid for 30 days):\n%s\n", (const char *)token.bytes);
     }
     gs_buffer_close(&token);
-    gs_token_keys_close(&keys);
 }
 
 void gs_development_announce(const struct gs_development *development, const struct gs_serve_config *config,

@@ -21,6 +21,8 @@ struct gs_development {
  * GS_EIO or GS_ENOMEM. Close `development` even after an error. */
 int gs_development_prepare(struct gs_development *development, struct gs_serve_config *config,
                            struct gs_problem *problem);
+/* Appends an administrator's token and a NUL to `token`. Returns 0, or an error if the secret cannot be read. */
+int gs_development_mint_token(const struct gs_serve_config *config, struct gs_buffer *token);
 /* Prints the node's address and, if the node requires tokens, an administrator's token. */
 void gs_development_announce(const struct gs_development *development, const struct gs_serve_config *config,
                              uint16_t port);

@@ -104,6 +104,10 @@ void gs_http_client_limit(struct gs_http_client *client, uint32_t seconds) {
     curl_easy_setopt(client->curl, CURLOPT_TIMEOUT, (long)seconds);
 }
 
+void gs_http_client_bypass_proxy(struct gs_http_client *client) {
+    curl_easy_setopt(client->curl, CURLOPT_PROXY, "");
+}
+
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard) {
     if (client != NULL) {
         client->shard = shard;

@@ -16,6 +16,8 @@ struct gs_http_client *gs_http_client_new(const char *url, const char *token);
 void gs_http_client_free(struct gs_http_client *client);
 /* How long a request may take; 30 s if nothing is said. */
 void gs_http_client_limit(struct gs_http_client *client, uint32_t seconds);
+/* Ignores the proxy that the environment names. A client for a loopback URL always does. */
+void gs_http_client_bypass_proxy(struct gs_http_client *client);
 /* Sends the header `Shard` with all later requests, or no such header if `shard` is zeroed. `client` may be NULL. */
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard);
 

@@ -32,6 +32,7 @@ static const struct {
     {"schema", gs_cli_schema, "apply a directory of schemas to a region, or export a region's schemas"},
     {"import", gs_cli_import, "import aggregates from CSV, TSV, JSON lines or a JSON array"},
     {"export-state", gs_cli_export_state, "export all aggregates of a type in a format that import reads"},
+    {"action", gs_cli_action, "call an action, with its arguments as a JSON object"},
     {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
     {"player-id", gs_cli_player_id, "print the player id of a token's sub claim"},

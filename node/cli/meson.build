@@ -10,6 +10,7 @@ commit_source = vcs_tag(
 globalstate_exe = executable(
   'globalstate',
   files(
+    'action.c',
     'aggregate_path.c',
     'backup.c',
     'ban.c',
@@ -53,6 +54,7 @@ globalstate_exe = executable(
     'schema_location.c',
     'schema_shards.c',
     'schema_text.c',
+    'schema_watch.c',
     'serve.c',
     'shards.c',
     'status.c',

@@ -14,6 +14,7 @@
 #include "node/cli/files.h"
 #include "node/cli/hand_over.h"
 #include "node/cli/leftovers.h"
+#include "node/cli/schema_watch.h"
 #include "node/cli/token_keys.h"
 #include "node/front/http/server.h"
 #include "node/front/websocket/server.h"
@@ -59,6 +60,8 @@ struct service {
     uint64_t watchdog_ms, beat_ms;
     bool said_ready;
     struct gs_development development;
+    struct gs_schema_watch schemas;
+    bool is_loading; /* the directory of GS_SCHEMAS has not been applied yet */
     struct gs_leftovers leftovers;
     uv_work_t http_stop;
     struct gs_lease *lease; /* NULL without GS_STANDBY */
@@ -188,6 +191,7 @@ static void on_node_closed(void *context) {
 static void stop_http(uv_work_t *work) {
     struct service *service = work->data;
     gs_service_stop(service->api);
+    gs_schema_watch_stop(&service->schemas);
     gs_stream_server_stop(service->streams);
     gs_http_server_stop(service->http);
     gs_stream_server_free(service->streams);
@@ -320,6 +324,17 @@ static void on_signal(uv_signal_t *handle, int number) {
     }
 }
 
+static void finish_loading(struct service *service) {
+    const enum gs_schema_load load = service->schemas.first_load;
+    if (load == GS_SCHEMAS_FAILED) {
+        on_failed(service, "the directory of --schemas could not be applied");
+    } else if (load == GS_SCHEMAS_LOADED) {
+        service->is_loading = false;
+        gs_service_set_loading(service->api, false);
+        gs_development_announce(&service->development, &service->config, gs_http_server_port(service->http));
+    }
+}
+
 /* Ready is a node that takes requests, a standby, or one that waits for its database and can be asked why. The watchdog
  * hears from the loop, and from a recovery that the loop waits for: a node whose loop hangs is silent. */
 static void on_beat(uv_timer_t *timer) {
@@ -328,7 +343,10 @@ static void on_beat(uv_timer_t *timer) {
     uint64_t now_ms = gs_mono_ms();
     bool is_standby = service->lease != NULL && gs_lease_role(service->lease) != GS_ROLE_ACTIVE;
     gs_gateway_status(gs_node_gateway(service->node), &status);
-    if (!service->said_ready && !service->stopping && service->http != NULL &&
+    if (service->is_loading && !service->stopping) {
+        finish_loading(service);
+    }
+    if (!service->said_ready && !service->is_loading && !service->stopping && service->http != NULL &&
         (status.core.started || !status.store_ok || is_standby)) {
         service->said_ready = true;
         gs_notify(is_standby ? "READY=1\nSTATUS=standby" : "READY=1");
@@ -347,7 +365,7 @@ static void begin_beats(struct service *service) {
     }
     uv_timer_init(&service->loop, &service->beat);
     service->beat.data = service;
-    if (getenv("NOTIFY_SOCKET") != NULL) {
+    if (getenv("NOTIFY_SOCKET") != NULL || service->is_loading) {
         uv_timer_start(&service->beat, on_beat, 0, every_ms);
     }
 }
@@ -539,6 +557,7 @@ static int start_http(struct service *service, struct gs_problem *problem) {
         error = gs_service_new(&api, &service->api, problem);
     }
     if (error == 0) {
+        gs_service_set_loading(service->api, service->is_loading);
         http.service = service->api;
         error = strcmp(config->stream_addr, "off") == 0 ? gs_http_server_start(&http, &service->http, problem)
                                                         : start_with_streams(service, http, problem);
@@ -600,6 +619,7 @@ static int run(struct service *service, struct gs_problem *problem) {
     if (error != 0) {
         return error;
     }
+    service->is_loading = service->config.schemas != NULL;
     watch_signals(service);
     begin_beats(service);
     error = start_http(service, problem);
@@ -615,7 +635,9 @@ static int run(struct service *service, struct gs_problem *problem) {
     }
     gs_log(GS_LOG_INFO, "started", "region %s serves HTTP on %s (port %u), gossip on %s", service->config.region,
            service->config.server_addr, gs_http_server_port(service->http), service->config.gossip_addr);
-    if (service->config.is_development) {
+    if (service->is_loading) {
+        gs_schema_watch_start(&service->schemas, &service->config, gs_http_server_port(service->http));
+    } else if (service->config.is_development) {
         gs_development_announce(&service->development, &service->config, gs_http_server_port(service->http));
     }
     warn_of_unused(&service->config);

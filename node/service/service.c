@@ -173,6 +173,10 @@ void gs_service_adopt_thread(const struct gs_service *service) {
     gs_priority_serve(&service->priority);
 }
 
+void gs_service_set_loading(struct gs_service *service, bool is_loading) {
+    atomic_store(&service->is_loading, is_loading);
+}
+
 void gs_service_set_stream_port(struct gs_service *service, uint16_t port) {
     atomic_store(&service->stream_port, port);
 }

@@ -81,6 +81,8 @@ bool gs_service_authenticates(const struct gs_service *service);
 const char *gs_service_shard(const struct gs_service *service);
 /* Gives the calling thread the scheduling priority of threads that serve requests. */
 void gs_service_adopt_thread(const struct gs_service *service);
+/* While this is set, the node serves requests but reports that it is starting. Any thread may call this function. */
+void gs_service_set_loading(struct gs_service *service, bool is_loading);
 /* Publishes the port of the WebSocket front in /health and the dashboard. Any thread may call this function. */
 void gs_service_set_stream_port(struct gs_service *service, uint16_t port);
 /* Sets a function that appends a protocol handler's own metrics to /metrics. Call it before the first request. */

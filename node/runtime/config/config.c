@@ -33,6 +33,7 @@ enum setting {
     TRUST_FILE,
     DATA_DIR,
     DATABASE_URL,
+    SCHEMAS,
     WITNESS_DIR,
     STANDBY,
     LEASE,
@@ -129,6 +130,8 @@ static const struct {
                   .section = "Storage"},
     [DATABASE_URL] = {"DATABASE_URL", "database-url", NULL,
                       "sqlite:PATH or postgres://… (default: SQLite in the data directory)"},
+    [SCHEMAS] = {"GS_SCHEMAS", "schemas", NULL,
+                 "with --dev: directory of schemas and actions, which the node applies and reloads when files change"},
     [WITNESS_DIR] = {"GS_WITNESS_DIR", "witness-dir", "/dev/shm",
                      "tmpfs directory that records the last write until the next reboot, so that a restarted node "
                      "resumes immediately; off: always consult the other regions first"},
@@ -799,6 +802,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     int error = read_flags(argc, argv, values, &config.is_development, problem);
     if (error == 0 && config.is_development) {
         error = use_development_defaults(values, &config, problem);
+    } else if (error == 0 && is_given(values, SCHEMAS)) {
+        error = gs_problem_set(problem, GS_EINVAL, settings[SCHEMAS].name,
+                               "this setting needs --dev; otherwise use `globalstate schema apply`");
     }
     identify_log(values);
     if (error == 0) {
@@ -843,6 +849,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     config.advertise_addr = values[ADVERTISE_ADDR];
     config.location = values[LOCATION];
     config.timeline = values[TIMELINE];
+    config.schemas = values[SCHEMAS];
     config.witness_dir = values[WITNESS_DIR];
     config.database_url = values[DATABASE_URL];
     if (error == 0 && values[DATA_DIR] != NULL) {

@@ -78,6 +78,7 @@ void gs_health_read(const struct gs_service *service, struct gs_health *health) 
     const struct gs_lease_status *lease = &health->lease;
     read_lease(service, health);
     gs_gateway_status(service->gateway, &health->node);
+    health->node.core.started = node->core.started && !atomic_load(&service->is_loading);
     const bool has_provider_trouble = add_provider_trouble(service, &health->node);
     health->loop_age_ms = loop_age_ms(node);
     health->live = health->loop_age_ms < GS_LOOP_STUCK_MS || lease->is_recovering;

@@ -1,0 +1,130 @@
+/* `globalstate action run NAME ARGS`: calls an action, and prints the response. */
+#include "gossip/batch.h"
+#include "node/base/player_id.h"
+#include "node/cli/command_line.h"
+#include "node/cli/items.h"
+#include "node/cli/options.h"
+#include "node/cli/regions.h"
+#include "node/cli/schema_location.h"
+#include "node/cli/shards.h"
+
+#include <string.h>
+
+enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, TEXT_SIZE = 512 };
+
+struct call {
+    const char *name, *args;
+    struct gs_player_names player; /* `id` is "" for a call without a player */
+    bool is_dry_run;
+};
+
+static void copy_member(const struct gs_buffer *document, const char *name, char ret_text[TEXT_SIZE]) {
+    const struct gs_slice text = gs_map_text(gs_contents_of(document), name);
+    (void)snprintf(ret_text, TEXT_SIZE, "%.*s", (int)text.length, text.length > 0 ? (const char *)text.bytes : "");
+}
+
+static int report_problem(const struct call *call, const struct gs_http_answer *answer) {
+    const struct gs_schema_file file = {.kind = GS_FILE_ACTION, .name = call->name};
+    struct gs_lua_location location;
+    struct gs_buffer document = {0};
+    char reason[TEXT_SIZE];
+    char field[TEXT_SIZE];
+    char detail[TEXT_SIZE];
+    if (answer->body.length > 0 &&
+        gs_json_parse((const char *)answer->body.bytes, answer->body.length, DEPTH_MAX, &document, NULL) != 0) {
+        document.length = 0;
+    }
+    copy_member(&document, "reason", reason);
+    copy_member(&document, "field", field);
+    copy_member(&document, "detail", detail);
+    gs_buffer_close(&document);
+    if (reason[0] != '\0') {
+        return gs_cli_fail("action", "%s was rejected: %s", call->name, reason);
+    }
+    /* The line in any other error belongs to a type's check. */
+    const bool is_in_action = strcmp(field, "/source") == 0 || strncmp(field, "/lib/", strlen("/lib/")) == 0;
+    if (is_in_action && gs_schema_locate_lua("", &file, detail, &location)) {
+        return gs_cli_fail("action", "%s:%lu: %s", location.path, location.line, location.message);
+    }
+    gs_http_answer_refusal(answer, detail, sizeof detail);
+    return gs_cli_fail("action", "%s%s%s: %s", call->name, field[0] != '\0' ? ", " : "", field, detail);
+}
+
+static int send_call(const struct call *call, const struct gs_shards *shards) {
+    struct gs_http_client *client = gs_http_client_new(shards->url, shards->token);
+    struct gs_http_answer answer = {0};
+    struct gs_problem problem = {0};
+    char path[TEXT_SIZE];
+    const bool has_player = call->player.id[0] != '\0';
+    (void)snprintf(path, sizeof path, "/actions/%s%s%s%s", call->name, has_player ? "?player=" : "", call->player.id,
+                   !call->is_dry_run ? ""
+                   : has_player      ? "&dryRun=true"
+                                     : "?dryRun=true");
+    gs_http_client_name_shard(client, shards->current);
+    int status = 0;
+    if (client == NULL) {
+        status = gs_cli_fail("action", "out of memory");
+    } else if (gs_http_client_call(client, "POST", path, gs_characters_of(call->args), NULL, &answer, &problem) != 0) {
+        status = gs_cli_fail("action", "%s%s", problem.detail, call->is_dry_run ? "" : "; the action may have run");
+    } else if (answer.status / 100 != 2) {
+        status = report_problem(call, &answer);
+    } else {
+        answer.body.length -= answer.body.length > 0 && answer.body.bytes[answer.body.length - 1] == '\n' ? 1 : 0;
+        gs_cli_print_line(stdout, &answer.body);
+    }
+    gs_buffer_close(&answer.body);
+    gs_http_client_free(client);
+    return status;
+}
+
+static int check_args(const char *args) {
+    struct gs_buffer value = {0};
+    struct gs_problem problem = {0};
+    const bool is_json = gs_json_parse(args, strlen(args), DEPTH_MAX, &value, &problem) == 0;
+    const bool is_object = is_json && gs_value_kind(gs_contents_of(&value)) == GS_KIND_MAP;
+    gs_buffer_close(&value);
+    return is_object ? 0
+                     : gs_cli_usage("action", "ARGS must be a JSON object, such as '{\"count\":1}'%s%s",
+                                    is_json ? "" : ": ", problem.detail);
+}
+
+int gs_cli_action(int argc, char **argv) {
+    struct gs_shards shards = {.command = "action", .url = "http://127.0.0.1:8087"};
+    const char *token_file = NULL;
+    const char *player = NULL;
+    const char *words[3] = {"", "", "{}"};
+    uint32_t count = 0;
+    struct gs_option options[] = {
+        {"dry-run", NULL, 1, 0, "print the event that the call would write, and write nothing"},
+        {"player", &player, 1, 0, "call the action for this player: a player id, or a token's sub claim"},
+        {"url", &shards.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
+        {"token-file", &token_file, 1, 0, "file containing a JWT with scopes events:write and state:read"},
+        {"shard", &shards.option, 1, 0, "with shards: the shard to use (default: the shard of --player)"},
+        {NULL, NULL, 0, 0, NULL},
+    };
+    const int parsed = gs_options_parse(
+        "action", "run NAME [ARGS] [--player PLAYER] [--dry-run] [--url URL] [--token-file FILE] [--shard I]", argc,
+        argv, options, words, 3, &count);
+    if (parsed != 0) {
+        return parsed > 0 ? 0 : 2;
+    }
+    if (strcmp(words[0], "run") != 0 || !gs_id_valid(gs_characters_of(words[1]))) {
+        return gs_cli_usage("action", "specify run and an action's name: globalstate action run buy '{\"count\":1}'");
+    }
+    if (player != NULL && player[0] == '\0') {
+        return gs_cli_usage("action", "--player must not be empty");
+    }
+    struct call call = {.name = words[1], .args = words[2], .is_dry_run = options[0].count > 0};
+    struct gs_buffer token = {0};
+    call.player = player != NULL ? gs_player_from_name(gs_characters_of(player)) : call.player;
+    int status = check_args(call.args);
+    status = status == 0 && gs_region_token("action", token_file, &token) != 0 ? 1 : status;
+    shards.token = (const char *)token.bytes;
+    if (status == 0) {
+        status = player != NULL && shards.option == NULL ? gs_shards_select_owner(&shards, call.player.id)
+                                                         : gs_shards_select_one(&shards);
+    }
+    status = status != 0 ? status : send_call(&call, &shards);
+    gs_buffer_close(&token);
+    return status;
+}

@@ -1,0 +1,185 @@
+#include "node/cli/schema_watch.h"
+
+#include "gossip/batch.h"
+#include "node/base/system/log.h"
+#include "node/cli/development.h"
+#include "node/cli/items.h"
+#include "node/cli/schema_client.h"
+#include "node/cli/schema_text.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    POLL_MS = 100,
+    REMOVAL_POLLS = 10, /* some editors remove a file before they write its new version */
+    SILENT_RETRIES = 50,
+};
+
+/* Returns false if the node is stopping. */
+static bool pause_once(struct gs_schema_watch *watch) {
+    (void)poll(NULL, 0, watch->is_stopping ? 0 : POLL_MS);
+    return !watch->is_stopping;
+}
+
+static bool report(const char *error) {
+    gs_log(GS_LOG_ERROR, "schema_rejected", "%s", error);
+    return false;
+}
+
+static bool store(struct gs_schema_client *client, const struct gs_schema_file *file) {
+    struct gs_schema_folder stored = {0};
+    const bool is_ok = gs_schema_client_get(client, file, &stored) &&
+                       ((stored.count > 0 && gs_schema_text_equal(stored.files[0].definition, file->definition)) ||
+                        gs_schema_client_put(client, file, false));
+    gs_schema_folder_close(&stored);
+    if (is_ok) {
+        gs_log(GS_LOG_INFO, "schema_applied", "%s%s: applied", gs_schema_file_label(file), file->name);
+    }
+    for (struct gs_items warnings = gs_items_of(gs_map_get(gs_contents_of(&client->response), "warnings"));
+         gs_items_next(&warnings);) {
+        const struct gs_slice detail = gs_map_text(warnings.value, "detail");
+        gs_log(GS_LOG_WARNING, "schema_warning", "%s: %.*s", file->name, (int)detail.length,
+               (const char *)detail.bytes);
+    }
+    return is_ok;
+}
+
+static bool discard(struct gs_schema_client *client, const struct gs_schema_file *file) {
+    const bool is_ok = gs_schema_client_delete(client, file);
+    if (is_ok) {
+        gs_log(GS_LOG_INFO, "schema_removed", "%s%s: removed", gs_schema_file_label(file), file->name);
+    }
+    return is_ok;
+}
+
+/* Repeats a request while the node is starting or busy. */
+static bool persist(struct gs_schema_watch *watch, struct gs_schema_client *client, const struct gs_schema_file *file,
+                    bool (*request)(struct gs_schema_client *, const struct gs_schema_file *)) {
+    for (unsigned retries = 0; !watch->is_stopping; retries++) {
+        if (request(client, file)) {
+            return true;
+        }
+        if (client->answer.status != 0 && !gs_http_may_try_again(0, client->answer.status)) {
+            return report(client->error);
+        }
+        if (pause_once(watch) && retries == SILENT_RETRIES) {
+            gs_log(GS_LOG_WARNING, "schema_warning", "%s; retrying", client->error);
+        }
+    }
+    return false;
+}
+
+/* Sets the `error` of each file that the node rejects. Returns true if all files are stored. */
+static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client, const struct gs_schema_folder *before,
+                  struct gs_schema_folder *folder) {
+    bool is_ok = true;
+    for (uint32_t i = 0; i < folder->count; i++) {
+        struct gs_schema_file *file = &folder->files[i];
+        const struct gs_schema_file *old = gs_schema_folder_find(before, file);
+        if (file->error != NULL) {
+            is_ok = report(file->error);
+        } else if ((old == NULL || old->error != NULL || gs_slice_compare(old->definition, file->definition) != 0) &&
+                   !persist(watch, client, file, store)) {
+            file->error = "rejected";
+            is_ok = false;
+        }
+    }
+    for (uint32_t i = before->count; i > 0; i--) { /* actions first, so that none runs without its schemas */
+        const struct gs_schema_file *old = &before->files[i - 1];
+        if (gs_schema_folder_find(folder, old) == NULL && gs_id_valid(gs_characters_of(old->name))) {
+            (void)persist(watch, client, old, discard);
+        }
+    }
+    return is_ok;
+}
+
+/* Each load mints a token, because SIGHUP may have changed the secret. */
+static struct gs_http_client *connect_to_node(const struct gs_schema_watch *watch) {
+    struct gs_buffer token = {0};
+    const bool has_token = !watch->config->auth_off && gs_development_mint_token(watch->config, &token) == 0;
+    struct gs_http_client *http = gs_http_client_new(watch->url, has_token ? (const char *)token.bytes : NULL);
+    gs_buffer_close(&token);
+    if (http != NULL) {
+        gs_http_client_bypass_proxy(http);
+        gs_http_client_name_shard(http, watch->config->shard);
+    }
+    return http;
+}
+
+static bool is_same(struct gs_folder_stamp a, struct gs_folder_stamp b) {
+    return memcmp(a.hash, b.hash, sizeof a.hash) == 0;
+}
+
+/* Applies the directory, and replaces `loaded` with it. Does nothing if the directory no longer matches `stamp`. */
+static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_stamp stamp,
+                                struct gs_schema_folder *loaded) {
+    struct gs_schema_client client = {.url = watch->url, .directory = watch->config->schemas};
+    struct gs_schema_folder folder = {0};
+    struct gs_problem problem = {0};
+    enum gs_schema_load result = GS_SCHEMAS_FAILED;
+    if (gs_schema_folder_scan(client.directory, &folder, &problem) != 0) {
+        (void)report(problem.detail);
+    } else if (!is_same(stamp, gs_schema_folder_stamp(client.directory))) {
+        result = GS_SCHEMAS_LOADING;
+    } else if ((client.http = connect_to_node(watch)) == NULL) {
+        (void)report("out of memory");
+    } else {
+        result = apply(watch, &client, loaded, &folder) ? GS_SCHEMAS_LOADED : GS_SCHEMAS_FAILED;
+        gs_schema_folder_close(loaded);
+        *loaded = folder;
+        folder = (struct gs_schema_folder){0};
+    }
+    gs_schema_folder_close(&folder);
+    gs_schema_client_close(&client);
+    return result;
+}
+
+static void *run(void *context) {
+    struct gs_schema_watch *watch = context;
+    struct gs_schema_folder loaded = {0};
+    struct gs_folder_stamp seen = gs_schema_folder_stamp(watch->config->schemas);
+    uint32_t loaded_files = 0;
+    unsigned polls_left = 1; /* the directory is loaded once it has stayed unchanged for this long; 0: it is loaded */
+    while (watch->first_load != GS_SCHEMAS_FAILED && pause_once(watch)) {
+        const struct gs_folder_stamp stamp = gs_schema_folder_stamp(watch->config->schemas);
+        if (!is_same(stamp, seen)) {
+            seen = stamp;
+            polls_left = stamp.file_count < loaded_files ? REMOVAL_POLLS : 1;
+        } else if (polls_left > 0 && --polls_left == 0) {
+            const enum gs_schema_load result = load(watch, stamp, &loaded);
+            polls_left = result == GS_SCHEMAS_LOADING ? 1 : 0;
+            loaded_files = stamp.file_count;
+            if (watch->first_load == GS_SCHEMAS_LOADING) {
+                watch->first_load = result;
+            }
+        }
+    }
+    gs_schema_folder_close(&loaded);
+    return NULL;
+}
+
+void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_config *config, uint16_t port) {
+    const char *colon = strrchr(config->server_addr, ':');
+    struct gs_slice host =
+        gs_slice_make(config->server_addr, colon == NULL ? 0 : (size_t)(colon - config->server_addr));
+    if (host.length == 0 || gs_slice_is(host, "0.0.0.0") || gs_slice_is(host, "[::]")) {
+        host = gs_characters_of(gs_slice_is(host, "[::]") ? "[::1]" : "127.0.0.1");
+    }
+    (void)snprintf(watch->url, sizeof watch->url, "http://%.*s:%u", (int)host.length, (const char *)host.bytes, port);
+    watch->config = config;
+    watch->has_thread = pthread_create(&watch->thread, NULL, run, watch) == 0;
+    if (!watch->has_thread) {
+        (void)report("cannot start the thread that loads the schemas");
+        watch->first_load = GS_SCHEMAS_FAILED;
+    }
+}
+
+void gs_schema_watch_stop(struct gs_schema_watch *watch) {
+    watch->is_stopping = true;
+    if (watch->has_thread) {
+        (void)pthread_join(watch->thread, NULL);
+        watch->has_thread = false;
+    }
+}

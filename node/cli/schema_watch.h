@@ -1,0 +1,31 @@
+/* `serve --dev --schemas DIR`: keeps the node's schemas and actions equal to the files of a directory.
+ *
+ * A thread polls the directory, because change notifications do not cross every container mount, and calls the node's
+ * own HTTP API. Each type and action is stored separately: one that is invalid keeps its stored version, and the error
+ * is logged. The thread deletes only definitions whose files it has seen. */
+#ifndef GS_NODE_CLI_SCHEMA_WATCH_H
+#define GS_NODE_CLI_SCHEMA_WATCH_H
+
+#include "node/runtime/config/config.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+enum gs_schema_load { GS_SCHEMAS_LOADING, GS_SCHEMAS_LOADED, GS_SCHEMAS_FAILED };
+
+/* Zero-initialize the struct. */
+struct gs_schema_watch {
+    _Atomic enum gs_schema_load first_load; /* any thread may read this; the other members are private */
+    const struct gs_serve_config *config;
+    char url[300];
+    pthread_t thread;
+    bool has_thread;
+    atomic_bool is_stopping;
+};
+
+/* Borrows `config`. `port` is the node's HTTP port. Any failure is logged, and sets `first_load`. */
+void gs_schema_watch_start(struct gs_schema_watch *watch, const struct gs_serve_config *config, uint16_t port);
+/* Waits for the thread, so the node must still respond to requests. The watch need not have been started. */
+void gs_schema_watch_stop(struct gs_schema_watch *watch);
+
+#endif
