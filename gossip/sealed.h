@@ -37,13 +37,13 @@ int gs_removals_verify(const struct gs_trust *trust, const struct gs_batch_head 
  * valid until the next call. */
 typedef const struct gs_removal *(*gs_removal_fn)(void *context, const struct gs_event_change *change);
 
-/* Selects the personal data that gs_record_strip removes from a stored batch. `find` and `actor` may each be NULL. */
+/* Selects the personal data that gs_record_strip removes from a stored batch. `find` and `events` may each be NULL. */
 struct gs_strip {
     /* Identifies erased aggregates. Their sealed (erasable) changes are removed, as are the client data and request
      * hashes of the events with those changes. */
     gs_removal_fn find;
     void *context;
-    const struct gs_slice *actor; /* The client data of this actor's events is removed. */
+    const bool *events; /* For each event of the batch, whether its client data is removed. */
 };
 
 /* Appends a copy of `record`, a stored batch, to `out` without the personal data that `strip` selects. If there is no

@@ -105,8 +105,8 @@ static bool changes_erased(const struct gs_strip *strip, const struct gs_event *
 static bool strip_part(const struct gs_strip *strip, const struct gs_event *event, const struct parts *parts,
                        struct gs_buffer *out, uint32_t *count) {
     const uint32_t slot = event->sealed != NULL ? gs_part_slot(parts->bytes) : GS_SLOT_DATA;
-    if (slot == GS_SLOT_DATA && ((strip->actor != NULL && gs_slice_compare(event->actor, *strip->actor) == 0) ||
-                                 changes_erased(strip, event, false))) {
+    if (slot == GS_SLOT_DATA &&
+        ((strip->events != NULL && strip->events[parts->index]) || changes_erased(strip, event, false))) {
         return false;
     }
     if (slot == GS_SLOT_REQUEST && changes_erased(strip, event, true)) {

@@ -6,6 +6,7 @@
 #include <globalstate/json.h>
 #include <globalstate/schema.h>
 #include <globalstate/traits.h>
+#include <globalstate/value_rule.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 struct reading {
     struct gs_arena *arena;
     struct gs_problem *problem;
+    const char *parent;      /* the JSON Pointer of the object that contains the declaration */
     struct gs_slice pointer; /* "/gold": the field that is read, as the document names it */
     struct gs_slice field;   /* The field's declaration. */
     struct gs_schema_field *into;
@@ -21,7 +23,7 @@ struct reading {
 /* Rejects `member` of the current field. */
 static int reject(const struct reading *reading, int code, const char *member, const char *text) {
     struct gs_buffer place = {0};
-    gs_buffer_text(&place, "/fields/");
+    gs_buffer_printf(&place, "%s/", reading->parent);
     for (size_t i = 0; i < reading->pointer.length; i++) {
         uint8_t byte = reading->pointer.bytes[i];
         if (byte == '~' || byte == '/') {
@@ -32,7 +34,7 @@ static int reject(const struct reading *reading, int code, const char *member, c
     }
     gs_buffer_printf(&place, "%s%s", member[0] != '\0' ? "/" : "", member);
     gs_buffer_byte(&place, '\0');
-    gs_problem_set(reading->problem, code, place.failed ? "/fields" : (const char *)place.bytes, "%s", text);
+    gs_problem_set(reading->problem, code, place.failed ? reading->parent : (const char *)place.bytes, "%s", text);
     gs_buffer_close(&place);
     return code;
 }
@@ -400,7 +402,7 @@ static int read_fields(struct gs_slice fields, struct gs_arena *arena, struct gs
         return gs_problem_set(problem, GS_ENOMEM, "", "%s", gs_error_message(GS_ENOMEM));
     }
     int error = 0;
-    struct reading reading = {.arena = arena, .problem = problem};
+    struct reading reading = {.arena = arena, .problem = problem, .parent = "/fields"};
     for (uint32_t i = 0; i < count && error == 0; i++) {
         reading.pointer = gs_read_str(&reader, SIZE_MAX);
         reading.field = gs_read_value(&reader);
@@ -440,4 +442,40 @@ int gs_schema_read(struct gs_slice document, struct gs_arena *arena, struct gs_s
         *ret_schema = schema;
     }
     return error;
+}
+
+static int read_value_member(const struct reading *reading, struct gs_slice name, struct gs_slice value) {
+    if (gs_slice_is(name, "optional")) {
+        bool is_optional = false;
+        const int error = read_flag(reading, value, "optional", &is_optional);
+        reading->into->required = !is_optional;
+        return error;
+    }
+    if (gs_slice_is(name, "value") || gs_slice_is(name, "min") || gs_slice_is(name, "max") ||
+        gs_slice_is(name, "maxLength")) {
+        return read_member(reading, name, value);
+    }
+    return reject(reading, GS_EINVAL, "", "may have only the members value, min, max, maxLength and optional");
+}
+
+int gs_value_rule_read(const char *parent, struct gs_slice name, struct gs_slice declaration,
+                       struct gs_schema_field *ret_rule, struct gs_problem *problem) {
+    struct gs_schema_field rule = {.declared = name, .type = GS_TYPE_REGISTER, .required = true};
+    struct gs_problem cause = {0};
+    const struct reading reading = {
+        .problem = &cause, .parent = parent, .pointer = name, .field = declaration, .into = &rule};
+    struct gs_reader reader;
+    gs_reader_init(&reader, declaration.bytes, declaration.length);
+    uint32_t left = gs_read_map(&reader, UINT32_MAX);
+    int error =
+        reader.error == 0 ? 0 : reject(&reading, GS_EINVAL, "", "must be an object, like {\"value\":\"integer\"}");
+    for (; left > 0 && error == 0; left--) {
+        const struct gs_slice member = gs_read_str(&reader, SIZE_MAX);
+        error = read_value_member(&reading, member, gs_read_value(&reader));
+    }
+    if (error != 0 || check_field(&reading) != 0) {
+        return gs_problem_set(problem, GS_EINVAL, cause.field, "%s", cause.detail);
+    }
+    *ret_rule = rule;
+    return 0;
 }

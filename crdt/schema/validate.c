@@ -12,12 +12,15 @@
 #include <globalstate/json.h>
 #include <globalstate/once.h>
 #include <globalstate/schema.h>
+#include <globalstate/value_rule.h>
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { SHOWN_MAX = 60 };
+
+static const char *const kinds[] = {"", "a string", "an integer", "a number", "true or false"};
 
 /* A changed field and its schema rule. */
 struct item {
@@ -354,7 +357,6 @@ static int validate_sides(const struct validation *validation, const struct item
                        gs_type_name(sides->type_after), gs_type_name((int)rule->type));
     }
     if (!shows_kind(sides->type_after, sides->after, rule->value) && !gs_value_same(sides->before, sides->after)) {
-        static const char *const kinds[] = {"", "a string", "an integer", "a number", "true or false"};
         char shown[SHOWN_MAX + 4];
         show(sides->after, shown);
         error = violate(violations, "value", &item->path, "is %s; the schema requires %s", shown, kinds[rule->value]);
@@ -743,4 +745,18 @@ int gs_schema_judge_state(const struct gs_schema *schema, const struct gs_aggreg
     error = error != 0 ? error : validate_items(&validation);
     gs_aggregate_free(copy);
     return error;
+}
+
+int gs_value_rule_check(const struct gs_schema_field *rule, struct gs_slice value, struct gs_violations *violations) {
+    const struct item item = {.rule = rule, .path = {.depth = 1, .names = &rule->declared}};
+    const struct sides sides = {.type_after = value.length > 0 ? GS_TYPE_REGISTER : 0, .after = value};
+    const enum gs_schema_value kind = rule->max_length > 0 ? GS_SCHEMA_STRING : rule->value;
+    if (value.length == 0) {
+        return validate_presence(&item, &sides, violations);
+    }
+    if (!is_of_kind(value, kind)) {
+        return violate(violations, "value", &item.path, "must be %s", kinds[kind]);
+    }
+    const int error = validate_limits(&item, &sides, violations);
+    return error != 0 ? error : validate_extent(&item, &sides, violations);
 }

@@ -20,6 +20,7 @@ install_headers(
   'seasons.h',
   'text.h',
   'traits.h',
+  'value_rule.h',
   'whole.h',
   subdir: 'globalstate',
 )

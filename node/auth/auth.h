@@ -55,6 +55,8 @@ void gs_principal_close(struct gs_principal *principal);
 
 /* Is one of the scopes `any_of` given? */
 bool gs_principal_has(const struct gs_principal *principal, uint32_t any_of);
+/* Returns true if the type needs the scope `admin` and the token lacks it. No pattern then covers the type. */
+bool gs_principal_is_barred(const struct gs_principal *principal, struct gs_slice type);
 /* May the aggregate be touched at all? */
 bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id);
 /* May every aggregate of the type be touched? (Lists, feeds.) */

@@ -1,5 +1,7 @@
 #include "node/auth/auth.h"
 
+#include "node/base/action_type.h"
+
 #include <string.h>
 
 static bool split(struct gs_slice pattern, struct gs_slice *ret_type, struct gs_slice *ret_id) {
@@ -67,12 +69,16 @@ bool gs_pattern_matches(struct gs_slice pattern, struct gs_slice type, struct gs
            half_matches(id_pattern, id);
 }
 
+bool gs_principal_is_barred(const struct gs_principal *principal, struct gs_slice type) {
+    return (principal->scopes & GS_SCOPE_ADMIN) == 0 && gs_slice_is(type, GS_ACTION_TYPE);
+}
+
 bool gs_principal_covers(const struct gs_principal *principal, struct gs_slice type, struct gs_slice id) {
     bool covered = !principal->limited;
     for (uint32_t i = 0; i < principal->pattern_count && !covered; i++) {
         covered = gs_pattern_matches(principal->patterns[i], type, id);
     }
-    return covered;
+    return covered && !gs_principal_is_barred(principal, type);
 }
 
 /* All that the pattern says of ids is how they begin, and the prefix begins so. */
@@ -90,7 +96,7 @@ bool gs_principal_covers_prefix(const struct gs_principal *principal, struct gs_
         covered = split(principal->patterns[i], &type_pattern, &id_pattern) && half_matches(type_pattern, type) &&
                   covers_prefix(id_pattern, prefix);
     }
-    return covered;
+    return covered && !gs_principal_is_barred(principal, type);
 }
 
 bool gs_principal_covers_part(const struct gs_principal *principal, struct gs_slice type) {
@@ -100,7 +106,7 @@ bool gs_principal_covers_part(const struct gs_principal *principal, struct gs_sl
         struct gs_slice id_pattern;
         covered = split(principal->patterns[i], &type_pattern, &id_pattern) && half_matches(type_pattern, type);
     }
-    return covered;
+    return covered && !gs_principal_is_barred(principal, type);
 }
 
 bool gs_principal_covers_type(const struct gs_principal *principal, struct gs_slice type) {

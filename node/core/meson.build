@@ -2,6 +2,7 @@
 core_lib = static_library(
   'gs_core',
   files(
+    'actions/definitions.c',
     'check.c',
     'closing/accessors.c',
     'closing/closing.c',

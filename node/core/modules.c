@@ -1,4 +1,5 @@
 #include "node/core/modules.h"
+#include "node/core/actions/definitions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/commands.h"
@@ -107,6 +108,7 @@ static const struct module modules[] = {
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},
     {.deadline = gs_compact_deadline},
     {.deadline = gs_packing_deadline},
+    {.close = gs_actions_close},
     {.close = gs_rules_close},
     {.close = close_judging},
     {.deadline = gs_indexes_deadline, .close = gs_indexes_close},

@@ -38,17 +38,17 @@ int gs_erase_from_record(struct gs_slice bytes, struct gs_slice actor, struct gs
     struct gs_batch_head head;
     struct gs_event *events = NULL;
     struct gs_erasable found = {0};
-    struct gs_slice recorded = {0};
     int error = decode(bytes, &arena, &record, &head, &events);
+    bool *owned = error == 0 ? gs_arena_alloc(&arena, (head.count + 1) * sizeof *owned) : NULL;
+    error = error == 0 && owned == NULL ? GS_ENOMEM : error;
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        bool actors = gs_actor_has_name(events[i].actor, actor);
-        recorded = actors ? events[i].actor : recorded;
-        found.events += actors ? 1 : 0;
-        found.with_data += actors && events[i].detached.length > 0 ? 1 : 0;
+        owned[i] = gs_actor_owns_event(events[i].actor, events[i].detached, actor);
+        found.events += owned[i] ? 1 : 0;
+        found.with_data += owned[i] && events[i].detached.length > 0 ? 1 : 0;
     }
     if (error == 0 && ret_record != NULL && found.with_data > 0) {
         bool changed = false;
-        error = gs_record_strip(bytes, &(struct gs_strip){.actor = &recorded}, ret_record, &changed);
+        error = gs_record_strip(bytes, &(struct gs_strip){.events = owned}, ret_record, &changed);
     }
     gs_arena_close(&arena);
     if (error == 0) {

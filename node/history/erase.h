@@ -9,7 +9,7 @@
 #include "node/store/store.h"
 
 struct gs_erasure {
-    struct gs_slice actor; /* see gs_actor_has_name */
+    struct gs_slice actor; /* see gs_actor_owns_event */
     /* Called after each record that was looked at. */
     void (*progress)(void *context, uint64_t done);
     void *context;

@@ -94,6 +94,9 @@ static void hide_actors(struct gs_erased *erased, struct gs_event *events, uint3
         if (i == 0 || gs_slice_compare(events[i].actor, events[i - 1].actor) != 0) {
             events[i].actor = gs_erased_show_actor(erased, events[i].actor, events[i].clock);
         }
+        if (gs_erased_hides_data(erased, events[i].detached, events[i].clock)) {
+            events[i].detached = (struct gs_slice){0};
+        }
     }
 }
 

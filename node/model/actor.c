@@ -2,6 +2,8 @@
 
 #include "gossip/actor.h"
 
+#include <globalstate/json.h>
+
 enum { PREFIX_LENGTH = sizeof GS_PLAYER_PREFIX - 1 };
 
 static struct gs_slice without_prefix(struct gs_slice player) {
@@ -46,4 +48,25 @@ bool gs_actor_has_name(struct gs_slice actor, struct gs_slice name) {
     }
     const struct gs_actor_id id = gs_actor_id(actor);
     return gs_slice_compare(gs_actor_id_text(&id), without_prefix(name)) == 0;
+}
+
+bool gs_actor_find_player(struct gs_slice detached, struct gs_actor_id *ret_id) {
+    const struct gs_slice player = gs_map_text(gs_map_get(detached, "metadata"), "player");
+    if (!gs_is_player_id(player)) {
+        return false;
+    }
+    memcpy(ret_id->text, player.bytes, sizeof ret_id->text);
+    return true;
+}
+
+bool gs_actor_owns_event(struct gs_slice actor, struct gs_slice detached, struct gs_slice name) {
+    struct gs_actor_id player;
+    if (gs_actor_has_name(actor, name)) {
+        return true;
+    }
+    if (!gs_actor_is_player(name) || !gs_actor_find_player(detached, &player)) {
+        return false;
+    }
+    const struct gs_actor_id wanted = gs_actor_id_from_name(name);
+    return memcmp(wanted.text, player.text, sizeof player.text) == 0;
 }

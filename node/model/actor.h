@@ -24,6 +24,11 @@ struct gs_actor_id gs_actor_id_from_name(struct gs_slice name);
 /* Returns true if `name`, which an operator entered, equals `actor` or identifies that player as player:PLAYER_ID. */
 bool gs_actor_has_name(struct gs_slice actor, struct gs_slice name);
 
+/* Sets `*ret_id` and returns true if an event's detached data has a player id as `metadata.player`. */
+bool gs_actor_find_player(struct gs_slice detached, struct gs_actor_id *ret_id);
+/* Returns true if an event belongs to the subject `name`, as its actor or as the player for whom it was written. */
+bool gs_actor_owns_event(struct gs_slice actor, struct gs_slice detached, struct gs_slice name);
+
 enum { GS_ACTOR_NAME_BY_ID_LENGTH = 42 };
 
 /* True if `name` has the form player:PLAYER_ID. */

@@ -2,6 +2,7 @@
 model_lib = static_library(
   'gs_model',
   files(
+    'action.c',
     'actor.c',
     'ban.c',
     'claims.c',

@@ -8,6 +8,7 @@ runtime_lib = static_library(
     'config/stray.c',
     'config/url.c',
     'gateway/admission.c',
+    'gateway/action_list.c',
     'gateway/bans.c',
     'gateway/causal_gate.c',
     'gateway/commit_feed.c',

@@ -3,6 +3,10 @@ threads = dependency('threads')
 msgpack = dependency('msgpack-c', 'msgpack') # its name differs between Debian releases
 # What routes do, and what the API's document says of them. A new route is a line in each.
 service_route_sources = files(
+  'actions/call.c',
+  'actions/define.c',
+  'actions/list.c',
+  'actions/metrics.c',
   'admin/analytics.c',
   'admin/audit_list.c',
   'access/me.c',
@@ -62,6 +66,7 @@ service_route_sources = files(
   'state/writing.c',
 )
 service_route_documents = files(
+  'actions/actions.yaml',
   'admin/analytics.yaml',
   'admin/audit.yaml',
   'access/me.yaml',

@@ -65,12 +65,19 @@ static bool hides_actor(struct gs_erased *erased, struct gs_slice actor, gs_hlc 
            is_within(clock, gs_erased_cutoff(erased, gs_actor_id(actor)));
 }
 
+static bool hides_data(struct gs_erased *erased, struct gs_slice detached, gs_hlc clock) {
+    struct gs_actor_id player;
+    return is_within(clock, atomic_load(&((struct set *)erased)->latest_cutoff)) &&
+           gs_actor_find_player(detached, &player) && is_within(clock, gs_erased_cutoff(erased, player));
+}
+
 struct gs_erased *gs_erased_new(void) {
     struct set *set = calloc(1, sizeof *set);
     if (set == NULL) {
         return NULL;
     }
-    set->readers = (struct gs_erased){.has = has, .hides_actor = hides_actor, .generation = generation};
+    set->readers =
+        (struct gs_erased){.has = has, .hides_actor = hides_actor, .hides_data = hides_data, .generation = generation};
     pthread_mutex_init(&set->lock, NULL);
     randombytes_buf(set->table.secret, sizeof set->table.secret);
     randombytes_buf(set->subjects.secret, sizeof set->subjects.secret);

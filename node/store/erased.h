@@ -15,6 +15,7 @@
 struct gs_erased {
     bool (*has)(struct gs_erased *erased, struct gs_slice type, struct gs_slice id);
     bool (*hides_actor)(struct gs_erased *erased, struct gs_slice actor, gs_hlc clock);
+    bool (*hides_data)(struct gs_erased *erased, struct gs_slice detached, gs_hlc clock);
     uint64_t (*generation)(struct gs_erased *erased);
 };
 
@@ -41,6 +42,11 @@ static inline bool gs_erased_has(struct gs_erased *erased, struct gs_slice type,
 /* True if responses must hide the actor of something that happened at `clock`. */
 static inline bool gs_erased_hides_actor(struct gs_erased *erased, struct gs_slice actor, gs_hlc clock) {
     return erased != NULL && erased->hides_actor(erased, actor, clock);
+}
+
+/* True if responses must hide an event's detached data, because its `metadata.player` was erased after `clock`. */
+static inline bool gs_erased_hides_data(struct gs_erased *erased, struct gs_slice detached, gs_hlc clock) {
+    return erased != NULL && detached.length > 0 && erased->hides_data(erased, detached, clock);
 }
 
 /* The actor that responses show: `actor` itself, or GS_ERASED_ACTOR. */

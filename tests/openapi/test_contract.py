@@ -8,6 +8,7 @@ from support.contract import Contract
 
 PROGRAM = sys.argv.pop(1)
 DEEP = b'{"a":' * 40 + b"1" + b"}" * 40
+APPLY = {"source": "function run(ctx, args) ctx.change(args.type, args.id, args.ops) end"}
 # Codes that this server cannot be brought to: they need a store, a load or a head that is malformed in ways of its own
 # (test_http_framing.py), another region that decides (test_closing.py, test_drain.py), or records that are gone
 # (test_truncation.py). Only the router returns shard_required. All else in the document must be seen.
@@ -23,7 +24,8 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "eraseSubject", "exportState", "eraseState", "getErasure", "listErasures",
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
-             "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe"}
+             "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
+             "listActions", "getAction", "putAction", "deleteAction", "callAction"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
@@ -34,6 +36,8 @@ NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 
                  ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),
                  ("drainRegion", 504, "not_yet_stored"),
+                 ("putAction", 409, "region_too_old"), ("callAction", 409, "region_too_old"),
+                 ("callAction", 504, "not_yet_stored"),
                  ("eraseState", 409, "region_too_old"),
                  ("putSchema", 409, "region_too_old"), ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
@@ -97,7 +101,7 @@ class Everything(unittest.TestCase):
         """Every operation, with every body that the document shows, does something."""
         self.call("PUT", "/state/player/ada", {"name": "Ada"})
         order = {"getState": 1, "getStateHead": 1, "putSchema": 1, "putSubscription": 1, "banSubject": 4,
-                 "eraseState": 4,
+                 "eraseState": 4, "putAction": 1, "deleteAction": 9,
                  "rollBackState": 8, "releaseQuarantined": 9, "deleteState": 9, "unbanSubject": 9, "deleteSchema": 9,
                  "deleteSubscription": 9}
         for operation in sorted(self.contract.operations, key=lambda o: order.get(o.id, 5)):
@@ -199,6 +203,37 @@ class Everything(unittest.TestCase):
         stale = self.call("POST", "/state/sword/ada/home", {"region": "eu-west"}, {"If-Match": '"x"'})
         self.assertEqual(stale.status, 412)
         self.assertEqual(self.server.call("PUT", "/schema/fault", {"public": {"maxAgeSeconds": 5}}).status, 200)
+
+    def test_3_actions(self):
+        for method in ("GET", "HEAD", "POST", "DELETE"):
+            self.assertEqual(self.call(method, "/actions/missing").status, 404)
+        self.assertEqual(self.call("PUT", "/actions/apply", {"source": " " * 600000}).status, 422)
+        self.assertEqual(self.call("PUT", "/actions/apply", {"source": "\n)"}).json["line"], 2)
+        self.call("PUT", "/actions/apply", APPLY)
+        self.call("PUT", "/schema/acted", {"fields": {"/gold": {"type": "bounded_counter", "min": 0, "initial": 1},
+                                                      "/hp": {"type": "counter", "max": 1}}})
+        self.call("PUT", "/schema/acted-live", {"lifetime": {"kind": "volatile", "ttlSeconds": 9}})
+        self.call("PUT", "/state/acted/erased", {})
+        self.call("POST", "/state/acted/erased/erase", {"reason": "test"})
+
+        def call(op, query="", key=None, type="acted", id="a"):
+            return self.call("POST", "/actions/apply" + query, {"type": type, "id": id, "ops": [op]},
+                             {"Idempotency-Key": key} if key else None).json
+
+        most = {"op": "increment", "path": "/n", "by": 2**63 - 1}
+        self.assertIn("event", call(most, f"?dryRun=true&player=pl_{1:032}"))
+        self.assertEqual(call(most, key="k"), call(most, key="k"))
+        self.assertEqual(call(most, key="k", id="b")["code"], "idempotency_key_reused")
+        self.assertEqual(call(most, id="erased")["code"], "erased")
+        self.assertEqual(call(most, type="acted-live")["code"], "volatile_type")
+        self.assertEqual(call(most, type=None)["code"], "rule_failed")
+        for code, op in (("counter_overflow", most), ("type_mismatch", {"op": "add", "path": "/n", "value": 1}),
+                         ("insufficient_rights", {"op": "increment", "path": "/gold", "by": -2}),
+                         ("rule_violated", {"op": "increment", "path": "/hp", "by": 2}),
+                         ("guard_failed", {"op": "require", "path": "/n", "equals": 1}),
+                         ("wrong_season", {"op": "score", "path": "/b", "member": "m", "value": 1, "season": 7})):
+            self.assertEqual(call(op).get("code"), code, call(op))
+        self.assertIn("lastError", self.call("GET", "/actions").json["items"][0]["stats"])
 
     def test_3_syncs(self):
         nowhere = {"mode": "full", "regions": ["nowhere"]}
@@ -780,6 +815,9 @@ class Everything(unittest.TestCase):
             names = [{"aggregateType": "player", "aggregateId": name} for name in ("p-1", "p-2", "p-3", "ada", "bob")]
             self.assertEqual(code("POST", "/events", {"eventType": "e", "changes": names}), "cross_shard")
             self.assertEqual(code("POST", "/state/read", {"aggregates": names}), "cross_shard")
+            self.assertIsNone(code("PUT", "/actions/read", {"source": "function run(c, a) c.read('t', a.id) end"}))
+            self.assertEqual({code("POST", "/actions/read", {"id": name["aggregateId"]}) for name in names},
+                             {None, "cross_shard"})
             self.assertIsNone(code("GET", "/health", None))
 
     def test_9_every_answer_was_seen(self):

@@ -22,6 +22,7 @@ ALLOWED = {
     "getEntries": (ENTRIES, "?path=/friends", None),
     "readStates": ({"fields", "outline"}, "", {"aggregates": [{"type": "player", "id": "ada"}]}),
     "patchState": ({"fields", "replayOnly"}, "", {"ops": [op("set", "/name", value="Ada")]}),
+    "callAction": ({"replayOnly"}, "", {}),
     "getMe": (set(), "", None),
     "postStreamTicket": (set(), "", None),
 }
@@ -36,6 +37,7 @@ class Players(unittest.TestCase):
         node = self.enterContext(Cluster(PROGRAM, regions=["eu-west"], GS_RATE_PLAYER="0"))["eu-west"]
         put_schema(node, "player", {"access": {"read": ["*"], "write": {"": {"who": ["*"], "ops": ["set", "unset"]}}}})
         patch(node, "player/ada", op("add", "/friends", value="bob"))
+        node.call("PUT", "/actions/ada", {"players": True, "source": "function run(ctx) ctx.create('t', {n = 1}) end"})
         contract, bearer = Contract(node.call("GET", "/openapi.json").json), player("ada")
         socket = self.enterContext(WebSocket(node.stream_port, bearer))
 

@@ -7,6 +7,7 @@
 #include "node/core/write/write.h"
 #include "node/insight/feed.h"
 #include "node/model/erasure.h"
+#include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/gateway/news.h"
@@ -28,6 +29,7 @@ struct gs_gateway {
     struct gs_update update;
     struct gs_causal_gate *causal_gate;
     struct gs_bans *bans;
+    struct gs_action_list *actions;
     struct gs_public_types *public_types;
     struct gs_rename_table *renames;
     struct gs_store *store;
@@ -73,6 +75,7 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         error = gs_core_step(gateway->core, &event, &gateway->update);
         (void)gs_erased_add(gs_gateway_erased(gateway), gateway->update.erased, gateway->update.erased_count, false);
         gs_bans_follow(gateway->bans, gateway->core, &gateway->update, event.type == GS_CORE_START, event.now_ms);
+        gs_action_list_follow(gateway->actions, gateway->core, event.type == GS_CORE_START);
         gs_rename_table_follow(gateway->renames, gateway->core, event.type, &gateway->update);
         gs_public_types_follow(gateway->public_types, gateway->core, event.type, &gateway->update, NULL, NULL);
         more = gateway->update.has_commit;
@@ -133,6 +136,7 @@ struct gs_gateway *fake_gateway_new(const char *region) {
     pthread_mutex_init(&gateway->lock, NULL);
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
+    gateway->actions = gs_action_list_new();
     gateway->public_types = gs_public_types_new();
     gateway->renames = gs_rename_table_new();
     gateway->history = gs_history_pool_new();
@@ -140,7 +144,7 @@ struct gs_gateway *fake_gateway_new(const char *region) {
     gateway->news = gs_news_new();
     if (gateway->causal_gate == NULL || gateway->bans == NULL || gateway->public_types == NULL ||
         gateway->renames == NULL || gateway->history == NULL || gateway->insight == NULL || gateway->news == NULL ||
-        gs_store_open("memory:", &gateway->store, NULL) != 0 ||
+        gateway->actions == NULL || gs_store_open("memory:", &gateway->store, NULL) != 0 ||
         gs_history_pool_attach(gateway->history, gateway->store) != 0) {
         fake_gateway_free(gateway);
         return NULL;
@@ -164,6 +168,7 @@ void fake_gateway_free(struct gs_gateway *gateway) {
     gs_public_types_free(gateway->public_types);
     gs_rename_table_free(gateway->renames);
     gs_bans_free(gateway->bans);
+    gs_action_list_free(gateway->actions);
     gs_causal_gate_free(gateway->causal_gate);
     gs_update_clear(&gateway->update);
     gs_buffer_close(&gateway->held);
@@ -173,6 +178,10 @@ void fake_gateway_free(struct gs_gateway *gateway) {
 
 struct gs_causal_gate *gs_gateway_causal_gate(struct gs_gateway *gateway) {
     return gateway->causal_gate;
+}
+
+struct gs_action_list *gs_gateway_actions(struct gs_gateway *gateway) {
+    return gateway->actions;
 }
 
 struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {

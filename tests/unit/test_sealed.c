@@ -233,7 +233,7 @@ static void the_data_of_an_actor_goes_without_the_changes(void **state) {
     struct sample *sample = *state;
     struct gs_buffer stripped = {0};
     bool changed = false;
-    const struct gs_strip what = {.actor = &sample->event.actor};
+    const struct gs_strip what = {.events = (const bool[]){true}};
     assert_int_equal(gs_record_strip(slice_of(&sample->record), &what, &stripped, &changed), 0);
     assert_int_equal(receive(sample, slice_of(&stripped)), 0);
     assert_true(sample->events[0].has_detached && sample->events[0].detached.length == 0);

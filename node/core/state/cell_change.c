@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/base/order.h"
 #include "node/base/table.h"
+#include "node/core/actions/definitions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/core.h"
@@ -52,7 +53,8 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     if (gs_aggregate_is_erased(cell->aggregate) && gs_erasure_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
-    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0) {
+    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0 ||
+        gs_actions_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
     return gs_drains_follow(core, cell) != 0 ? GS_ENOMEM : gs_cell_relist_delta(core, cell, delta);

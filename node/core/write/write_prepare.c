@@ -1,3 +1,4 @@
+#include "node/base/action_type.h"
 #include "node/core/closing/closing.h"
 #include "node/core/drain/drain.h"
 #include "node/core/home/home.h"
@@ -369,10 +370,10 @@ static int check_ops(const struct gs_write_change *change, struct gs_problem *pr
 }
 
 static int check_reserved(const struct gs_write *write, struct gs_problem *problem) {
-    static const char *const reserved[] = {GS_QUARANTINE_TYPE, GS_ORIGIN_TYPE,    GS_MEMBER_TYPE,
-                                           GS_REQUEST_TYPE,    GS_TURN_TYPE,      GS_BAN_TYPE,
-                                           GS_SCHEMA_TYPE,     GS_VIOLATION_TYPE, GS_SUBSCRIPTION_TYPE,
-                                           GS_HOMES_TYPE,      GS_ERASURE_TYPE,   GS_ERASED_SUBJECT_TYPE};
+    static const char *const reserved[] = {
+        GS_QUARANTINE_TYPE, GS_ORIGIN_TYPE,         GS_MEMBER_TYPE,    GS_REQUEST_TYPE,      GS_TURN_TYPE,
+        GS_BAN_TYPE,        GS_SCHEMA_TYPE,         GS_VIOLATION_TYPE, GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE,
+        GS_ERASURE_TYPE,    GS_ERASED_SUBJECT_TYPE, GS_ACTION_TYPE};
     for (uint32_t i = 0; i < write->change_count && !write->internal; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
         struct gs_slice home_of;

@@ -1,6 +1,8 @@
 /* GET /forks and GET /forks/{origin}. */
 #include "node/model/render/render.h"
 
+#include "node/base/action_type.h"
+
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
 
@@ -113,7 +115,8 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
             gs_json_slice(out, "once", gs_delta_name(&event->changes[i].delta));
         }
         gs_json_name(out, "ops");
-        gs_delta_write_json(&event->changes[i].delta, out);
+        const bool is_secret = gs_slice_is(event->changes[i].aggregate_type, GS_ACTION_TYPE);
+        gs_delta_write_json(is_secret ? &(struct gs_delta){0} : &event->changes[i].delta, out);
         gs_json_end_object(out);
     }
     gs_json_end_array(out);

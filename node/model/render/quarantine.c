@@ -81,7 +81,7 @@ static void write_item(const struct gs_quarantine_item *item, bool with_record, 
 void gs_render_quarantine(const struct gs_quarantine_request *request, const struct gs_quarantine_result *result,
                           struct gs_buffer *out) {
     if (request->id.length > 0) {
-        write_item(&result->items[0], true, out);
+        write_item(&result->items[0], result->items[0].record.length > 0, out);
         return;
     }
     gs_json_object(out, NULL);

@@ -14,12 +14,16 @@ struct entry {
     struct gs_slice id;
     struct gs_ban ban;
     struct gs_actor_id actor; /* of the subject */
+    struct entry *next;       /* in its bucket of `by_actor` */
     uint8_t bytes[];
 };
 
+enum { BUCKETS = 16384 };
+
 struct gs_bans {
-    pthread_mutex_t lock;   /* not a read-write lock, because successive readers would starve the loop */
-    struct entry **entries; /* sorted by id */
+    pthread_mutex_t lock;    /* not a read-write lock, because successive readers would starve the loop */
+    struct entry **entries;  /* sorted by id */
+    struct entry **by_actor; /* a hash table of the same entries, with BUCKETS buckets; NULL before the first ban */
     uint32_t count, capacity;
     uint32_t sweep_at; /* at this count, long-expired bans are removed */
     atomic_uint generation;
@@ -41,7 +45,8 @@ static void clear(struct gs_bans *bans) {
         free(bans->entries[i]);
     }
     free(bans->entries);
-    bans->entries = NULL;
+    free(bans->by_actor);
+    bans->entries = bans->by_actor = NULL;
     bans->count = bans->capacity = 0;
 }
 
@@ -100,12 +105,30 @@ static struct entry *entry_at(const struct gs_bans *bans, uint32_t place, struct
     return there ? bans->entries[place] : NULL;
 }
 
+/* An actor's id consists of the digits of a hash, so any mix of them is uniform. */
+static struct entry **bucket_of(const struct gs_bans *bans, const struct gs_actor_id *actor) {
+    size_t bucket = 0;
+    for (size_t i = 0; i < sizeof actor->text; i++) {
+        bucket = (bucket * 31 + (uint8_t)actor->text[i]) % BUCKETS;
+    }
+    return &bans->by_actor[bucket];
+}
+
+static void free_entry(struct gs_bans *bans, struct entry *entry) {
+    struct entry **link = bucket_of(bans, &entry->actor);
+    while (*link != entry) {
+        link = &(*link)->next;
+    }
+    *link = entry->next;
+    free(entry);
+}
+
 static void sweep(struct gs_bans *bans, uint64_t now_ms) {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < bans->count; i++) {
         struct entry *entry = bans->entries[i];
         if (entry->ban.until_ms < now_ms && now_ms - entry->ban.until_ms > GS_BAN_KEPT_MS) {
-            free(entry);
+            free_entry(bans, entry);
         } else {
             bans->entries[kept++] = entry;
         }
@@ -115,6 +138,10 @@ static void sweep(struct gs_bans *bans, uint64_t now_ms) {
 }
 
 static int reserve_entry(struct gs_bans *bans, uint64_t now_ms) {
+    bans->by_actor = bans->by_actor != NULL ? bans->by_actor : calloc(BUCKETS, sizeof(struct entry *));
+    if (bans->by_actor == NULL) {
+        return GS_ENOMEM;
+    }
     if (bans->count >= bans->sweep_at) {
         sweep(bans, now_ms);
     }
@@ -137,8 +164,13 @@ static int put(struct gs_bans *bans, struct gs_slice id, struct entry *fresh, ui
     }
     if (fresh != NULL) {
         bans->entries[place] = fresh;
+        struct entry **bucket = bucket_of(bans, &fresh->actor);
+        fresh->next = *bucket;
+        *bucket = fresh;
     }
-    free(old);
+    if (old != NULL) {
+        free_entry(bans, old);
+    }
     return 0;
 }
 
@@ -176,6 +208,7 @@ static int read_all(struct gs_bans *bans, const struct gs_core *core, uint64_t n
         pthread_mutex_lock(&bans->lock);
         clear(bans);
         bans->entries = fresh.entries;
+        bans->by_actor = fresh.by_actor;
         bans->count = fresh.count;
         bans->capacity = fresh.capacity;
         bans->sweep_at = fresh.sweep_at;
@@ -265,8 +298,8 @@ int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uin
     const struct gs_actor_id actor = gs_actor_id_from_name(subject);
     int error = GS_ENOTFOUND;
     pthread_mutex_lock(&bans->lock);
-    for (uint32_t i = 0; i < bans->count && error == GS_ENOTFOUND; i++) {
-        const struct entry *entry = bans->entries[i];
+    const struct entry *entry = bans->count > 0 ? *bucket_of(bans, &actor) : NULL;
+    for (; entry != NULL && error == GS_ENOTFOUND; entry = entry->next) {
         if (memcmp(entry->actor.text, actor.text, sizeof actor.text) == 0 && entry->ban.until_ms > now_ms) {
             error = copy_ban(arena, &entry->ban, ret_ban);
         }

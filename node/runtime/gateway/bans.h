@@ -46,7 +46,7 @@ int gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, ui
 /* Finds the subject's ban, if one is in force at `now_ms`. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
 int gs_bans_find(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                  struct gs_ban *ret_ban);
-/* Finds a ban in force at `now_ms` for a `subject` of the form `player:PLAYER_ID`. It scans the whole table, so it also
+/* Finds a ban in force at `now_ms` for a `subject` of the form `player:PLAYER_ID`. It also
  * finds a ban that names the player by token subject, as `player:SUB`. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
 int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                               struct gs_ban *ret_ban);

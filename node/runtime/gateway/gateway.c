@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/insight/feed.h"
+#include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/admission.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/gateway_load.h"
@@ -38,6 +39,7 @@ struct gs_gateway {
     _Atomic uint64_t reads_from[4]; /* aggregates that commands have read, by level */
     struct gs_causal_gate *causal_gate;
     struct gs_bans *bans;
+    struct gs_action_list *actions;
     struct gs_public_types *public_types;
     struct gs_rename_table *renames;
     struct gs_news *news;
@@ -58,17 +60,19 @@ struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[1
     gateway->cache = gs_view_cache_new(cache_bytes_max, secret);
     gateway->causal_gate = gs_causal_gate_new();
     gateway->bans = gs_bans_new();
+    gateway->actions = gs_action_list_new();
     gateway->public_types = gs_public_types_new();
     gateway->renames = gs_rename_table_new();
     gateway->news = gs_news_new();
     gateway->history = gs_history_pool_new();
     if (gateway->queue == NULL || gateway->cache == NULL || gateway->causal_gate == NULL || gateway->bans == NULL ||
         gateway->public_types == NULL || gateway->renames == NULL || gateway->history == NULL ||
-        gateway->news == NULL) {
+        gateway->news == NULL || gateway->actions == NULL) {
         gs_news_free(gateway->news);
         gs_public_types_free(gateway->public_types);
         gs_rename_table_free(gateway->renames);
         gs_bans_free(gateway->bans);
+        gs_action_list_free(gateway->actions);
         gs_causal_gate_free(gateway->causal_gate);
         gs_history_pool_free(gateway->history);
         gs_view_cache_free(gateway->cache);
@@ -96,6 +100,7 @@ void gs_gateway_free(struct gs_gateway *gateway) {
     gs_rename_table_free(gateway->renames);
     gs_news_free(gateway->news);
     gs_bans_free(gateway->bans);
+    gs_action_list_free(gateway->actions);
     gs_causal_gate_free(gateway->causal_gate);
     pthread_mutex_destroy(&gateway->lock);
     free(gateway->queue);
@@ -367,6 +372,10 @@ struct gs_causal_gate *gs_gateway_causal_gate(struct gs_gateway *gateway) {
 
 struct gs_news *gs_gateway_news(struct gs_gateway *gateway) {
     return gateway->news;
+}
+
+struct gs_action_list *gs_gateway_actions(struct gs_gateway *gateway) {
+    return gateway->actions;
 }
 
 struct gs_bans *gs_gateway_bans(struct gs_gateway *gateway) {

@@ -6,6 +6,7 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/strikes.h"
+#include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
 #include "node/runtime/gateway/commit_feed.h"
 #include "node/runtime/gateway/news.h"
@@ -151,6 +152,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     gs_bans_follow(gs_gateway_bans(node->gateway), node->core, update, event == GS_CORE_START,
                    gs_removal_time_ms(node->core));
     gs_rename_table_follow(gs_gateway_renames(node->gateway), node->core, event, update);
+    gs_action_list_follow(gs_gateway_actions(node->gateway), node->core, event == GS_CORE_START);
     bool changed = publish(node, update, stored);
     if (stored) {
         gs_causal_gate_open(gs_gateway_causal_gate(node->gateway));

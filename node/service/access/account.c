@@ -189,6 +189,10 @@ int gs_account_reserve_write(struct gs_account *account, uint64_t bytes, struct 
     return 0;
 }
 
+void gs_account_charge_write(struct gs_account *account, uint64_t bytes) {
+    atomic_fetch_add(&account->full_us[GS_BUDGET_WRITE_BYTES], write_cost_us(account, bytes));
+}
+
 void gs_account_refund_write(struct gs_account *account, uint64_t bytes) {
     atomic_fetch_sub(&account->full_us[GS_BUDGET_WRITE_BYTES], write_cost_us(account, bytes));
 }

@@ -43,6 +43,8 @@ void gs_account_charge_sent(struct gs_account *account, uint64_t bytes);
  * budget. */
 int gs_account_reserve_write(struct gs_account *account, uint64_t bytes, struct gs_fault *fault);
 void gs_account_refund_write(struct gs_account *account, uint64_t bytes);
+/* Charges bytes that a write has stored beyond its reservation, even if they exceed the daily budget. */
+void gs_account_charge_write(struct gs_account *account, uint64_t bytes);
 /* Charges the player for memory that its write has added to an aggregate. That memory stays in use, so a player may add
  * per hour only 1/24 of its daily write budget, or 8 MiB if that is more. Beyond that, gs_account_reserve_write
  * fails. A daily budget of 0 disables this limit. */

@@ -7,6 +7,7 @@
 enum {
     WAITING_WRITES_GUARANTEED = 2, /* further writes of a player wait only while half of the places are free */
     STORED_BYTES_PER_US = 10, /* signing, storing, indexing and checkpoints are batched, so their time is estimated */
+    OP_BYTES = 32,            /* an estimate of an operation without its value */
     FREE_GROWTH = 256         /* bytes of each write, so that a chat line or a position is never counted */
 };
 
@@ -40,11 +41,31 @@ static bool may_have_written(const struct gs_command *command) {
     if (command->error != 0) {
         return command->error == GS_EUNCERTAIN || command->error == GS_ENOTSTORED || command->error == GS_ESHUTDOWN;
     }
-    return command->result.write.items[0].error == 0 && !command->result.write.items[0].replayed;
+    const struct gs_write_result *result = &command->result.write.items[0];
+    return result->error == 0 && !result->replayed && !(result->unchanged && command->request.write.call != NULL);
 }
 
-static void charge_stored(const struct gs_request *request, const struct gs_write_result *result) {
-    gs_account_charge_time(request->budget.account, request->body.length / STORED_BYTES_PER_US);
+/* Estimates the size of a request that would make the same write as an action has. */
+static size_t count_written(const struct gs_write *write) {
+    size_t bytes = write->detached.length;
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        const struct gs_write_change *change = &write->changes[i];
+        bytes += change->aggregate_type.length + change->aggregate_id.length + change->document.length;
+        for (uint32_t j = 0; j < change->op_count; j++) {
+            bytes += OP_BYTES + change->ops[j].value.length;
+        }
+    }
+    return bytes;
+}
+
+static void charge_stored(const struct gs_request *request, const struct gs_command *command) {
+    const struct gs_write_result *result = &command->result.write.items[0];
+    const size_t reserved = request->body.length;
+    const size_t bytes = command->request.write.call != NULL ? count_written(command->request.write.writes) : reserved;
+    if (bytes > reserved) {
+        gs_account_charge_write(request->budget.account, bytes - reserved);
+    }
+    gs_account_charge_time(request->budget.account, bytes / STORED_BYTES_PER_US);
     if (result->added_bytes > FREE_GROWTH) {
         gs_account_charge_growth(request->budget.account, result->added_bytes - FREE_GROWTH);
     }
@@ -58,7 +79,7 @@ static int settle_write(struct gs_request *request, struct gs_response *response
     if (!may_have_written(command)) {
         gs_account_refund_write(account, request->body.length);
     } else if (command->result.write.items != NULL && !command->result.write.items[0].is_volatile) {
-        charge_stored(request, &command->result.write.items[0]);
+        charge_stored(request, command);
     }
     if (command->error == 0 && command->result.write.items[0].exceeds_budget) {
         gs_account_note_rejection(account, GS_BUDGET_AGGREGATE_BYTES);

@@ -241,6 +241,18 @@ int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault) {
     return gs_problem_set(&fault->problem, GS_EBANNED, NULL, "the subject is banned until %s", time);
 }
 
+int gs_request_check_player_ban(struct gs_request *request, struct gs_slice player_id, struct gs_fault *fault) {
+    char name[GS_ACTOR_NAME_BY_ID_LENGTH];
+    struct gs_ban ban;
+    const int error =
+        gs_bans_find_by_player_id(gs_gateway_bans(request->service->gateway), gs_actor_name_by_id(player_id, name),
+                                  gs_removal_clock_ms(), &request->arena, &ban);
+    if (error == 0) {
+        return gs_problem_set(&fault->problem, GS_EBANNED, "player", "the player is banned");
+    }
+    return error == GS_ENOTFOUND ? 0 : gs_fault_set(fault, error);
+}
+
 /* The keys or the list of revoked tokens have changed. Without memory, the check is repeated next time. */
 static bool is_revoked(struct gs_keyring *keyring, struct gs_credentials *credentials, int64_t at_s) {
     struct gs_principal principal = {0};

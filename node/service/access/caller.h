@@ -61,6 +61,9 @@ struct gs_slice gs_request_token(const struct gs_request *request);
 /* Returns GS_EBANNED if the request's subject is banned now, and states in `fault` when the ban ends. Bans do not apply
  * if authentication is off. */
 int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
+/* Returns GS_EBANNED if the player for whom a server acts is banned under either of its names, or 0 or GS_ENOMEM.
+ * `player_id` must be valid. */
+int gs_request_check_player_ban(struct gs_request *request, struct gs_slice player_id, struct gs_fault *fault);
 /* Checks whether the token of a long-running request would still be accepted. Like gs_request_check_ban, it must not be
  * called from a step scheduled by gs_await_disk, which can run on another thread. */
 enum gs_token_state gs_request_check_token(struct gs_request *request);

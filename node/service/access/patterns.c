@@ -16,12 +16,21 @@ int gs_patterns_require_type(const struct gs_principal *principal, struct gs_sli
     return gs_principal_covers_type(principal, type) ? 0 : reject(type, gs_text_slice("*"), problem);
 }
 
+static bool names_barred_type(const struct gs_request *request) {
+    const enum gs_pattern_policy policy = request->route->patterns;
+    return (policy == GS_PATTERNS_AGGREGATE || policy == GS_PATTERNS_TYPE) &&
+           gs_principal_is_barred(request->principal, request->target.segments[1]);
+}
+
 int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault) {
     GS_ASSERT(request->route != NULL);
     const struct gs_principal *principal = request->principal;
     struct gs_slice type = {0};
     struct gs_slice id = {0};
     int error = 0;
+    if (principal != NULL && names_barred_type(request)) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "this type requires the scope admin");
+    }
     if (principal == NULL || !principal->limited) {
         return 0;
     }

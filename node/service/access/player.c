@@ -122,6 +122,8 @@ static bool is_allowed(struct gs_slice quoted) {
                                         "region", "expiresAt", "home", "sizes", "items",
                                         /* entries */
                                         "total", "season", "entries", "next", "cursor", "older", "since", "more",
+                                        /* calls of actions */
+                                        "result", "resultGone", "eventId",
                                         /* tickets and GET /me */
                                         "ticket", "subject", "playerId"};
     const struct gs_slice name = gs_json_string(quoted);

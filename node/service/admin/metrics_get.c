@@ -7,6 +7,7 @@
 #include "node/insight/feed.h"
 #include "node/service/access/account.h"
 #include "node/service/access/provider.h"
+#include "node/service/actions/metrics.h"
 #include "node/service/admin/health.h"
 #include "node/service/handlers.h"
 #include "node/service/request/metrics.h"
@@ -455,6 +456,7 @@ int gs_handle_get_metrics(struct gs_request *request, struct gs_response *respon
     write_disk(node, out);
     write_backup(&health, out);
     gs_queues_write_metrics(request->service->queues, out);
+    gs_actions_write_metrics(request, out);
     write_tokens(request->service, out);
     gs_accounts_write_metrics(request->service->accounts, out);
     write_process(request->service, out);

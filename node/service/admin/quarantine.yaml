@@ -104,7 +104,7 @@ Held:
           firstSeq: {$ref: "#/components/schemas/Count"}
           lastSeq: {$ref: "#/components/schemas/Count"}
           hash: {type: string, pattern: "^[0-9a-f]{64}$"}
-    record: {type: string, description: "The signed bytes of the log batch, or the proof of a fork, in Base64. Returned only when a single item is requested with a token that has no aggregate patterns."}
+    record: {type: string, description: "The signed bytes of the log batch, or the proof of a fork, in Base64. Returned only when a single item is requested with a token that has no aggregate patterns. A batch that defines an action also needs the scope `admin`."}
 Release:
   type: object
   additionalProperties: false

@@ -24,6 +24,7 @@ bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place) 
 static bool is_wanted(const struct gs_feed *feed) {
     const struct gs_event *event = &feed->record.events[feed->place.event];
     return (feed->actor.length == 0 || gs_actor_has_name(event->actor, feed->actor)) &&
+           (feed->subject.length == 0 || gs_actor_owns_event(event->actor, event->detached, feed->subject)) &&
            (feed->known == NULL || gs_causal_token_seq(feed->known, &feed->record.head.origin) < event->seq);
 }
 

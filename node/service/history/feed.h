@@ -21,6 +21,7 @@ struct gs_feed {
     struct gs_feed_place place; /* where it stands */
     uint32_t limit;
     struct gs_slice actor;               /* only what this one wrote; empty: all */
+    struct gs_slice subject;             /* only this subject's events (gs_actor_owns_event); empty: all */
     struct gs_slice type, id;            /* only what changed these aggregates; empty: all */
     const struct gs_causal_token *known; /* events that are passed over; NULL: none */
     struct gs_causal_token *cut;         /* NULL, or what the log holds before the place: kept up with it */

@@ -40,7 +40,7 @@ static int write_events(struct gs_request *request, struct gs_slice subject, uin
                            .out = out,
                            .place = place->events,
                            .limit = limit,
-                           .actor = subject,
+                           .subject = subject,
                            .skips_gone = true};
     uint64_t last = 0;
     uint64_t indexed = 0;

@@ -136,7 +136,8 @@ class Assembler:
             needs = f"Requires a token with the `{scope}` scope. {PATTERNS[patterns]}".strip()
             if "x-players" in operation:
                 operation["x-players"] = [*operation["x-players"], "shard"]
-                needs += " A player token can also call it, as far as the `access` rules of the schemas allow."
+                if "actions" not in operation["tags"]:  # an action has its own rule for players
+                    needs += " A player token can also call it, as far as the `access` rules of the schemas allow."
             if scope == "any":
                 needs = "Accepts any valid token, including a player token."
             operation["description"] = (operation.get("description", "").rstrip() + "\n\n" + needs).strip()

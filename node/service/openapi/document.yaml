@@ -56,6 +56,7 @@ tags:
   - {name: state, description: "Read, write and query aggregates"}
   - {name: events, description: "Write events, read their history and consume them as they occur"}
   - {name: rules, description: "Define schemas, backtest them and list violations"}
+  - {name: actions, description: "Define and call Lua functions that run in the node"}
   - {name: analytics, description: "Read change statistics, forecasts and anomalies"}
   - {name: cluster, description: "Monitor and manage replication between regions"}
   - {name: operations, description: "Monitor the node, read the audit log and manage subjects"}

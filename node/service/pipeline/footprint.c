@@ -55,6 +55,10 @@ static int visit_route(struct gs_request *request, const struct gs_target *targe
         footprint->is_write = true;
         return visit_body(request, body, GS_BODY_EVENTS, footprint);
     }
+    if (gs_slice_is(segments[0], "actions") && count == 2 && is_post) {
+        footprint->is_write = true; /* its aggregates are unknown until it runs, so no request waits for it */
+        return 0;
+    }
     bool is_queue = gs_slice_is(segments[0], "subscriptions") && count == 3;
     footprint->is_take = is_queue && gs_slice_is(segments[2], "take");
     return is_queue && (footprint->is_take || gs_slice_is(segments[2], "done")) ? 0 : GS_EROUTE;
@@ -71,7 +75,7 @@ int gs_footprint_find(struct gs_request *request, struct gs_slice body, struct g
     if (error == GS_EROUTE) {
         return gs_problem_set(&request->fault.problem, error, NULL,
                               "a WebSocket serves only /state/{type}, /state/{type}/{id}, its entries, POST /events, "
-                              "and take and done of a subscription; use HTTP for other routes");
+                              "POST /actions/{name}, and take and done of a subscription; use HTTP for other routes");
     }
     if (error != 0) {
         return gs_fault_set(&request->fault, error);

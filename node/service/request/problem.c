@@ -72,6 +72,9 @@ void gs_fault_write(const struct gs_fault *fault, const char *request_id, struct
     if (problem->field[0] != '\0') {
         gs_json_text(out, "field", problem->field);
     }
+    if (fault->line > 0) {
+        gs_json_uint(out, "line", fault->line);
+    }
     if (problem->code == GS_EBOUND) {
         gs_json_text(out, "reason", fault->is_unreachable ? "unreachable" : "insufficient");
     } else if (fault->reason.length > 0) {

@@ -28,6 +28,16 @@ static int load_event(const struct gs_past *past, const struct gs_write_result *
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
+int gs_replayed_event_load(const struct gs_past *past, const struct gs_write_result *result,
+                           struct gs_past_record *record, const struct gs_event **ret_event,
+                           struct gs_problem *problem) {
+    const int error = find_event(record, result) == NULL ? load_event(past, result, record, problem) : 0;
+    if (error == 0) {
+        *ret_event = find_event(record, result);
+    }
+    return error;
+}
+
 static int compare(const struct gs_write *write, const struct gs_event *event, struct gs_write_result *result) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < write->change_count && i < event->change_count; i++) {
@@ -50,10 +60,8 @@ static int find_skipped(struct gs_request *request, struct gs_response *response
         if (!needs_event(&command->request.write.writes[i], result)) {
             continue;
         }
-        if (find_event(&record, result) == NULL) {
-            error = load_event(&look.past, result, &record, &fault->problem);
-        }
-        const struct gs_event *event = error == 0 ? find_event(&record, result) : NULL;
+        const struct gs_event *event = NULL;
+        error = gs_replayed_event_load(&look.past, result, &record, &event, &fault->problem);
         error = event != NULL ? compare(&command->request.write.writes[i], event, result) : error;
     }
     gs_past_record_close(&record);

@@ -1,6 +1,7 @@
 #include "node/service/subscriptions/settings.h"
 
 #include "gossip/identity.h"
+#include "node/base/action_type.h"
 #include "node/model/command.h"
 #include "node/service/subscriptions/reach.h"
 
@@ -262,6 +263,9 @@ static bool wants_change(const struct gs_queue_settings *settings, const struct 
     struct gs_slice type = change->aggregate_type;
     bool own = type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0;
     if (settings->type_count > 0 ? !is_among(type, settings->types, settings->type_count) : own) {
+        return false;
+    }
+    if (gs_slice_is(type, GS_ACTION_TYPE)) { /* a subscription's consumers need not have the scope admin */
         return false;
     }
     bool covered = !settings->limited;

@@ -5,6 +5,19 @@ import type * as Api from "./schemas.js";
 export interface Operations {
     /** Get the dashboard page: `GET /`. */
     getDashboard: { arguments: { ifNoneMatch?: string | undefined }; result: string | undefined };
+    /** List all actions with their statistics: `GET /actions`. */
+    listActions: { arguments: object; result: Api.Actions };
+    /** Delete an action: `DELETE /actions/{action}`. */
+    deleteAction: { arguments: { action: string }; result: undefined };
+    /** Get an action's definition: `GET /actions/{action}`. */
+    getAction: { arguments: { action: string }; result: Api.ActionDefinition };
+    /** Call an action: `POST /actions/{action}`. */
+    callAction: { arguments: { action: string; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false"
+        | undefined; wait?: number | undefined; storedIn?: number | undefined; player?: string | undefined;
+        dryRun?: "true" | "false" | undefined; body?: { [key: string]: unknown } }; result: Api.ActionOutcome };
+    /** Create or replace an action: `PUT /actions/{action}`. */
+    putAction: { arguments: { action: string; dryRun?: "true" | "false" | undefined; body: Api.ActionDefinition };
+        result: Api.ActionStored };
     /** Get event statistics: `GET /analytics/events`. */
     getEventAnalytics: { arguments: { window?: "1m" | "1h" | "24h" | undefined; scope?: "region" | "cluster" | undefined
         }; result: Api.EventAnalytics };
@@ -219,6 +232,12 @@ export interface Operations {
 /** The method, the path, the query parameters, the headers, and whether the request has a body. */
 export const ROUTES = {
     getDashboard: ["GET", "/", [], ["If-None-Match"], false],
+    listActions: ["GET", "/actions", [], [], false],
+    deleteAction: ["DELETE", "/actions/{action}", [], [], false],
+    getAction: ["GET", "/actions/{action}", [], [], false],
+    callAction: ["POST", "/actions/{action}", ["replayOnly", "player", "dryRun"], ["Idempotency-Key", "Wait",
+        "Stored-In"], true],
+    putAction: ["PUT", "/actions/{action}", ["dryRun"], [], true],
     getEventAnalytics: ["GET", "/analytics/events", ["window", "scope"], [], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], [], false],
     listAudit: ["GET", "/audit", ["subject", "target", "kind", "since", "until", "actor", "from", "to", "limit",

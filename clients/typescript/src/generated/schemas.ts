@@ -6,6 +6,20 @@ export type AbsentState = { aggregateType: Name; aggregateId: Name; alreadyAppli
 export type Access = { read?: AccessRules; write?: { [key: string]: AccessWrite }; maxBytes?: number };
 export type AccessRules = string[];
 export type AccessWrite = { who: AccessRules; ops: string[] };
+export type ActionDefinition = { source: string; players?: boolean; args?: { [key: string]: ActionValue }; result?: {
+    [key: string]: ActionValue }; lib?: { [key: string]: string } };
+export type ActionOutcome = { result?: unknown; eventId?: string; resultGone?: boolean; dryRun?: boolean;
+    steps?: number; event?: { eventType: string; actor: string; changes: Array<{ aggregateType: string;
+    aggregateId: string; ops: Array<{ [key: string]: unknown }> }>; data: { [key: string]: unknown }; metadata?: {
+    [key: string]: unknown } } };
+export type ActionStatistics = { calls: Int; rejections: Int; failures: Int; steps: Int; lastError?: { time: Time;
+    code: string; detail: string } };
+export type ActionStored = { name: string; changed: boolean; dryRun: boolean };
+export type ActionSummary = { name: string; players: boolean; args?: { [key: string]: ActionValue }; result?: {
+    [key: string]: ActionValue }; stats: ActionStatistics };
+export type ActionValue = { value?: "string" | "integer" | "number" | "boolean"; min?: Int; max?: Int;
+    maxLength?: number; optional?: boolean };
+export type Actions = { items: ActionSummary[] };
 export type AlreadyApplied = boolean;
 export type AnalyticsError = number;
 export type AnalyticsFrom = Time;
@@ -158,10 +172,10 @@ export type Peer = { region: Region; address: string; state: "alive" | "suspect"
 export type Peers = { peers: Peer[] };
 export type Pointer = string;
 export type Problem = { type: string; title: string; status: number; code: ProblemCode; detail: string; field?: string;
-    requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: { version?: Count;
-    cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } }; rights?: {
-    [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number; shards?: number; created?: Array<{
-    aggregateType: Name; aggregateId: Name }>; storedIn?: Count; violations?: Violation[] };
+    line?: number; requestId: string; reason?: string; currentVersion?: Count; currentETag?: string; oldest?: {
+    version?: Count; cursor?: string; time: Time }; behind?: { events: Count; regions: { [key: string]: Count } };
+    rights?: { [key: string]: Count }; home?: { region: string; heard?: Time }; shard?: number; shards?: number;
+    created?: Array<{ aggregateType: Name; aggregateId: Name }>; storedIn?: Count; violations?: Violation[] };
 export type ProblemCode = "bad_request" | "invalid_argument" | "malformed_json" | "duplicate_key" | "invalid_utf8"
     | "too_deep" | "number_out_of_range" | "malformed_encoding" | "shard_required" | "unauthorized" | "forbidden"
     | "banned" | "not_found" | "unknown_route" | "method_not_allowed" | "request_timeout" | "version_conflict"

@@ -43,6 +43,9 @@ Problem:
       description: >-
         The part of the request that caused the error: a JSON Pointer into the body, or the name of a header, query
         parameter or path segment.
+    line:
+      type: integer
+      description: The line at which an action failed to compile or run. `field` is then `/source` or `/lib/NAME`.
     requestId: {type: string}
     reason:
       type: string

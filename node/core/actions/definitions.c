@@ -1,0 +1,219 @@
+#include "node/core/actions/definitions.h"
+
+#include "node/base/action_type.h"
+#include "node/core/replica.h"
+#include "node/core/rules/checks.h"
+#include "node/script/action.h"
+
+#include <globalstate/fields.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+/* An entry outlives the deletion of its action, as the aggregate does, so that the deletion can be reported. */
+struct entry {
+    struct gs_table_entry link; /* key: `name` */
+    struct entry *next_changed;
+    bool exists, is_changed, is_redefined;
+    struct gs_buffer value; /* the register, from which the definition borrows */
+    struct gs_arena arena;
+    struct gs_problem defect; /* why the definition cannot be read or compiled; its code is 0 if no reason is known */
+    struct gs_stored_action action;
+    struct gs_action_stats stats;
+    uint8_t name[];
+};
+
+struct gs_action_table {
+    struct gs_table entries;
+    struct entry *changed; /* the entries that gs_actions_report has yet to report */
+};
+
+static struct entry *find_entry(const struct gs_core *core, struct gs_slice name) {
+    return core->action_table != NULL ? (struct entry *)gs_table_find(&core->action_table->entries, name) : NULL;
+}
+
+static struct entry *add_entry(struct gs_core *core, struct gs_slice name) {
+    if (core->action_table == NULL) {
+        core->action_table = calloc(1, sizeof *core->action_table);
+    }
+    struct entry *entry = core->action_table != NULL ? calloc(1, sizeof *entry + name.length) : NULL;
+    if (entry == NULL) {
+        return NULL;
+    }
+    memcpy(entry->name, name.bytes, name.length);
+    entry->link.key = gs_slice_make(entry->name, name.length);
+    if (gs_table_insert(&core->action_table->entries, &entry->link) != 0) {
+        free(entry);
+        return NULL;
+    }
+    return entry;
+}
+
+static void mark_changed(struct gs_action_table *table, struct entry *entry) {
+    if (!entry->is_changed) {
+        entry->is_changed = true;
+        entry->next_changed = table->changed;
+        table->changed = entry;
+    }
+}
+
+static void clear_definition(struct gs_core *core, struct entry *entry) {
+    gs_check_free(core, entry->action.script);
+    gs_buffer_close(&entry->value);
+    gs_arena_close(&entry->arena);
+    entry->action = (struct gs_stored_action){0};
+    entry->defect.code = 0;
+}
+
+static int read_definition(const struct gs_aggregate *aggregate, struct entry *entry) {
+    const struct gs_slice member = gs_slice_make(GS_ACTION_MEMBER, strlen(GS_ACTION_MEMBER));
+    struct gs_reader reader;
+    (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &member}, &entry->value);
+    gs_reader_init(&reader, entry->value.bytes, entry->value.length);
+    gs_read_array_exact(&reader, 1);
+    const int error =
+        gs_action_definition_read(gs_read_value(&reader), &entry->arena, &entry->action.definition, &entry->defect);
+    return error == GS_ENOMEM ? error : entry->value.failed;
+}
+
+int gs_actions_follow(struct gs_core *core, const struct gs_cell *cell) {
+    if (!gs_slice_is(gs_cell_type(cell), GS_ACTION_TYPE)) {
+        return 0;
+    }
+    struct entry *entry = find_entry(core, gs_cell_id(cell));
+    entry = entry != NULL ? entry : add_entry(core, gs_cell_id(cell));
+    if (entry == NULL) {
+        return GS_ENOMEM;
+    }
+    clear_definition(core, entry);
+    mark_changed(core->action_table, entry);
+    entry->is_redefined = true;
+    entry->exists = gs_aggregate_exists(cell->aggregate);
+    if (!entry->exists) {
+        entry->stats = (struct gs_action_stats){0};
+        return 0;
+    }
+    return read_definition(cell->aggregate, entry);
+}
+
+/* Returns 0 or GS_ENOMEM. Any other failure is permanent, and is recorded in the entry. */
+static int compile(struct gs_core *core, struct entry *entry) {
+    const struct gs_action_definition *definition = &entry->action.definition;
+    struct gs_problem problem = {0};
+    if (core->config.scripts == NULL) {
+        (void)gs_problem_set(&entry->defect, GS_EUNSUPPORTED, NULL, "the node has no Lua sandbox");
+        return 0;
+    }
+    struct gs_scripts *sandbox = gs_check_sandbox(core);
+    if (sandbox == NULL || core->config.scripts->compile_action(sandbox, definition->source, definition->lib,
+                                                                &entry->action.script, NULL, &problem) == GS_ENOMEM) {
+        return GS_ENOMEM;
+    }
+    entry->defect = problem;
+    return 0;
+}
+
+int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs_action_definition *definition,
+                            uint32_t *line, struct gs_problem *problem) {
+    struct gs_scripts *sandbox = NULL;
+    struct gs_script *script = NULL;
+    struct gs_script_location location = {0};
+    int error = calls->open(NULL, &sandbox);
+    if (error == 0) {
+        error = calls->compile_action(sandbox, definition->source, definition->lib, &script, &location, problem);
+    }
+    *line = error != 0 ? location.line : 0;
+    calls->free(script);
+    calls->close(sandbox);
+    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
+}
+
+int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,
+                    struct gs_problem *problem) {
+    struct entry *entry = find_entry(core, name);
+    if (entry == NULL || !entry->exists) {
+        return gs_problem_set(problem, GS_ENOTFOUND, NULL, "there is no action \"%.*s\"", (int)name.length,
+                              (const char *)name.bytes);
+    }
+    if (entry->action.script == NULL && entry->defect.code == 0 && compile(core, entry) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    if (entry->action.script == NULL) {
+        return gs_problem_set(problem, GS_ECHECK, entry->defect.field, "this version cannot run the action: %s",
+                              entry->defect.detail);
+    }
+    *ret_action = &entry->action;
+    return 0;
+}
+
+/* Returns true if the error indicates a mistake in the function, and not in the call or the state of the cluster. */
+static bool is_failure(int error) {
+    static const int codes[] = {GS_ECHECK,     GS_ERULE,  GS_EPATH,     GS_ETYPE,  GS_EOVERFLOW,
+                                GS_EUNKNOWNOP, GS_EDEPTH, GS_EVOLATILE, GS_ERANGE, GS_ETOOBIG};
+    bool found = false;
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        found = found || codes[i] == error;
+    }
+    return found;
+}
+
+void gs_actions_count(struct gs_core *core, struct gs_slice name, int error, const struct gs_problem *problem,
+                      uint64_t steps) {
+    struct entry *entry = find_entry(core, name);
+    if (entry == NULL || !entry->exists) {
+        return;
+    }
+    struct gs_action_stats *stats = &entry->stats;
+    stats->calls++;
+    stats->steps += steps;
+    if (is_failure(error)) {
+        stats->failures++;
+        stats->last_error_ms = core->now_ms;
+        (void)gs_problem_set(&stats->last_error, error, NULL, "%s",
+                             problem != NULL && problem->detail[0] != '\0' ? problem->detail : gs_error_message(error));
+    } else if (error != 0) {
+        stats->rejections++;
+    }
+    mark_changed(core->action_table, entry);
+}
+
+void gs_actions_report(struct gs_core *core, bool all, gs_action_report_fn receive, void *context) {
+    struct gs_action_table *table = core->action_table;
+    if (table == NULL) {
+        return;
+    }
+    for (struct gs_table_entry *link = NULL; all && (link = gs_table_next(&table->entries, link)) != NULL;) {
+        mark_changed(table, (struct entry *)link);
+    }
+    while (table->changed != NULL) {
+        struct entry *entry = table->changed;
+        const struct gs_action_definition *definition = &entry->action.definition;
+        const struct gs_action_summary summary = {.name = entry->link.key,
+                                                  .args = definition->args,
+                                                  .result = definition->result,
+                                                  .players = definition->players,
+                                                  .stats = entry->stats};
+        const enum gs_action_change change = entry->is_redefined ? GS_ACTION_DEFINED : GS_ACTION_CALLED;
+        if (receive(context, entry->exists ? change : GS_ACTION_DELETED, &summary) != 0) {
+            return;
+        }
+        entry->is_changed = entry->is_redefined = false;
+        table->changed = entry->next_changed;
+    }
+}
+
+void gs_actions_close(struct gs_core *core) {
+    struct gs_action_table *table = core->action_table;
+    if (table == NULL) {
+        return;
+    }
+    for (struct gs_table_entry *link = gs_table_next(&table->entries, NULL); link != NULL;) {
+        struct entry *entry = (struct entry *)link;
+        link = gs_table_next(&table->entries, link);
+        clear_definition(core, entry);
+        free(entry);
+    }
+    gs_table_close(&table->entries);
+    free(table);
+    core->action_table = NULL;
+}

@@ -1,0 +1,50 @@
+/* The definition of an action (docs/actions.md): its document, the validation of arguments, and statistics. */
+#ifndef GS_NODE_MODEL_ACTION_H
+#define GS_NODE_MODEL_ACTION_H
+
+#include <globalstate/schema.h>
+
+enum {
+    GS_ACTIONS_MAX = 1000,           /* a region accepts no new action while it has this many */
+    GS_ACTION_DECLARATIONS_MAX = 64, /* in `args`, and in `result` */
+    GS_ACTION_DECLARATIONS_BYTES_MAX = 8192,
+    GS_ACTION_BYTES_MAX = 512 * 1024 /* of a definition, including libraries that it does not load */
+};
+
+struct gs_action_definition {
+    struct gs_slice source;
+    struct gs_slice lib, args, result; /* these members as canonical maps; each is empty if it is absent */
+    bool players;                      /* player tokens may call the action */
+    struct gs_schema arguments;        /* `args`, as one register for each argument */
+};
+
+/* `calls` includes the rejections and the failures. A failure is a mistake in the function. */
+struct gs_action_stats {
+    uint64_t calls, rejections, failures, steps;
+    uint64_t last_error_ms;
+    struct gs_problem last_error; /* of the latest failure, if there was one */
+};
+
+/* An item of GET /actions. The slices are borrowed. */
+struct gs_action_summary {
+    struct gs_slice name, args, result;
+    bool players;
+    struct gs_action_stats stats;
+};
+
+enum gs_action_change { GS_ACTION_DEFINED, GS_ACTION_CALLED /* only `stats` has changed */, GS_ACTION_DELETED };
+
+/* Returns GS_EINVAL unless `name` is an event type that does not begin with "gs." or "state.". */
+int gs_action_check_name(struct gs_slice name, struct gs_problem *problem);
+
+/* Parses the canonical body of PUT /actions/{name}, without compiling it. The result is in `arena`, and borrows from
+ * `document`. Returns 0, GS_EINVAL, GS_ETOOBIG or GS_ENOMEM; the problem points to the offending member. */
+int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
+                              struct gs_action_definition *ret_definition, struct gs_problem *problem);
+
+/* Validates `*args`, a canonical map, against the declarations. If an integer argument is written as a float, `*args`
+ * is replaced with a copy in `arena` that has the integer. Returns 0, GS_EINVAL or GS_ENOMEM. */
+int gs_action_check_args(const struct gs_action_definition *definition, struct gs_arena *arena, struct gs_slice *args,
+                         struct gs_problem *problem);
+
+#endif

@@ -1,0 +1,231 @@
+/actions:
+  get:
+    operationId: listActions
+    x-lane: worker
+    tags: [actions]
+    x-scope: admin
+    x-aggregates: unrestricted
+    x-current-state: true
+    summary: List all actions with their statistics
+    responses:
+      "200":
+        description: All actions, ordered by name, without their sources.
+        content: {application/json: {schema: {$ref: "#/components/schemas/Actions"}}}
+/actions/{action}:
+  parameters:
+    - name: action
+      in: path
+      required: true
+      description: The action's name, which is also the type of its events. It must not begin with `gs.` or `state.`.
+      schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}$"}
+      example: greet
+  get:
+    operationId: getAction
+    x-lane: worker
+    tags: [actions]
+    x-scope: admin
+    x-aggregates: unrestricted
+    x-current-state: true
+    summary: Get an action's definition
+    responses:
+      "200":
+        description: The definition as it was submitted.
+        content: {application/json: {schema: {$ref: "#/components/schemas/ActionDefinition"}}}
+    x-problems: [not_found]
+  put:
+    operationId: putAction
+    x-lane: worker
+    tags: [actions]
+    x-scope: admin
+    x-aggregates: unrestricted
+    x-current-state: true
+    summary: Create or replace an action
+    description: |
+      Compiles and stores a Lua function. It takes effect in this region immediately, and in each other region when it
+      arrives there. If regions store different definitions concurrently, one whole definition wins everywhere.
+
+      If the source does not compile, the problem has the `line`, and its `field` is `/source` or `/lib/NAME`. A
+      definition has at most 512 KiB, and a region accepts at most 1,000 actions.
+    parameters:
+      - name: dryRun
+        in: query
+        description: If `true`, the definition is validated and compiled, but not stored.
+        schema: {type: string, enum: ["true", "false"]}
+    requestBody:
+      required: true
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/ActionDefinition"}
+          example:
+            source: |
+              function run(ctx, args)
+                ctx.change("player", args.id, {{op = "increment", path = "/greetings", by = 1}})
+                return {text = "Hello, " .. args.id}
+              end
+            args: {id: {value: string, maxLength: 32}}
+    responses:
+      "200":
+        description: The definition is in effect. With `dryRun`, it is valid but was not stored.
+        content: {application/json: {schema: {$ref: "#/components/schemas/ActionStored"}}}
+    x-problems: [too_large, region_too_old, region_retired, draining, store_outcome_unknown]
+  post:
+    operationId: callAction
+    tags: [actions]
+    x-scope: events:write
+    x-aggregates: unrestricted
+    x-players: [replayOnly]
+    summary: Call an action
+    description: |
+      Runs the action in this region, and writes at most one event. A server's token also needs the scope `state:read`.
+
+      A player token can call only an action that has `players`. The `access` rules do not restrict what the function
+      reads or changes. A problem that a player receives has no details except its `code` and `reason`.
+
+      A retry with the `Idempotency-Key` of a call that wrote returns that call's result, even if the action has changed
+      or was deleted. Retry only in the same region. A call that wrote nothing does not record its key.
+    parameters:
+      - {$ref: "#/components/parameters/IdempotencyKey"}
+      - {$ref: "#/components/parameters/ReplayOnly"}
+      - {$ref: "#/components/parameters/Wait"}
+      - {$ref: "#/components/parameters/StoredIn"}
+      - name: player
+        in: query
+        description: >-
+          A player id, which is `pl_` and 32 hexadecimal digits. The function receives it as `ctx.player`. If that player
+          is banned, the call is rejected with 403 `banned`.
+        schema: {type: string}
+      - name: dryRun
+        in: query
+        description: If `true`, the response shows the event, and nothing is written. The `Idempotency-Key` is ignored.
+        schema: {type: string, enum: ["true", "false"]}
+    requestBody:
+      required: false
+      content:
+        application/json:
+          schema: {type: object, additionalProperties: true, description: "The arguments by name."}
+          example: {id: bob}
+    responses:
+      "200":
+        description: The function has returned, and its changes are written.
+        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+        content: {application/json: {schema: {$ref: "#/components/schemas/ActionOutcome"}}}
+    x-problems: [not_found, cross_shard, erased, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, store_outcome_unknown]
+  delete:
+    operationId: deleteAction
+    x-lane: worker
+    tags: [actions]
+    x-scope: admin
+    x-aggregates: unrestricted
+    x-current-state: true
+    summary: Delete an action
+    responses:
+      "204":
+        description: The action was deleted. Its events remain, and retries of its calls still return their results.
+    x-problems: [not_found, region_retired, draining, store_outcome_unknown]
+
+ActionDefinition:
+  type: object
+  additionalProperties: false
+  required: [source]
+  properties:
+    source: {type: string, description: "Lua code that defines `function run(ctx, args) … end`."}
+    players: {type: boolean, description: "If `true`, player tokens may call the action."}
+    args:
+      type: object
+      description: >-
+        The arguments by name, at most 64. If this member is present, a call with a missing, invalid or undeclared
+        argument is rejected with 400 before the function runs.
+      additionalProperties: {$ref: "#/components/schemas/ActionValue"}
+    result:
+      type: object
+      description: The members of the result by name, for generated clients. The node does not validate results.
+      additionalProperties: {$ref: "#/components/schemas/ActionValue"}
+    lib:
+      type: object
+      description: The sources of libraries by name. Top-level code loads one with `require("NAME")`.
+      additionalProperties: {type: string}
+ActionValue:
+  type: object
+  description: The rules for an argument or a member of a result. They are those of a register in a schema.
+  additionalProperties: false
+  properties:
+    value: {type: string, enum: [string, integer, number, boolean], description: "If omitted, any JSON value is allowed."}
+    min: {type: number}
+    max: {type: number}
+    maxLength: {type: integer, minimum: 1, description: "The maximum number of characters of a string."}
+    optional: {type: boolean, description: "If `true`, the value may be absent or null."}
+ActionOutcome:
+  type: object
+  additionalProperties: false
+  properties:
+    result: {description: "What the function returned, or null. It is absent only with `resultGone`."}
+    eventId: {type: string, description: "The ID of the event. It is absent if the call wrote nothing."}
+    resultGone:
+      type: boolean
+      description: The call is a retry, and this region lacks the original event's data, for example after an erasure.
+    dryRun: {type: boolean}
+    steps: {type: integer, description: "With `dryRun`, the cost of the call in steps of the Lua sandbox."}
+    event:
+      type: object
+      description: With `dryRun`, the event that the call would write, if any.
+      additionalProperties: false
+      required: [eventType, actor, changes, data]
+      properties:
+        eventType: {type: string}
+        actor: {type: string}
+        changes:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [aggregateType, aggregateId, ops]
+            properties:
+              aggregateType: {type: string}
+              aggregateId: {type: string}
+              ops: {type: array, items: {type: object, additionalProperties: true}}
+        data: {type: object, additionalProperties: true, description: "The members `args` and `result`."}
+        metadata: {type: object, additionalProperties: true, description: "The member `player`, in a call for a player."}
+ActionStored:
+  type: object
+  additionalProperties: false
+  required: [name, changed, dryRun]
+  properties:
+    name: {type: string}
+    changed: {type: boolean, description: "If `false`, the region already had this definition, and wrote nothing."}
+    dryRun: {type: boolean}
+Actions:
+  type: object
+  additionalProperties: false
+  required: [items]
+  properties:
+    items: {type: array, items: {$ref: "#/components/schemas/ActionSummary"}}
+ActionSummary:
+  type: object
+  additionalProperties: false
+  required: [name, players, stats]
+  properties:
+    name: {type: string}
+    players: {type: boolean}
+    args: {type: object, additionalProperties: {$ref: "#/components/schemas/ActionValue"}}
+    result: {type: object, additionalProperties: {$ref: "#/components/schemas/ActionValue"}}
+    stats: {$ref: "#/components/schemas/ActionStatistics"}
+ActionStatistics:
+  type: object
+  description: >-
+    The calls on this node since it started, including those by timers. Dry runs and replayed results do not count.
+  additionalProperties: false
+  required: [calls, rejections, failures, steps]
+  properties:
+    calls: {type: integer, format: int64, description: "All calls, whatever their outcome."}
+    rejections: {type: integer, format: int64, description: "Unsuccessful calls that are not failures, such as those that `ctx.reject` ended."}
+    failures: {type: integer, format: int64, description: "Calls in which the function raised an error, exceeded a limit or produced an invalid write."}
+    steps: {type: integer, format: int64, description: "The total cost of the calls, in steps of the Lua sandbox."}
+    lastError:
+      type: object
+      description: The most recent failure.
+      additionalProperties: false
+      required: [time, code, detail]
+      properties:
+        time: {$ref: "#/components/schemas/Time"}
+        code: {type: string}
+        detail: {type: string}

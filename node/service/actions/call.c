@@ -1,0 +1,184 @@
+/* POST /actions/{name}. The core looks up the idempotency key, validates the arguments and runs the function. */
+#include "node/model/commands/call.h"
+#include "node/model/action.h"
+#include "node/service/access/account.h"
+#include "node/service/access/caller.h"
+#include "node/service/access/player.h"
+#include "node/service/handlers.h"
+#include "node/service/history/look.h"
+#include "node/service/request/query.h"
+#include "node/service/state/event_replayed.h"
+#include "node/service/state/writing.h"
+
+#include <globalstate/json.h>
+#include <globalstate/json_document.h>
+
+enum { ARGS_DEPTH_MAX = GS_VALUE_DEPTH_MAX - 2 /* the event stores {"data":{"args":…}} */ };
+
+static void write_event_id(const struct gs_write_result *result, struct gs_buffer *out) {
+    gs_json_open_text(out, "eventId");
+    gs_past_event_id_write(&result->origin, result->seq, out);
+    gs_json_close_text(out);
+}
+
+/* `value` is empty if this region lacks the event's data. */
+static void write_replay(const struct gs_write_result *result, struct gs_slice value, struct gs_response *response) {
+    struct gs_buffer *out = &response->body;
+    gs_response_header(response, "Idempotency-Replayed", "true");
+    gs_json_object(out, NULL);
+    if (value.length > 0) {
+        gs_json_value(out, "result", value);
+    } else {
+        gs_json_bool(out, "resultGone", true);
+    }
+    write_event_id(result, out);
+    gs_json_end_object(out);
+}
+
+static int read_earlier_result(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = request->state;
+    const struct gs_write_result *result = &command->result.write.items[0];
+    struct gs_look look = {0};
+    struct gs_past_record record = {0};
+    const struct gs_event *event = NULL;
+    int error = gs_look_open(request, &look, fault);
+    error = error != 0 ? error : gs_replayed_event_load(&look.past, result, &record, &event, &fault->problem);
+    if (error == 0) {
+        const struct gs_slice detached = event != NULL ? event->detached : (struct gs_slice){0};
+        write_replay(result, gs_map_get(gs_map_get(detached, "data"), "result"), response);
+    }
+    gs_past_record_close(&record);
+    gs_look_close(&look);
+    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
+}
+
+static void write_dry_run(const struct gs_action_call *call, struct gs_buffer *out) {
+    const struct gs_slice metadata = gs_map_get(call->write.detached, "metadata");
+    gs_json_bool(out, "dryRun", true);
+    gs_json_uint(out, "steps", call->steps);
+    if (call->changes_json.length == 0) {
+        return;
+    }
+    gs_json_object(out, "event");
+    gs_json_slice(out, "eventType", call->write.event_type);
+    gs_json_slice(out, "actor", call->write.actor);
+    gs_json_raw(out, "changes", call->changes_json);
+    gs_json_value(out, "data", gs_map_get(call->write.detached, "data"));
+    if (metadata.length > 0) {
+        gs_json_value(out, "metadata", metadata);
+    }
+    gs_json_end_object(out);
+}
+
+static int report_failure(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault) {
+    const struct gs_action_call *call = command->request.write.call;
+    const int error = gs_write_result_fault(request, &command->result.write.items[0], fault);
+    if (error == GS_EGUARD && call->reason.length > 0) { /* the command is freed before the problem is written */
+        const void *copy = gs_arena_copy(&request->arena, call->reason.bytes, call->reason.length);
+        fault->reason = gs_slice_make(copy, copy != NULL ? call->reason.length : 0);
+    } else if (error == GS_EACCESS) {
+        fault->problem.code = GS_EFORBIDDEN;
+    } else if (call->crosses_shards) {
+        fault->problem.code = GS_ECROSSSHARD;
+        fault->shard.count = request->service->shard.count;
+    }
+    fault->line = call->line;
+    return fault->problem.code;
+}
+
+static int respond(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = request->state;
+    const struct gs_action_call *call = command->request.write.call;
+    const struct gs_write_result *result = &command->result.write.items[0];
+    struct gs_buffer *out = &response->body;
+    if (result->error != 0) {
+        return report_failure(request, command, fault);
+    }
+    response->status = 200;
+    if (result->replayed) {
+        return gs_await_look(request, read_earlier_result);
+    }
+    gs_json_object(out, NULL);
+    gs_json_value(out, "result", call->result);
+    if (call->is_dry_run) {
+        write_dry_run(call, out);
+    } else if (!result->unchanged) {
+        write_event_id(result, out);
+    }
+    gs_json_end_object(out);
+    return 0;
+}
+
+/* A player sees only the code and the reason, because anything else can quote the source or a state. */
+static int redact_fault(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_slice reason = fault->reason;
+    (void)request, (void)response;
+    gs_player_redact_fault(fault, false);
+    fault->reason = reason;
+    return fault->problem.code;
+}
+
+/* A retry must repeat the action, the player and the arguments. */
+static int read_key(const struct gs_request *request, struct gs_action_call *call, struct gs_fault *fault) {
+    if (call->is_dry_run || gs_request_find_header(request, "Idempotency-Key") == NULL) {
+        return 0;
+    }
+    struct gs_buffer value = {.memory = request->memory};
+    gs_buffer_text(&value, "action");
+    gs_write_str(&value, call->write.event_type.bytes, call->write.event_type.length);
+    gs_write_str(&value, call->player.bytes, call->player.length);
+    gs_buffer_append(&value, call->args.bytes, call->args.length);
+    const int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
+                                        : gs_request_idempotency(request, 0, gs_slice_make(value.bytes, value.length),
+                                                                 &call->write.idempotency, fault);
+    gs_buffer_close(&value);
+    return error;
+}
+
+/* The router has checked the scope events:write, the aggregate patterns, and the ban of the token's own subject. */
+static int read_caller(struct gs_request *request, struct gs_action_call *call, struct gs_fault *fault) {
+    const struct gs_principal *principal = request->principal;
+    call->write.actor = principal->subject;
+    if (principal->player) {
+        call->player = gs_player_id(&principal->player_names);
+        call->write.limits = request->budget.account != NULL ? gs_account_limits(request->budget.account) : NULL;
+        return 0;
+    }
+    if (!gs_principal_has(principal, GS_SCOPE_STATE_READ)) {
+        return gs_problem_set(&fault->problem, GS_EFORBIDDEN, NULL, "the token does not have the scope state:read");
+    }
+    call->is_dry_run = gs_query_is(request, "dryRun", "true");
+    call->player = gs_query_text(request, "player");
+    if (call->player.bytes == NULL) {
+        return 0;
+    }
+    return gs_is_player_id(call->player)
+               ? gs_request_check_player_ban(request, call->player, fault)
+               : gs_problem_set(&fault->problem, GS_EINVAL, "player",
+                                "must be a player id: pl_ and 32 lowercase hexadecimal digits");
+}
+
+int gs_handle_call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
+    struct gs_action_call *call = command != NULL ? gs_command_add_call(command) : NULL;
+    (void)response;
+    if (call == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    call->write.event_type = request->target.segments[1];
+    int error = read_caller(request, call, fault);
+    error = error != 0 ? error : gs_action_check_name(call->write.event_type, &fault->problem);
+    error = error != 0 ? error : gs_request_parse_body(request, ARGS_DEPTH_MAX, &command->arena, &call->args, fault);
+    if (error == 0 && gs_value_kind(call->args) != GS_KIND_MAP) {
+        error = gs_problem_set(&fault->problem, GS_EINVAL, NULL, "the body must be an object with the arguments");
+    }
+    error = error != 0 ? error : read_key(request, call, fault);
+    if (error != 0) {
+        return error;
+    }
+    request->state = command;
+    if (request->principal->player) {
+        gs_step_catch(request, redact_fault);
+    }
+    return gs_await_write(request, command, respond);
+}
