@@ -27,6 +27,7 @@ crdt_lib = static_library(
     'aggregate/prepare_set.c',
     'aggregate/seasons.c',
     'aggregate/used_names.c',
+    'aggregate/workload.c',
     'base/arena.c',
     'base/buffer.c',
     'base/error.c',

@@ -1,5 +1,6 @@
 #include "node/core/commands.h"
 #include "node/base/time_slice.h"
+#include "node/core/actions/call.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/retire.h"
@@ -35,7 +36,8 @@ static int begin_write(struct gs_core *core, struct gs_command *command, struct 
         return gs_write_command(core, command, update);
     }
     if (command->request.write.only_replays) {
-        command->error = gs_import_is_pending(core, command) ? GS_EUNCERTAIN : GS_ENOTFOUND;
+        const bool is_pending = gs_import_is_pending(core, command) || gs_calls_is_duplicate(core, command);
+        command->error = is_pending ? GS_EUNCERTAIN : GS_ENOTFOUND;
         return gs_update_answer(update, command);
     }
     if (gs_catch_up_admit(core, command) != 0) {
@@ -119,7 +121,7 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
 static bool may_take_more(const struct gs_core *core, const struct gs_update *update) {
     return update->answer_count == 0 && update->publish_count == 0 && !update->reload && !core->mode.must_reload &&
            !core->mode.halted && !core->cells.names_changed && !core->decisions->must_cut &&
-           !core->left_behind->must_set_aside;
+           !core->left_behind->must_set_aside && !gs_calls_are_paused(core);
 }
 
 int gs_commands_run_queue(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {

@@ -1,5 +1,6 @@
 #include "node/core/core.h"
 #include "node/base/rng.h"
+#include "node/core/actions/call.h"
 #include "node/core/check.h"
 #include "node/core/closing/closing.h"
 #include "node/core/commands.h"
@@ -70,6 +71,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
     memcpy(core->indexes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->homes->types.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->homes->asked.table.secret, core->cells.table.secret, sizeof core->cells.table.secret);
+    memcpy(core->calls->by_key.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     memcpy(core->volatiles->cells.secret, core->cells.table.secret, sizeof core->cells.table.secret);
     gs_instances_open(core);
     gs_digest_open(core);
@@ -197,6 +199,7 @@ static int hand_out_notes(struct gs_core *core, struct gs_update *update) {
 /* Memory is wrong: of what this step asks for, only the commands go back. */
 static void withhold(struct gs_core *core, struct gs_update *update) {
     gs_group_fail_all(core, GS_ESHUTDOWN, update);
+    gs_calls_answered(core, update);
     struct gs_command **answers = update->answers;
     uint32_t count = update->answer_count;
     uint32_t capacity = update->answer_capacity;
@@ -289,6 +292,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     if (cuts && error == 0) {
         error = gs_decisions_keep(core, update);
     }
+    gs_calls_answered(core, update);
     int failed = gs_import_answered(core, update);
     error = error != 0 ? error : failed;
     update->next_mono_ms = gs_modules_deadline(core);

@@ -2,7 +2,13 @@
 core_lib = static_library(
   'gs_core',
   files(
+    'actions/call.c',
+    'actions/cost.c',
     'actions/definitions.c',
+    'actions/entries.c',
+    'actions/host.c',
+    'actions/produce.c',
+    'actions/run.c',
     'check.c',
     'closing/accessors.c',
     'closing/closing.c',

@@ -1,4 +1,5 @@
 #include "node/core/modules.h"
+#include "node/core/actions/call.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
@@ -103,6 +104,7 @@ static const struct module modules[] = {
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
     {.deadline = gs_waits_deadline, .close = gs_waits_close},
     {.close = gs_backlog_close},
+    {.close = gs_calls_close},
     {.close = gs_groups_close},
     {.deadline = gs_keep_deadline},
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},

@@ -29,6 +29,7 @@ struct gs_core *gs_core_allocate(void) {
     core->follow = &storage->follow;
     core->volatiles = &storage->volatiles;
     core->backlog = &storage->backlog;
+    core->calls = &storage->calls;
     core->spend = &storage->spend;
     core->waits = &storage->waits;
     core->turns = &storage->turns;

@@ -4,6 +4,7 @@
 #ifndef GS_NODE_CORE_STORAGE_H
 #define GS_NODE_CORE_STORAGE_H
 
+#include "node/core/actions/private.h"
 #include "node/core/closing/private.h"
 #include "node/core/cold/private.h"
 #include "node/core/compare/private.h"
@@ -49,6 +50,7 @@ struct gs_core_storage {
     struct gs_follow follow;
     struct gs_volatile volatiles;
     struct gs_backlog backlog;
+    struct gs_calls calls;
     struct gs_spend spend;
     struct gs_waits waits;
     struct gs_turns turns;

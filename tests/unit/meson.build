@@ -119,6 +119,7 @@ unit_tests = [
   ['core_index', files('test_core_index.c'), [core_fixture]],
   ['core_index_cold', files('test_core_index_cold.c'), [core_fixture]],
   ['core_renames', files('test_core_renames.c'), [core_fixture]],
+  ['core_calls', files('test_core_calls.c'), [core_fixture, script]],
   ['core_compare', files('test_core_compare.c'), [core_fixture]],
   ['core_bootstrap', files('test_core_bootstrap.c'), [core_fixture]],
   ['core_behind', files('test_core_behind.c'), [core_fixture]],

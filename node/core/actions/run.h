@@ -49,6 +49,9 @@ struct gs_call_hooks {
     int (*after)(struct gs_action_run *run, int error, struct gs_problem *problem);
 };
 
+/* The operation that has the effect of DELETE. */
+extern const struct gs_op gs_action_delete_op;
+
 /* Finds or adds the record of an aggregate, after validating its name and shard. The name must live as long as the
  * run's arena. */
 int gs_action_run_find(struct gs_action_run *run, const struct gs_script_target *name,
@@ -59,5 +62,11 @@ int gs_action_run_load(struct gs_action_run *run, struct gs_action_target *targe
  * arena. It does not set `is_changed`, so the function may still read the aggregate. */
 int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *target, const struct gs_op *ops,
                           uint32_t count, struct gs_problem *problem);
+/* Gives the aggregate, which must have no change yet, an empty change of this kind. */
+int gs_action_run_add_change(struct gs_action_run *run, struct gs_action_target *target, enum gs_write_kind kind,
+                             struct gs_problem *problem);
+void gs_action_run_drop_changes(struct gs_action_run *run);
+/* Marks the aggregates that a complete run has only read as recently used, and allows their eviction. */
+void gs_action_run_release(const struct gs_action_run *run);
 
 #endif

@@ -219,6 +219,9 @@ uint64_t gs_homes_turn_ms(const struct gs_core *core);
  * priority for those homes over newer commands. Without this, a batch would have to acquire a home again for each
  * event. Returns 0 or GS_ENOMEM. */
 int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
+/* Call when a new run has replaced the write of an action's call. The command keeps its priority for the homes of
+ * earlier runs, so that a function which alternates between aggregates finishes. Returns 0 or GS_ENOMEM. */
+int gs_homes_extend_needs(const struct gs_core *core, struct gs_command *command);
 /* Looks up a home among those that a waiting command needs. `name` is the home's hash from gs_home_name. Returns an
  * entry in the command's arena, or NULL if none of its writes needs the home. */
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name);

@@ -46,7 +46,8 @@ static uint32_t fold_needs(struct gs_home_need *needs, uint32_t count) {
 
 /* Lists every aggregate that the command changes, because a type may get homes while the command waits. */
 static int list_needs(const struct gs_core *core, struct gs_command *command) {
-    uint32_t count = 0;
+    const uint32_t earlier = command->progress.write.need_count;
+    uint32_t count = earlier;
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         count += command->request.write.writes[i].change_count;
     }
@@ -54,7 +55,10 @@ static int list_needs(const struct gs_core *core, struct gs_command *command) {
     if (needs == NULL) {
         return GS_ENOMEM;
     }
-    for (uint32_t i = 0, at = 0; i < command->request.write.count; i++) {
+    for (uint32_t i = 0; i < earlier; i++) {
+        needs[i] = command->progress.write.needs[i];
+    }
+    for (uint32_t i = 0, at = earlier; i < command->request.write.count; i++) {
         for (uint32_t j = 0; j < command->request.write.writes[i].change_count; j++) {
             struct gs_slice type;
             (void)gs_home_is_needed(core, &command->request.write.writes[i], j, &type);
@@ -72,6 +76,17 @@ int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *comman
     int error = core->homes->types.count > 0 && command->progress.write.needs == NULL ? list_needs(core, command) : 0;
     command->progress.write.in_line = command->progress.write.needs != NULL;
     return error;
+}
+
+int gs_homes_extend_needs(const struct gs_core *core, struct gs_command *command) {
+    const struct gs_write *write = command->request.write.writes;
+    for (uint32_t i = 0; command->progress.write.needs != NULL && i < write->change_count; i++) {
+        const struct gs_write_change *change = &write->changes[i];
+        if (gs_home_need_find(command, gs_home_name(change->aggregate_type, change->aggregate_id)) == NULL) {
+            return list_needs(core, command);
+        }
+    }
+    return 0;
 }
 
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name) {

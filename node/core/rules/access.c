@@ -246,7 +246,7 @@ static int check_ops(const struct subject *subject, const struct gs_write_change
 
 int gs_access_admit_write(const struct gs_core *core, struct gs_command *command, uint32_t index) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
-    if (command->player.length == 0) {
+    if (command->player.length == 0 || command->request.write.call != NULL) {
         return 0;
     }
     const struct gs_write *write = &command->request.write.writes[index];

@@ -104,7 +104,9 @@ static int check(struct sizing *sizing) {
 int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                         struct gs_write_result *result) {
-    const struct gs_access *access = &gs_rules_find(core, change->aggregate_type)->access;
+    static const struct gs_access no_rules; /* an action may write a type that has no schema */
+    const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
+    const struct gs_access *access = rules != NULL ? &rules->access : &no_rules;
     struct gs_measured_size uncached = {0};
     struct sizing sizing = {.aggregate = aggregate,
                             .delta = delta,
@@ -112,7 +114,7 @@ int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const stru
                             .limit = access->has_max_bytes ? access->max_bytes : default_bytes,
                             .mono_ms = core->mono_ms};
     int error = gs_growth_estimate(aggregate, delta, &sizing.growth);
-    result->added_bytes = (uint32_t)(sizing.growth.added + (VALUE_BYTES * sizing.growth.values));
+    result->added_bytes += (uint32_t)(sizing.growth.added + (VALUE_BYTES * sizing.growth.values));
     if (error != 0 || sizing.limit == 0 || sizing.growth.added == 0) {
         return error;
     }

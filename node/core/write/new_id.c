@@ -116,6 +116,25 @@ static void search_suffix(const struct gs_core *core, struct gs_shard shard, con
     }
 }
 
+uint32_t gs_new_id_derive(const struct gs_core *core, const uint8_t seed[32], uint32_t index, struct gs_slice type,
+                          struct gs_slice id) {
+    enum { TRY_STEPS = 4, OWNER_STEPS = 40, OWNER_TRIES_MAX = 512 };
+    const struct gs_write_change change = {.aggregate_type = type, .aggregate_id = id};
+    const uint8_t number[2] = {(uint8_t)(index >> 8), (uint8_t)index};
+    const bool has_tag = gs_shard_tag(id).length < id.length;
+    uint8_t hash[HASH_SIZE];
+    uint32_t tries = 0;
+    uint32_t owner_tries = 0;
+    gs_hash16("gs-call-id-v1", seed, 32, number, sizeof number, hash);
+    write_hex(hash, STEM_DIGITS, find_digits(id));
+    for (bool found = false; !found && tries < TRIES_MAX; tries++) {
+        use_suffix(&change, (uint16_t)((uint32_t)(hash[HASH_SIZE - 2] << 8 | hash[HASH_SIZE - 1]) + tries));
+        found = (has_tag || is_acceptable(core, &change, core->config.shard, true)) &&
+                (++owner_tries == OWNER_TRIES_MAX || gs_keeper_is_own_key(core, type, id));
+    }
+    return tries * TRY_STEPS + owner_tries * OWNER_STEPS;
+}
+
 static void choose_for_write(const struct gs_core *core, struct gs_command *command, uint32_t position) {
     const struct gs_new_id *new_id = command->request.write.new_id;
     struct gs_write *write = (struct gs_write *)&command->request.write.writes[position];

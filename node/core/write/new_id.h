@@ -26,6 +26,12 @@ struct gs_core;
  * write's IDs only if its idempotency key has meanwhile shown it to be a retry. */
 void gs_new_id_choose(const struct gs_core *core, struct gs_command *command);
 
+/* Chooses ID number `index` of an action's call, and writes it over the last GS_NEW_ID_DIGITS bytes of `id`. The ID
+ * reveals nothing about `seed`. No record is needed, because a retry finds the IDs in the call's result. The caller
+ * must check the shard if the prefix determines it. Returns the cost of the search in steps of the sandbox. */
+uint32_t gs_new_id_derive(const struct gs_core *core, const uint8_t seed[32], uint32_t index, struct gs_slice type,
+                          struct gs_slice id);
+
 /* Returns the value that an idempotency entry stores for the event's change `index`. It is the aggregate's new
  * `version`, with the suffix of a node-chosen ID, if there is one, in the top bits. */
 uint64_t gs_new_id_pack_version(const struct gs_event *event, uint32_t index, uint64_t version);

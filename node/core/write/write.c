@@ -2,6 +2,7 @@
 #include "node/base/assertion.h"
 #include "node/base/local_memory.h"
 #include "node/base/time_slice.h"
+#include "node/core/actions/call.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
@@ -175,7 +176,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     uint32_t guard = 0;
     bool no_event = gs_idempotency_is_answer(known, &answer, &guard);
     if (!gs_personal_same_request(&write->idempotency, known->request) ||
-        (!no_event && known->version_count != write->change_count)) {
+        (!no_event && command->request.write.call == NULL && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
         return fail_write(result, GS_EIDEMPOTENCY);
@@ -187,6 +188,10 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         result->already_applied = answer == 0 && write->change_count == 1 && write->changes[0].once.length > 0;
         return answer != 0 ? refuse_again(core, write, answer, result)
                            : leave_unchanged(core, command, write, result, group);
+    }
+    if (write->change_count == 0 && known->seq > gs_vector_seq(&core->log.stored, &known->origin)) {
+        /* The retry of a call has no aggregates whose commits it could wait for. */
+        *group = gs_group_is_empty(core) ? core->log.open.number - 1 : core->log.open.number;
     }
     result->origin = known->origin;
     result->seq = known->seq;
@@ -383,7 +388,8 @@ static int carry_out(struct gs_core *core, struct gs_command *command, uint32_t 
     int error = gs_write_prepare(core, NULL, write, &arena, &prepared, result);
     if (error == 0 && !prepared.has_changes && write->change_count > 0) {
         error = leave_unchanged(core, command, write, result, group);
-        fatal = error == 0 && write->idempotency.present ? remember_answer(core, write, 0, NULL, group) : 0;
+        const bool records_key = write->idempotency.present && command->request.write.call == NULL;
+        fatal = error == 0 && records_key ? remember_answer(core, write, 0, NULL, group) : 0;
     } else if (error == 0) {
         error = gs_group_add_event(core, &prepared.event);
         if (error == GS_ETOOBIG && !write->undivided && gs_write_has_parts(&prepared.event)) {
@@ -446,7 +452,7 @@ static int rehearse(struct gs_core *core, struct gs_command *command, uint32_t *
     return error;
 }
 
-void gs_write_begin(const struct gs_core *core, struct gs_command *command) {
+void gs_write_begin(struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     memset(&command->progress.write, 0, sizeof command->progress.write);
     command->progress.write.began_mono_ms = core->mono_ms;
@@ -456,6 +462,9 @@ void gs_write_begin(const struct gs_core *core, struct gs_command *command) {
     command->progress.write.since_ms = gs_homes_turn_ms(core);
     command->result.write.items = NULL;
     command->problem.code = 0;
+    if (command->request.write.call != NULL) {
+        gs_calls_begin(core, command);
+    }
 }
 
 /* What a command was at when it began to wait, for each change of the writes that are not carried out yet. */
@@ -642,9 +651,19 @@ static bool is_rehearsed(const struct gs_command *command) {
     return command->request.write.atomic && command->request.write.count > 1;
 }
 
+static int execute(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+
+/* Takes a call: runs its function, and executes the resulting write. */
+static int run_call(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    bool writes = false;
+    int error = gs_calls_run(core, command, &writes, update);
+    return writes ? execute(core, command, update) : error;
+}
+
 /* One after another. `*ret_waits`: the command goes on when rights have come. */
 static int carry_out_all(struct gs_core *core, struct gs_command *command, bool *ret_waits, struct gs_update *update) {
     const uint32_t first = command->progress.write.next;
+    const struct gs_action_call *call = command->request.write.call;
     const bool may_yield = !command->request.write.atomic && command->request.write.count > first + 1;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
     for (uint32_t i = first; i < command->request.write.count; i++) {
@@ -661,7 +680,7 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         if (delayed != 0 || *ret_waits) {
             return delayed;
         }
-        if (gs_volatile_concerns(core, &command->request.write.writes[i]) &&
+        if (call == NULL && gs_volatile_concerns(core, &command->request.write.writes[i]) &&
             gs_idempotency_known(core, command, i) == NULL) {
             int failed = gs_volatile_write(core, command, i, update);
             if (failed != 0) {
@@ -682,6 +701,10 @@ static int carry_out_all(struct gs_core *core, struct gs_command *command, bool 
         error = is_rehearsed(command) || applied ? 0 : delete_expired(core, command, i, i + 1, ret_waits, update);
         if (error != 0 || *ret_waits) {
             return error;
+        }
+        if (call != NULL && !call->progress.is_current) { /* the homes that its last run needed are here now */
+            *ret_waits = true;
+            return run_call(core, command, update);
         }
         error = carry_out(core, command, i, &command->progress.write.group);
         while (error == 0 && command->result.write.items[i].error == GS_EBOUND &&
@@ -757,6 +780,9 @@ bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *comm
 static int replay_command(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update) {
     int failed = 0;
     command->progress.write.is_retry = true;
+    if (gs_calls_discard(core, command) != 0) {
+        return refuse(command, GS_ENOMEM, update);
+    }
     gs_new_id_choose(core, command);
     if (gs_cold_holds_write(core, command, update, &failed) || failed != 0) {
         return failed;
@@ -827,6 +853,16 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
         return refuse(command, GS_EUNCERTAIN, update);
     }
     gs_new_id_choose(core, command); /* its key may have arrived from another region meanwhile */
+    struct gs_action_call *call = command->request.write.call;
+    if (call != NULL) {
+        call->progress.is_current = false;
+    }
+    return call != NULL && call->write.change_count == 0 ? run_call(core, command, update)
+                                                         : execute(core, command, update);
+}
+
+/* Takes a command that the region can accept now, and writes its events or makes it wait. */
+static int execute(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     int lost = 0;
     if (gs_cold_holds_write(core, command, update, &lost) || lost != 0) {
         return lost;

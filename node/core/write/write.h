@@ -8,7 +8,7 @@ struct gs_core;
 struct gs_update;
 
 /* Starts the timeouts of a command that has just arrived. */
-void gs_write_begin(const struct gs_core *core, struct gs_command *command);
+void gs_write_begin(struct gs_core *core, struct gs_command *command);
 /* True if the idempotency keys of all the command's writes are already recorded. gs_write_command then responds with
  * the recorded outcome, even while the node accepts no new writes. */
 bool gs_write_is_retry(const struct gs_core *core, const struct gs_command *command);

@@ -322,7 +322,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         result->guard = error == GS_EGUARD ? find_guard(change, prefix, &result->problem) : NULL;
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
-    if (error == 0 && rules != NULL && target->write->limits != NULL) {
+    if (error == 0 && target->write->limits != NULL) {
         error = gs_size_limit_admit(core, target->write->limits->of[GS_BUDGET_AGGREGATE_BYTES], change, aggregate,
                                     ret_delta, result);
     }

@@ -1,0 +1,243 @@
+#include "node/core/actions/call.h"
+
+#include "node/core/actions/definitions.h"
+#include "node/core/actions/host.h"
+#include "node/core/actions/private.h"
+#include "node/core/actions/produce.h"
+#include "node/core/cold/cold.h"
+#include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
+#include "node/core/peers/forms.h"
+#include "node/core/replica.h"
+#include "node/core/waits/waits.h"
+#include "node/core/write/write.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    STEP_COST_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no run begins in a step whose runs have cost this much */
+    RUN_COST = 50,                           /* the steps that a run costs beyond its function and its write */
+    /* More loads mean that the aggregates are evicted as fast as they arrive. */
+    LOADS_MAX = 4 * GS_SCRIPT_READS_MAX
+};
+
+bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command) {
+    struct gs_action_call *call = command->request.write.call;
+    if (call == NULL || !call->write.idempotency.present || call->progress.holds_key) {
+        return false;
+    }
+    struct gs_table_entry *earlier = NULL;
+    call->progress.entry.key = gs_slice_make(call->write.idempotency.key, sizeof call->write.idempotency.key);
+    call->progress.holds_key =
+        gs_table_insert_new(&core->calls->by_key, &call->progress.entry, &earlier) == 0 && earlier == NULL;
+    return !call->progress.holds_key;
+}
+
+void gs_calls_begin(struct gs_core *core, struct gs_command *command) {
+    struct gs_action_call *call = command->request.write.call;
+    if (call->is_dry_run) {
+        call->write.idempotency.present = false;
+        command->request.write.recalled = NULL;
+        command->request.write.stored_in = 0;
+    }
+    call->write.undivided = true;
+    call->progress.is_open = true;
+    core->calls->open_count++;
+    gs_rng_bytes(&core->rng, call->progress.seed, sizeof call->progress.seed);
+    (void)gs_calls_is_duplicate(core, command);
+}
+
+int gs_calls_discard(struct gs_core *core, struct gs_command *command) {
+    struct gs_action_call *call = command->request.write.call;
+    if (call == NULL) {
+        return 0;
+    }
+    const int error = command->progress.write.needs != NULL ? gs_homes_look_at_unused(core, &call->write) : 0;
+    call->write.changes = NULL;
+    call->write.change_count = 0;
+    call->write.detached = call->result = call->reason = (struct gs_slice){0};
+    command->progress.write.before = NULL;
+    if (command->result.write.items != NULL) {
+        command->result.write.items[0] = (struct gs_write_result){.arena = &command->arena};
+    }
+    gs_arena_close(&call->progress.arena);
+    return error;
+}
+
+/* A call writes only ordinary events, so a new member that has not started yet does not stop it. */
+static int find_action(const struct gs_action_run *run, const struct gs_stored_action **ret_action,
+                       struct gs_problem *problem) {
+    const char *region = gs_forms_who_is_too_old(run->core, GS_FORM_ACTIONS);
+    if (region != NULL) {
+        gs_problem_set(problem, GS_EOLDREGION, NULL,
+                       "region %s does not support actions: upgrade or retire that region", region);
+        return GS_EOLDREGION;
+    }
+    const int error = gs_actions_find(run->core, run->call->write.event_type, ret_action, problem);
+    if (error == 0 && run->command->player.length > 0 && !(*ret_action)->definition.players) {
+        return gs_problem_set(problem, GS_EACCESS, NULL, "players may not call this action");
+    }
+    return error;
+}
+
+static int run_function(struct gs_action_run *run, struct gs_slice *args, struct gs_problem *problem) {
+    struct gs_action_call *call = run->call;
+    const struct gs_stored_action *action = NULL;
+    int error = find_action(run, &action, problem);
+    error = error != 0 ? error : gs_action_check_args(&action->definition, run->arena, args, problem);
+    if (error != 0) {
+        return error;
+    }
+    const char *region = run->core->origins.self->region;
+    const struct gs_script_host host = gs_action_host(run);
+    struct gs_script_call input = {.host = &host,
+                                   .arena = run->arena,
+                                   .player = call->player,
+                                   .actor = call->write.actor,
+                                   .region = gs_slice_make(region, strlen(region)),
+                                   .now_ms = (int64_t)run->core->now_ms,
+                                   .args = *args};
+    struct gs_script_outcome outcome;
+    memcpy(input.seed, call->progress.seed, sizeof input.seed);
+    error = run->core->config.scripts->run_action(action->script, &input, &outcome, problem);
+    call->steps += outcome.steps;
+    if (error == 0) {
+        call->result = outcome.result;
+    } else if (error == GS_EGUARD) {
+        call->reason = outcome.reason;
+    } else if (error < 0) {
+        const char *library = outcome.location.library;
+        call->line = outcome.location.line;
+        snprintf(problem->field, sizeof problem->field, "%s%s", library[0] != '\0' ? "/lib/" : "/source", library);
+    }
+    return error;
+}
+
+/* Returns 0, GS_ACTION_NEEDS_LOAD, or the error of the call. */
+static int compute_write(struct gs_action_run *run, struct gs_write_result *result) {
+    static const uint8_t empty_map = 0x80;
+    const struct gs_call_hooks *hooks = run->call->hooks;
+    int error = hooks != NULL && hooks->before != NULL ? hooks->before(run, &result->problem) : 0;
+    if (error != 0) {
+        return error;
+    }
+    struct gs_slice args = run->call->args.length > 0 ? run->call->args : gs_slice_make(&empty_map, 1);
+    error = run_function(run, &args, &result->problem);
+    if (error < 0) {
+        gs_action_run_drop_changes(run);
+    }
+    if (error <= 0 && hooks != NULL && hooks->after != NULL) {
+        error = hooks->after(run, error, &result->problem);
+    }
+    error = error != 0 ? error : gs_action_produce_write(run, args, result);
+    return error == 0 && run->call->is_dry_run ? gs_action_preview_write(run, result) : error;
+}
+
+static int reject(struct gs_command *command, int error, struct gs_update *update) {
+    command->error = error;
+    command->progress.write.in_line = false;
+    return gs_update_answer(update, command);
+}
+
+/* A client takes the rejection of a retry as proof that the earlier attempt will never write. */
+static int await_original(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+    const struct gs_wait wait = {.command = command, .homes = true};
+    core->calls->has_duplicates = true;
+    const bool may_wait =
+        gs_homes_may_wait(core, command) && core->mono_ms < command->progress.write.home_until_mono_ms;
+    return may_wait && gs_waits_add(core, &wait, update) == 0 ? 0 : reject(command, GS_EUNCERTAIN, update);
+}
+
+static int await_load(const struct gs_action_run *run, struct gs_update *update) {
+    int error = 0;
+    if (++run->call->progress.loads > LOADS_MAX ||
+        !gs_cold_holds_keys(run->core, run->command, &run->missing->key, 1, update, &error)) {
+        return reject(run->command, GS_EOVERLOADED, update);
+    }
+    return error;
+}
+
+static int respond_without_event(struct gs_core *core, struct gs_command *command, int error,
+                                 struct gs_update *update) {
+    struct gs_write_result *result = command->result.write.items;
+    result->error = error;
+    result->unchanged = error == 0;
+    if (error != 0 && result->problem.code != error) {
+        gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));
+    }
+    command->progress.write.in_line = false;
+    return gs_group_answer(core, command, command->progress.write.group, update);
+}
+
+int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_writes, struct gs_update *update) {
+    struct gs_action_call *call = command->request.write.call;
+    *ret_writes = false;
+    if (gs_calls_is_duplicate(core, command)) {
+        return await_original(core, command, update);
+    }
+    command->progress.write.in_line = command->progress.write.needs != NULL; /* homes that have arrived must stay */
+    if (gs_calls_are_paused(core)) {
+        gs_cold_defer(core, command, update);
+        gs_cold_retry_in(core, 1);
+        return 0;
+    }
+    if (gs_calls_discard(core, command) != 0 ||
+        (command->result.write.items == NULL && gs_write_allocate_results(command) != 0)) {
+        return reject(command, GS_ENOMEM, update);
+    }
+    struct gs_action_run run = {.core = core, .command = command, .call = call, .arena = &call->progress.arena};
+    const uint64_t steps_before = call->steps;
+    int error = compute_write(&run, command->result.write.items);
+    core->calls->step_cost += call->steps - steps_before + RUN_COST;
+    if (error == GS_ACTION_NEEDS_LOAD) {
+        return await_load(&run, update);
+    }
+    gs_action_run_release(&run);
+    error = error != 0 ? error : gs_homes_extend_needs(core, command);
+    if (error != 0 || call->is_dry_run || call->write.change_count == 0) {
+        return respond_without_event(core, command, error, update);
+    }
+    *ret_writes = call->progress.is_current = true;
+    return 0;
+}
+
+bool gs_calls_are_paused(const struct gs_core *core) {
+    return core->calls->step_cost >= STEP_COST_MAX;
+}
+
+static void finish(struct gs_core *core, const struct gs_command *command, struct gs_action_call *call) {
+    struct gs_calls *calls = core->calls;
+    const struct gs_write_result *result = command->error == 0 ? command->result.write.items : NULL;
+    if (call->progress.holds_key) {
+        gs_table_remove(&calls->by_key, &call->progress.entry);
+    }
+    if (call->progress.holds_key && calls->has_duplicates) {
+        calls->has_duplicates = false;
+        gs_waits_wake(core);
+    }
+    call->progress.holds_key = call->progress.is_open = false;
+    calls->open_count--;
+    if (result != NULL && result->guard != NULL) {
+        call->reason = gs_op_reason(result->guard);
+    }
+    if (!call->is_dry_run && !command->progress.write.is_retry && !command->request.write.only_replays) {
+        gs_actions_count(core, call->write.event_type, result != NULL ? result->error : command->error,
+                         result != NULL ? &result->problem : NULL, call->steps);
+    }
+}
+
+void gs_calls_answered(struct gs_core *core, const struct gs_update *update) {
+    core->calls->step_cost = 0;
+    for (uint32_t i = 0; core->calls->open_count > 0 && i < update->answer_count; i++) {
+        const struct gs_command *command = update->answers[i];
+        struct gs_action_call *call = command->kind == GS_COMMAND_WRITE ? command->request.write.call : NULL;
+        if (call != NULL && call->progress.is_open) {
+            finish(core, command, call);
+        }
+    }
+}
+
+void gs_calls_close(struct gs_core *core) {
+    gs_table_close(&core->calls->by_key);
+}

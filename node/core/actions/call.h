@@ -1,0 +1,30 @@
+/* Turns the call of an action (node/model/commands/call.h) into an ordinary write, which node/core/write executes.
+ *
+ * The changes of a run may be written only before any other write. A call that has to wait keeps them, because they
+ * determine what it waits for, and runs again with the same seed when the wait is over. */
+#ifndef GS_NODE_CORE_ACTIONS_CALL_H
+#define GS_NODE_CORE_ACTIONS_CALL_H
+
+#include "node/model/command.h"
+#include "node/model/commands/call.h"
+
+struct gs_core;
+struct gs_update;
+
+/* Accepts a call that has just arrived, and draws its seed. */
+void gs_calls_begin(struct gs_core *core, struct gs_command *command);
+/* True if the command is a call whose idempotency key belongs to an earlier call that has no response yet. */
+bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command);
+/* Runs the function. If that yields changes to write, it sets `*ret_writes`, and the caller must execute the command.
+ * Otherwise it takes the command, which is answered or waits. Returns 0 or a fatal error. */
+int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_writes, struct gs_update *update);
+/* Drops what the latest run produced, if the command is a call. Returns 0 or GS_ENOMEM. */
+int gs_calls_discard(struct gs_core *core, struct gs_command *command);
+
+/* True if calls have used their share of this step. Further calls are postponed, so that other work is not delayed. */
+bool gs_calls_are_paused(const struct gs_core *core);
+/* Completes and counts the calls among the update's responses. Call it at the end of each step. */
+void gs_calls_answered(struct gs_core *core, const struct gs_update *update);
+void gs_calls_close(struct gs_core *core);
+
+#endif

@@ -1,0 +1,18 @@
+/* Estimates the cost of work that cannot be interrupted, before it begins, so that no call occupies the core for long.
+ * The unit is the sandbox's step, about 200 machine instructions. No clock is involved, so a busy machine rejects no
+ * more calls than an idle one. */
+#ifndef GS_NODE_CORE_ACTIONS_COST_H
+#define GS_NODE_CORE_ACTIONS_COST_H
+
+#include "node/core/actions/run.h"
+
+/* Charges the run for finding the wanted entries of the collection at `path`. Returns 0, GS_ENOMEM, or GS_ETOOBIG if
+ * that alone would exceed the run's budget. */
+int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate *state, const struct gs_schema *schema,
+                            struct gs_path path, const struct gs_entries_wanted *wanted, struct gs_problem *problem);
+
+/* Charges the call for writing the run's changes, whose aggregates must be loaded. Returns 0, GS_ENOMEM, GS_ECHECK if
+ * the function produced too much, or GS_ETOOBIG if the changes remove or replace too much existing state. */
+int gs_action_charge_write(const struct gs_action_run *run, struct gs_problem *problem);
+
+#endif

@@ -1,0 +1,151 @@
+#include "node/core/actions/host.h"
+
+#include "node/core/actions/entries.h"
+#include "node/core/replica.h"
+#include "node/core/rules/checks.h"
+#include "node/core/write/new_id.h"
+
+#include <string.h>
+
+enum { ID_PREFIX_MAX = GS_ID_BYTES_MAX - GS_NEW_ID_DIGITS };
+
+/* An argument that a request would have been rejected for is a mistake in the function, and not one of its caller. */
+static int blame_function(const char *function, int error, struct gs_problem *problem) {
+    if (error == 0 || error == GS_ENOMEM) {
+        return error;
+    }
+    const struct gs_problem cause = *problem;
+    return gs_problem_set(problem, GS_ECHECK, "", "%s: %s%s%s", function, cause.field,
+                          cause.field[0] != '\0' ? ": " : "", cause.detail);
+}
+
+static const struct gs_schema *find_schema(const struct gs_action_run *run, struct gs_slice type) {
+    const struct gs_rules *rules = gs_rules_find(run->core, type);
+    return rules != NULL ? &rules->schema : NULL;
+}
+
+static int open_target(struct gs_action_run *run, const struct gs_script_target *name,
+                       struct gs_action_target **ret_target, struct gs_problem *problem) {
+    const int error = gs_action_run_find(run, name, ret_target, problem);
+    if (error != 0) {
+        return error;
+    }
+    if ((*ret_target)->is_changed) {
+        return gs_problem_set(problem, GS_ECHECK, "", "cannot read an aggregate after changing it: %.*s/%.*s",
+                              (int)name->type.length, (const char *)name->type.bytes, (int)name->id.length,
+                              (const char *)name->id.bytes);
+    }
+    (*ret_target)->is_read = true;
+    return gs_action_run_load(run, *ret_target);
+}
+
+static int read_state(void *context, const struct gs_script_target *name, const struct gs_script_source **ret_state,
+                      struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    const int error = open_target(run, name, &target, problem);
+    if (error != 0) {
+        return error;
+    }
+    if (target->state != NULL && target->source == NULL) {
+        target->source = gs_check_source(target->state, find_schema(run, name->type), run->arena);
+        if (target->source == NULL) {
+            return GS_ENOMEM;
+        }
+    }
+    *ret_state = target->source;
+    return 0;
+}
+
+static int read_entries(void *context, const struct gs_script_target *name, struct gs_slice path, struct gs_slice query,
+                        struct gs_slice *ret_value, struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    int error = open_target(run, name, &target, problem);
+    if (error != 0) {
+        return error;
+    }
+    error = gs_action_read_entries(run, target->state, find_schema(run, name->type), path, query, ret_value, problem);
+    return blame_function("ctx.entries", error, problem);
+}
+
+static int change_state(void *context, const struct gs_script_target *name, struct gs_slice array,
+                        struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    struct gs_op *ops = NULL;
+    uint32_t count = 0;
+    int error = blame_function("ctx.change", gs_ops_parse(array, "/ops", run->arena, &ops, &count, problem), problem);
+    error = error != 0 ? error : gs_action_run_find(run, name, &target, problem);
+    if (error != 0) {
+        return error;
+    }
+    target->is_changed = true;
+    target->is_deleted = false;
+    return gs_action_run_add_ops(run, target, ops, count, problem);
+}
+
+/* The id depends on the seed and on the number of earlier creations, so a repeated run chooses the same one. */
+static int choose_id(struct gs_action_run *run, const struct gs_slice *prefix, struct gs_script_target *name,
+                     struct gs_problem *problem) {
+    const struct gs_slice start = prefix != NULL ? *prefix : run->call->player;
+    const size_t length = start.length + (prefix == NULL && start.length > 0 ? 2 : 0);
+    if (length > ID_PREFIX_MAX || (start.length > 0 && !gs_id_valid(start))) {
+        return gs_problem_set(problem, GS_ECHECK, "",
+                              "ctx.create: the prefix must be 0 to %d of the characters A-Z a-z 0-9 _ . : -",
+                              ID_PREFIX_MAX);
+    }
+    char *id = gs_arena_alloc(run->arena, length + GS_NEW_ID_DIGITS);
+    if (id == NULL) {
+        return GS_ENOMEM;
+    }
+    memset(id, ':', length);
+    memset(id + length, '0', GS_NEW_ID_DIGITS);
+    if (start.length > 0) {
+        memcpy(id, start.bytes, start.length);
+    }
+    name->id = gs_slice_make(id, length + GS_NEW_ID_DIGITS);
+    if (gs_id_valid(name->type)) {
+        run->steps += gs_new_id_derive(run->core, run->call->progress.seed, run->created_count++, name->type, name->id);
+    }
+    return 0;
+}
+
+static int create_state(void *context, struct gs_slice type, struct gs_slice state, const struct gs_slice *prefix,
+                        struct gs_slice *ret_id, struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_script_target name = {.type = type};
+    struct gs_action_target *target = NULL;
+    int error = choose_id(run, prefix, &name, problem);
+    error = error != 0 ? error : gs_action_run_find(run, &name, &target, problem);
+    error = error != 0 ? error : gs_action_run_add_change(run, target, GS_WRITE_PUT, problem);
+    if (error == 0) {
+        target->change->document = state;
+        target->is_changed = true;
+        *ret_id = name.id;
+    }
+    return error;
+}
+
+static int delete_state(void *context, const struct gs_script_target *name, struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    const int error = gs_action_run_find(run, name, &target, problem);
+    if (error != 0 || target->is_deleted) {
+        return error;
+    }
+    target->is_changed = target->is_deleted = true;
+    /* Earlier operations stay, because they may be guards. */
+    return target->change == NULL ? gs_action_run_add_change(run, target, GS_WRITE_DELETE, problem)
+                                  : gs_action_run_add_ops(run, target, &gs_action_delete_op, 1, problem);
+}
+
+struct gs_script_host gs_action_host(struct gs_action_run *run) {
+    return (struct gs_script_host){.context = run,
+                                   .read = read_state,
+                                   .entries = read_entries,
+                                   .change = change_state,
+                                   .create = create_state,
+                                   .remove = delete_state,
+                                   .steps = &run->steps};
+}

@@ -1,0 +1,14 @@
+/* The state of the calls in progress. Other folders use the functions in call.h. */
+#ifndef GS_NODE_CORE_ACTIONS_PRIVATE_H
+#define GS_NODE_CORE_ACTIONS_PRIVATE_H
+
+#include "node/base/table.h"
+
+struct gs_calls {
+    struct gs_table by_key; /* the first unanswered call with each idempotency key; the commands own the entries */
+    uint32_t open_count;    /* the unanswered calls */
+    bool has_duplicates;    /* a call waits for another one with its key */
+    uint64_t step_cost;     /* the cost of the runs in the core's current step */
+};
+
+#endif

@@ -1,0 +1,145 @@
+#include "node/core/actions/produce.h"
+
+#include "node/base/local_memory.h"
+#include "node/core/actions/cost.h"
+#include "node/core/replica.h"
+#include "node/core/write/prepare.h"
+
+#include <globalstate/json_document.h>
+
+#include <stdio.h>
+#include <string.h>
+
+/* Copies the buffer's contents to the arena, and closes the buffer. */
+static int move_to_arena(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
+    const void *copy = buffer->failed == 0 ? gs_arena_copy(arena, buffer->bytes, buffer->length) : NULL;
+    *ret_bytes = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
+    gs_buffer_close(buffer);
+    return copy != NULL ? 0 : GS_ENOMEM;
+}
+
+static void write_key(struct gs_buffer *out, const char *key) {
+    gs_write_str(out, key, strlen(key));
+}
+
+/* {"data":{"args":…,"result":…},"metadata":{"player":…}} */
+static int record_call(const struct gs_action_run *run, struct gs_slice args, struct gs_problem *problem) {
+    struct gs_action_call *call = run->call;
+    GS_LOCAL_MEMORY(local, 1024);
+    struct gs_buffer map = {.memory = &local.memory};
+    gs_write_map(&map, call->player.length > 0 ? 2 : 1);
+    write_key(&map, "data");
+    gs_write_map(&map, 2);
+    write_key(&map, "args");
+    gs_buffer_append(&map, args.bytes, args.length);
+    write_key(&map, "result");
+    if (call->result.length > 0) {
+        gs_buffer_append(&map, call->result.bytes, call->result.length);
+    } else {
+        gs_write_nil(&map);
+    }
+    if (call->player.length > 0) {
+        write_key(&map, "metadata");
+        gs_write_map(&map, 1);
+        write_key(&map, "player");
+        gs_write_str(&map, call->player.bytes, call->player.length);
+    }
+    if (move_to_arena(&map, run->arena, &call->write.detached) != 0) {
+        return GS_ENOMEM;
+    }
+    struct gs_reader reader;
+    gs_reader_init(&reader, call->write.detached.bytes, call->write.detached.length);
+    gs_read_value(&reader);
+    return reader.error == 0 ? 0
+                             : gs_problem_set(problem, GS_ECHECK, "",
+                                              "the arguments and the result may be nested at most %d levels deep",
+                                              GS_VALUE_DEPTH_MAX - 2);
+}
+
+/* Requests all evicted aggregates at once. */
+static int load_changed(struct gs_action_run *run) {
+    int outcome = 0;
+    for (struct gs_action_target *target = run->targets; target != NULL && outcome >= 0; target = target->next) {
+        const int error = target->change != NULL ? gs_action_run_load(run, target) : 0;
+        outcome = error != 0 ? error : outcome;
+    }
+    return outcome;
+}
+
+/* Returns the location of a change's operations in the event, for errors, or NULL when out of memory. */
+static const char *locate_ops(uint32_t index, struct gs_arena *arena) {
+    char prefix[sizeof "/changes/4294967295/ops"];
+    if (index == 0) {
+        return "/changes/0/ops";
+    }
+    snprintf(prefix, sizeof prefix, "/changes/%u/ops", (unsigned)index);
+    return gs_arena_copy(arena, prefix, strlen(prefix) + 1);
+}
+
+int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, struct gs_write_result *result) {
+    if (run->change_count == 0) {
+        return 0;
+    }
+    int error = load_changed(run);
+    error = error != 0 ? error : record_call(run, args, &result->problem);
+    error = error != 0 ? error : gs_action_charge_write(run, &result->problem);
+    if (error != 0) {
+        return error;
+    }
+    struct gs_write_change *changes = gs_arena_alloc(run->arena, run->change_count * sizeof *changes);
+    result->changes = gs_arena_alloc(run->arena, run->change_count * sizeof *result->changes);
+    if (changes == NULL || result->changes == NULL) {
+        return GS_ENOMEM;
+    }
+    uint32_t count = 0;
+    for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
+        if (target->change == NULL) {
+            continue;
+        }
+        result->changes[count] = (struct gs_change_result){0};
+        changes[count] = *target->change;
+        changes[count].prefix = locate_ops(count, run->arena);
+        if (changes[count++].prefix == NULL) {
+            return GS_ENOMEM;
+        }
+    }
+    run->call->write.changes = changes;
+    run->call->write.change_count = count;
+    return 0;
+}
+
+static int render_changes(const struct gs_action_run *run, const struct gs_event *event) {
+    struct gs_buffer json = {0};
+    gs_json_array(&json, NULL);
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        gs_json_object(&json, NULL);
+        gs_json_slice(&json, "aggregateType", event->changes[i].aggregate_type);
+        gs_json_slice(&json, "aggregateId", event->changes[i].aggregate_id);
+        gs_json_name(&json, "ops");
+        gs_delta_write_json(&event->changes[i].delta, &json);
+        gs_json_end_object(&json);
+    }
+    gs_json_end_array(&json);
+    return move_to_arena(&json, run->arena, &run->call->changes_json);
+}
+
+int gs_action_preview_write(const struct gs_action_run *run, struct gs_write_result *result) {
+    const struct gs_write *write = &run->call->write;
+    struct gs_write_trial trial;
+    if (write->change_count == 0) {
+        return 0;
+    }
+    if (gs_write_try(run->core, run->command, 0, 1, run->arena, &trial) != 0) {
+        return GS_ENOMEM;
+    }
+    if (trial.result.error != 0) {
+        *result = trial.result;
+        return result->error;
+    }
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        if (write->changes[i].kind == GS_WRITE_OPS || trial.events->changes[i].delta.count > 0) {
+            return render_changes(run, trial.events);
+        }
+    }
+    return 0;
+}
