@@ -22,6 +22,7 @@ model_lib = static_library(
     'render/conflicts.c',
     'render/digest.c',
     'render/document.c',
+    'render/event_changes.c',
     'render/forks.c',
     'render/quarantine.c',
     'render/result.c',

@@ -285,6 +285,7 @@ int gs_script_run(const struct gs_script *script, const struct gs_script_source 
     struct gs_script_result check_result;
     int error = read_result(lua, &check_result, problem);
     if (error == 0) {
+        check_result.steps = (uint32_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
         *ret_result = check_result;
     }
     return error;

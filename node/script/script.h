@@ -73,6 +73,7 @@ struct gs_script_event {
 struct gs_script_result {
     uint32_t count;
     struct gs_slice violations[GS_SCRIPT_VIOLATIONS_MAX];
+    uint32_t steps; /* the cost of the run */
 };
 
 /* Creates a sandbox for Lua scripts. The allocator `memory`, or libc's if it is NULL, is borrowed until

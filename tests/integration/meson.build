@@ -136,6 +136,7 @@ process_tests = [
   ['audit_aggregates', files('access/test_audit_aggregates.py'), [], 120],
   ['sizes', files('schemas/test_sizes.py'), [], 120],
   ['whole_floats', files('api/test_whole_floats.py'), [], 120],
+  ['action_execution', files('actions/test_execution.py'), [], 300],
   ['renames', files('schemas/test_renames.py'), [], 180],
   ['schema', files('schemas/test_schema.py'), [], 180],
   ['verdicts', files('schemas/test_verdicts.py'), [], 300],

@@ -9,6 +9,7 @@
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/replica.h"
+#include "node/core/rules/checks.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/write.h"
 
@@ -16,8 +17,9 @@
 #include <string.h>
 
 enum {
-    STEP_COST_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no run begins in a step whose runs have cost this much */
-    RUN_COST = 50,                           /* the steps that a run costs beyond its function and its write */
+    STEP_COST_MAX = GS_SCRIPT_STEPS_MAX / 2,   /* no run begins in a step whose runs have cost this much */
+    CHECK_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no check of a call begins after its checks have cost this much */
+    RUN_COST = 50,                             /* the steps that a run costs beyond its function and its write */
     /* More loads mean that the aggregates are evicted as fast as they arrive. */
     LOADS_MAX = 4 * GS_SCRIPT_READS_MAX
 };
@@ -42,6 +44,7 @@ void gs_calls_begin(struct gs_core *core, struct gs_command *command) {
         command->request.write.stored_in = 0;
     }
     call->write.undivided = true;
+    call->write.check_steps_max = CHECK_STEPS_MAX;
     call->progress.is_open = true;
     core->calls->open_count++;
     gs_rng_bytes(&core->rng, call->progress.seed, sizeof call->progress.seed);
@@ -188,7 +191,11 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_wri
     }
     struct gs_action_run run = {.core = core, .command = command, .call = call, .arena = &call->progress.arena};
     const uint64_t steps_before = call->steps;
+    const uint64_t check_steps_before = gs_check_total_steps(core);
     int error = compute_write(&run, command->result.write.items);
+    if (core->calls->step_cost == 0) {
+        core->calls->earlier_check_steps = check_steps_before;
+    }
     core->calls->step_cost += call->steps - steps_before + RUN_COST;
     if (error == GS_ACTION_NEEDS_LOAD) {
         return await_load(&run, update);
@@ -203,7 +210,9 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_wri
 }
 
 bool gs_calls_are_paused(const struct gs_core *core) {
-    return core->calls->step_cost >= STEP_COST_MAX;
+    const struct gs_calls *calls = core->calls;
+    return calls->step_cost > 0 &&
+           calls->step_cost + gs_check_total_steps(core) - calls->earlier_check_steps >= STEP_COST_MAX;
 }
 
 static void finish(struct gs_core *core, const struct gs_command *command, struct gs_action_call *call) {

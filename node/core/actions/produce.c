@@ -4,8 +4,7 @@
 #include "node/core/actions/cost.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
-
-#include <globalstate/json_document.h>
+#include "node/model/render/event_changes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -110,16 +109,7 @@ int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, str
 
 static int render_changes(const struct gs_action_run *run, const struct gs_event *event) {
     struct gs_buffer json = {0};
-    gs_json_array(&json, NULL);
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        gs_json_object(&json, NULL);
-        gs_json_slice(&json, "aggregateType", event->changes[i].aggregate_type);
-        gs_json_slice(&json, "aggregateId", event->changes[i].aggregate_id);
-        gs_json_name(&json, "ops");
-        gs_delta_write_json(&event->changes[i].delta, &json);
-        gs_json_end_object(&json);
-    }
-    gs_json_end_array(&json);
+    gs_render_event_changes(event, &json);
     return move_to_arena(&json, run->arena, &run->call->changes_json);
 }
 

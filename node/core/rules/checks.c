@@ -13,6 +13,8 @@
 
 #include <string.h>
 
+enum { START_STEPS = 100 /* the cost of preparing the sandbox for a check */ };
+
 /* A state that a script reads: the aggregate before or after the delta. */
 struct looking {
     const struct gs_aggregate *aggregate;
@@ -231,6 +233,9 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
         error = calls->run(script, gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,
                            left ? &sources[1] : NULL, &event, &verdict, problem);
     }
+    if (check_case->steps != NULL) {
+        *check_case->steps += error == 0 ? START_STEPS + verdict.steps : GS_SCRIPT_STEPS_MAX;
+    }
     for (uint32_t i = 0; i < verdict.count && error == 0; i++) {
         error = add(violations, verdict.violations[i]);
     }
@@ -253,6 +258,12 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     if (rules == NULL || rules->check.length == 0 || core->config.scripts == NULL || !is_event) {
         return 0;
     }
+    const uint32_t steps_max = target->write->check_steps_max;
+    if (steps_max > 0 && core->rules->check_steps - target->earlier_check_steps >= steps_max) {
+        return gs_problem_set(problem, GS_ECHECK, "",
+                              "the checks of the event have used more than %u steps: change fewer aggregates",
+                              (unsigned)steps_max);
+    }
     const char *region = core->origins.self->region;
     struct gs_problem cause = {0};
     const struct gs_check_case check_case = {.aggregate = target->aggregate,
@@ -264,7 +275,8 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
                                              .actor = target->write->actor,
                                              .event_type = target->write->event_type,
                                              .region = gs_slice_make(region, strlen(region)),
-                                             .detached = target->write->detached};
+                                             .detached = target->write->detached,
+                                             .steps = &core->rules->check_steps};
     int error = rules->script == NULL
                     ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
                     : gs_check_run(core->config.scripts, rules->script, &check_case, violations, &cause);
@@ -274,4 +286,8 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
                        (const char *)change->aggregate_type.bytes, cause.detail);
     }
     return error;
+}
+
+uint64_t gs_check_total_steps(const struct gs_core *core) {
+    return core->rules->check_steps;
 }

@@ -37,6 +37,7 @@ struct gs_check_case {
     bool deletes; /* the change deletes the aggregate; if false, the resulting state decides that */
     struct gs_slice type, id, actor, event_type, region;
     struct gs_slice detached; /* the event's data outside the signed batch: a canonical MessagePack map, or empty */
+    uint64_t *steps;          /* if not NULL, the cost of the check is added to it */
 };
 
 /* Runs a compiled check, and appends to `violations`. Returns 0, GS_ENOMEM, or GS_ECHECK with the script's problem. */
@@ -47,5 +48,7 @@ int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *sc
  * GS_ENOMEM, or GS_ECHECK with a problem if the script itself fails. */
 int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, const struct gs_write_target *target,
                    const struct gs_delta *delta, struct gs_violations *violations, struct gs_problem *problem);
+/* Returns the steps that gs_check_judge has used since the core started. */
+uint64_t gs_check_total_steps(const struct gs_core *core);
 
 #endif

@@ -65,6 +65,7 @@ struct gs_write_target {
     const struct gs_write *write;         /* borrowed; the write that contains the change */
     /* The amounts that earlier writes of the same atomic batch added to fields, or NULL. Borrowed. */
     const struct gs_gains *rehearsed;
+    uint64_t earlier_check_steps; /* gs_check_total_steps before the first change of the write */
     uint64_t version;
     char etag[GS_ETAG_SIZE]; /* the current ETag, set if the precondition needs it; "": there is none */
 };

@@ -521,12 +521,14 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     struct gs_write_trial *trial = scratch != NULL ? gs_scratch_trial(scratch) : NULL;
     stamp.overdraws = trial != NULL;
     stamp.ret_lacking = trial != NULL ? &trial->path : NULL;
+    const uint64_t earlier_check_steps = gs_check_total_steps(core);
     bool has_changes = false;
     struct gs_violations violations = {.arena = arena};
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
         struct gs_write_target target = target_of(core, scratch, change, &cells[i]);
         target.write = write;
+        target.earlier_check_steps = earlier_check_steps;
         changes[i] = (struct gs_event_change){.aggregate_type = change->aggregate_type,
                                               .aggregate_id = change->aggregate_id,
                                               .seal = gs_personal_seal(core, change)};
