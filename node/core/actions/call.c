@@ -56,7 +56,8 @@ int gs_calls_discard(struct gs_core *core, struct gs_command *command) {
     if (call == NULL) {
         return 0;
     }
-    const int error = command->progress.write.needs != NULL ? gs_homes_look_at_unused(core, &call->write) : 0;
+    const bool has_homes = command->result.write.items != NULL && command->result.write.items[0].at_home;
+    const int error = has_homes ? gs_homes_look_at_unused(core, &call->write) : 0;
     call->write.changes = NULL;
     call->write.change_count = 0;
     call->write.detached = call->result = call->reason = (struct gs_slice){0};

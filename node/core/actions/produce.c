@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+enum { RECORDED_VALUES_MAX = 16384 /* in the event's data, which the core has to validate and hash */ };
+
 /* Copies the buffer's contents to the arena, and closes the buffer. */
 static int move_to_arena(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
     const void *copy = buffer->failed == 0 ? gs_arena_copy(arena, buffer->bytes, buffer->length) : NULL;
@@ -48,11 +50,12 @@ static int record_call(const struct gs_action_run *run, struct gs_slice args, st
     }
     struct gs_reader reader;
     gs_reader_init(&reader, call->write.detached.bytes, call->write.detached.length);
+    reader.nodes_left = RECORDED_VALUES_MAX;
     gs_read_value(&reader);
     return reader.error == 0 ? 0
                              : gs_problem_set(problem, GS_ECHECK, "",
-                                              "the arguments and the result may be nested at most %d levels deep",
-                                              GS_VALUE_DEPTH_MAX - 2);
+                                              "the arguments and the result may have %d values, nested %d levels deep",
+                                              RECORDED_VALUES_MAX, GS_VALUE_DEPTH_MAX - 2);
 }
 
 /* Requests all evicted aggregates at once. */
