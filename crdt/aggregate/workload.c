@@ -5,7 +5,21 @@
 #include "crdt/packed/pages.h"
 #include "crdt/types/type.h"
 
-enum { COPIES_MAX = 8 };
+enum {
+    COPIES_MAX = 8,
+    /* Each of these takes about as long as copying one field. */
+    COPIED_BYTES = 4096,
+    COMPARED_BYTES = 10,
+    COPIED_LIST_ELEMENTS = 8,
+    DIFF_COMPARISONS = 16
+};
+
+/* Returns the value of a register, or an empty slice for any other field. */
+static struct gs_slice find_value(const struct gs_field *field) {
+    const bool is_register = field->type == GS_TYPE_REGISTER || field->type == GS_TYPE_MVREGISTER;
+    return is_register && field->store.fun.count > 0 ? gs_entry_value(gs_dot_fun_at(&field->store.fun, 0))
+                                                     : (struct gs_slice){0};
+}
 
 static uint64_t weigh_field(const struct gs_field *field, uint64_t limit);
 
@@ -24,10 +38,7 @@ static uint64_t weigh_field(const struct gs_field *field, uint64_t limit) {
     if (field->type == GS_TYPE_MAP) {
         return 1 + weigh_map(field->store.map, limit);
     }
-    if ((field->type == GS_TYPE_REGISTER || field->type == GS_TYPE_MVREGISTER) && field->store.fun.count > 0) {
-        return 1 + gs_dot_fun_at(&field->store.fun, 0)->length / GS_WORKLOAD_VALUE_BYTES;
-    }
-    return 1 + (entries ? entries->count(&field->store) : 0);
+    return 1 + (entries ? entries->count(&field->store) : find_value(field).length / COPIED_BYTES);
 }
 
 uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct gs_path *path, uint64_t limit) {
@@ -35,7 +46,7 @@ uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct
         return weigh_map(&aggregate->root, limit);
     }
     const struct gs_field *field = gs_dot_map_shown_at(&aggregate->root, path);
-    return field ? weigh_field(field, limit) : 0;
+    return field ? weigh_field(field, limit) + find_value(field).length / GS_WORKLOAD_VALUE_BYTES : 0;
 }
 
 /* Returns the field at a nonempty path, or the one into whose value the path leads, or NULL. */
@@ -63,13 +74,41 @@ static bool is_new_copy(struct copies *copies, const struct gs_field *field) {
     return true;
 }
 
-/* True if the guard reads all of `field`, which is NULL for the root. A guard after a change reads a copy. */
-static bool scans(const struct gs_op *op, const struct gs_field *field, bool follows_change) {
+/* A guard that follows a change reads a copy of the map. */
+static uint64_t weigh_map_guard(const struct gs_op *op, const struct gs_dot_map *map, bool follows_change,
+                                uint64_t limit) {
     struct gs_slice entry;
-    if (!field || field->type == GS_TYPE_MAP) {
-        return follows_change || !gs_require_is_about_entry(op, &entry);
+    return follows_change || !gs_require_is_about_entry(op, &entry) ? weigh_map(map, limit) : 0;
+}
+
+static uint64_t weigh_guard(const struct gs_op *op, const struct gs_field *field, bool follows_change, uint64_t limit) {
+    const struct gs_slice value = find_value(field);
+    if (field->type == GS_TYPE_MAP) {
+        return weigh_map_guard(op, field->store.map, follows_change, limit);
     }
-    return field->type != GS_TYPE_LEADERBOARD && field->type != GS_TYPE_SET;
+    if (value.length > 0 && !gs_is_scalar(value)) {
+        return value.length / COMPARED_BYTES;
+    }
+    return field->type == GS_TYPE_LEADERBOARD || field->type == GS_TYPE_SET ? 0 : weigh_field(field, limit);
+}
+
+/* Replacing a list or a log may compare each old element with each new one. */
+static uint64_t weigh_diff(const struct gs_op *op, const struct gs_field *field) {
+    struct gs_reader reader;
+    if (op->kind != GS_OP_SET || (field->type != GS_TYPE_LIST && field->type != GS_TYPE_LOG)) {
+        return 0;
+    }
+    gs_reader_init(&reader, op->value.bytes, op->value.length);
+    return weigh_field(field, 0) * gs_read_array(&reader, UINT32_MAX) / DIFF_COMPARISONS;
+}
+
+static uint64_t weigh_copy(const struct gs_op *op, const struct gs_field *field, struct copies *copies,
+                           uint64_t limit) {
+    const bool is_copied = field->type == GS_TYPE_LIST || field->type == GS_TYPE_SET_RW || op->kind == GS_OP_CREATE;
+    if (!is_copied || !is_new_copy(copies, field)) {
+        return 0;
+    }
+    return weigh_field(field, limit) / (field->type == GS_TYPE_LIST ? COPIED_LIST_ELEMENTS : 1);
 }
 
 void gs_workload_add_ops(struct gs_workload *workload, const struct gs_aggregate *aggregate, const struct gs_op *ops,
@@ -84,16 +123,17 @@ void gs_workload_add_ops(struct gs_workload *workload, const struct gs_aggregate
         const bool has_field = op->path.depth > 0 && op->kind != GS_OP_INCREMENT;
         const struct gs_field *field = has_field ? find_holder(&aggregate->root, &op->path) : NULL;
         const bool replaces = op->kind == GS_OP_SET || op->kind == GS_OP_UNSET;
-        if (op->path.depth > 0 && !field) {
-            continue;
-        }
-        const bool is_copied =
-            field && count - first > 1 &&
-            (field->type == GS_TYPE_LIST || field->type == GS_TYPE_SET_RW || op->kind == GS_OP_CREATE);
-        if (replaces || (op->kind == GS_OP_REQUIRE && scans(op, field, i > first)) ||
-            (is_copied && is_new_copy(&copies, field))) {
-            *(replaces ? &workload->replaced : &workload->scanned) +=
-                field ? weigh_field(field, limit) : weigh_map(&aggregate->root, limit);
+        if (op->path.depth == 0 && replaces) {
+            workload->replaced += weigh_map(&aggregate->root, limit);
+        } else if (op->path.depth == 0 && op->kind == GS_OP_REQUIRE) {
+            workload->scanned += weigh_map_guard(op, &aggregate->root, i > first, limit);
+        } else if (field && replaces) {
+            workload->replaced += weigh_field(field, limit);
+            workload->scanned += weigh_diff(op, field);
+        } else if (field && op->kind == GS_OP_REQUIRE) {
+            workload->scanned += weigh_guard(op, field, i > first, limit);
+        } else if (field && count - first > 1) {
+            workload->scanned += weigh_copy(op, field, &copies, limit);
         }
     }
 }

@@ -1,6 +1,6 @@
 /* Estimates how much of an aggregate a read or a write has to process, without processing it.
  *
- * Sizes count values: fields, entries of collections, and GS_WORKLOAD_VALUE_BYTES of a register. Counting stops soon
+ * Sizes count values: fields, entries of collections, or other work that takes as long. Counting stops soon
  * after `limit`, which bounds the cost of the estimate. Paths use the names under which fields are stored. */
 #ifndef GLOBALSTATE_WORKLOAD_H
 #define GLOBALSTATE_WORKLOAD_H
@@ -14,7 +14,8 @@ struct gs_workload {
     uint64_t scanned;  /* the values that they copy or compare */
 };
 
-/* Returns the size of the field at `path`, or of the whole aggregate for the empty path. */
+/* Returns the size of the field at `path`, or of the whole aggregate for the empty path. A register at `path` counts
+ * one value for every GS_WORKLOAD_VALUE_BYTES. */
 uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct gs_path *path, uint64_t limit);
 
 /* Adds the existing values that preparing and applying `ops` processes. The reset of a leaderboard is not counted. */

@@ -184,6 +184,14 @@ class OneNode(Case):
         self.assert_fails("ctx.delete('big', 'b')", "too_large")
         self.assert_fails("ctx.change('big', 'b', {{op = 'unset', path = '/map'}})", "too_large")
         self.assert_fails("for i = 1, 50 do ctx.entries('big', 'b', '/map', {from = 9000}) end", "rule_failed", "steps")
+        self.node.write("big/c", op("insert", "/list", index=0, values=list(range(1000))),
+                        assign("/array", list(range(5000))), assign("/blob", "x" * 500000))
+        self.result("ctx.change('big', 'c', {set('/blob', ''), {op = 'insert', path = '/list', index = 0, value = 1}})")
+        self.assert_fails("local t = {} for i = 1, 600 do t[i] = -i end ctx.change('big', 'c', {set('/list', t)})",
+                          "too_large")
+        self.assert_fails("for i = 1, 50 do ctx.change('big', 'c', {{op = 'require', path = '/array', contains = 0}}) "
+                          "end", "too_large")
+        self.assert_problem(self.run_body(WITNESS, {"list": [1] * 20000}), "rule_failed", "values")
         self.assert_problem(self.run_body("ctx.create('big', args)", {f"k{i}": 1 for i in range(6000)}), "rule_failed")
 
     def test_erasure_removes_the_arguments_and_the_result(self):
