@@ -35,7 +35,8 @@
       answered by `{"response":{"id":7,"status":200,"headers":{…},"body":{…}}}`. `id` is an integer or a string. The
       optional member `headers` maps names to strings, and the optional `body` is a JSON value. A request without a
       valid `id` gets an `error` message. The connection serves `/state/{type}/{id}`, its `entries`, `/state/{type}`,
-      `POST /state/read`, `POST /events`, and `take` and `done` of a subscription, exactly as over HTTP. Other routes
+      `POST /state/read`, `POST /events`, `POST /actions/{action}`, and `take` and `done` of a subscription,
+      exactly as over HTTP. Other routes
       return 404 `unknown_route`. `Accept`, `Content-Type` and `X-Forwarded-For` are ignored, and an `Authorization`
       header with another token than the connection's returns 403.
 

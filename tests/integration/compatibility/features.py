@@ -260,6 +260,30 @@ class Erasures(Feature):
             self.rejected(test, "erased", "profile/" + name, assign("/mail", "back"))
 
 
+class Actions(Feature):
+    since = "0.4.0"
+    schemas = {"farm": {"writes": "home"}}
+    reads = ("/actions/plant", "/state/farm/ada", "/events/farm/ada")
+    definition = {"players": True, "args": {"key": {"value": "string"}}, "lib": {"crops": "return {seeds = 3}"},
+                  "source": """local crops = require("crops")
+        function run(ctx, args)
+          ctx.change("farm", "ada", {{op = "increment", path = "/seeds", by = crops.seeds}})
+          ctx.schedule("farm", "ada", args.key, "plant", args, 4102444800000)
+          return crops.seeds
+        end"""}
+
+    def write(self) -> None:
+        succeed(self.eu.call("PUT", "/actions/plant", self.definition))
+        wait_for_progress("the type has homes", lambda: self.eu.call(
+            "POST", "/actions/plant", {"key": "old"}, WAIT, bearer=player("ada")).status == 200)
+
+    def check(self, test: unittest.TestCase) -> None:
+        test.assertEqual(self.us.call("POST", "/actions/plant", {"key": 1}).status, 400)
+        response = self.us.call("POST", "/actions/plant", {"key": "new"}, WAIT, bearer=player("ada"))
+        test.assertEqual((response.json["result"], self.us.state("farm/ada")), (3, {"seeds": 6}))
+        test.assertEqual(sorted(timer["key"] for timer in self.us.call("GET", "/timers").json["items"]), ["new", "old"])
+
+
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:
     return [feature(cluster) for feature in Feature.__subclasses__() if release.is_at_least(feature.since)]
 

@@ -196,6 +196,17 @@ class Upgrade(unittest.TestCase):
         old.upgrade()
         wait_for("the feature level", lambda: new.call("PUT", "/schema/wall", limited).status == 200)
 
+    def test_definitions_of_actions_between_versions(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
+        new, old = cluster
+        new.upgrade()
+        cluster.wait_linked()
+        request = "PUT", "/actions/answer", {"source": "function run() return 42 end"}
+        self.assertEqual(new.call(*request).json["code"], "region_too_old")
+        old.upgrade()
+        wait_for("the feature level", lambda: new.call(*request).status == 200)
+        wait_for("the action", lambda: old.call("POST", "/actions/answer").json == {"result": 42})
+
     def test_log_entries_between_versions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
         new, old = cluster
