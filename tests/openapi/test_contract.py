@@ -229,9 +229,12 @@ class Everything(unittest.TestCase):
         self.assertEqual(call(most, type=None)["code"], "rule_failed")
         for code, op in (("counter_overflow", most), ("type_mismatch", {"op": "add", "path": "/n", "value": 1}),
                          ("insufficient_rights", {"op": "increment", "path": "/gold", "by": -2}),
+                         ("rights_left", {"op": "unset", "path": "/gold"}),
+                         ("too_large", {"op": "set", "path": "/m", "value": {"x" * 300: 1}}),
+                         ("invalid_path", {"op": "set", "path": "", "value": {"gs.expiresAt": 1}}),
                          ("rule_violated", {"op": "increment", "path": "/hp", "by": 2}),
                          ("guard_failed", {"op": "require", "path": "/n", "equals": 1}),
-                         ("wrong_season", {"op": "score", "path": "/b", "member": "m", "value": 1, "season": 7})):
+                         ("wrong_season", {"op": "score", "path": "/b", "member": "m", "by": 1, "season": 7})):
             self.assertEqual(call(op).get("code"), code, call(op))
         self.assertIn("lastError", self.call("GET", "/actions").json["items"][0]["stats"])
 

@@ -2,6 +2,7 @@
 
 #include "tests/support/fake_quarantine.h"
 
+#include "node/base/action_type.h"
 #include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/write/write.h"
@@ -103,7 +104,7 @@ static int step_one(void *context, struct gs_core_event event) {
     return run(context, event);
 }
 
-struct gs_gateway *fake_gateway_new(const char *region) {
+struct gs_gateway *fake_gateway_new(const char *region, struct gs_shard shard) {
     static const uint8_t seed[GS_SEED_SIZE] = {7};
     struct gs_gateway *gateway = calloc(1, sizeof *gateway);
     struct gs_core_config config = {
@@ -114,6 +115,7 @@ struct gs_gateway *fake_gateway_new(const char *region) {
         .idempotency_ms = 86400000,
         .idempotency_max = 100000,
         .scripts = &gs_script_calls,
+        .shard = shard,
         .now_ms = clock_ms(CLOCK_REALTIME),
     };
     if (gateway == NULL) {
@@ -266,9 +268,9 @@ static int command_fault(struct gs_gateway *gateway, const struct gs_command *co
     }
 }
 
-/* The other regions never declare a feature level, and would prevent every erasure and every season. */
+/* The other regions never declare a feature level, and would prevent every erasure, season and action. */
 static bool ignores_other_regions(const struct gs_write *write) {
-    return gs_slice_is(write->event_type, GS_ERASE_EVENT_TYPE) ||
+    return gs_slice_is(write->event_type, GS_ERASE_EVENT_TYPE) || gs_slice_is(write->event_type, GS_ACTION_TYPE) ||
            (write->change_count == 1 && gs_slice_is(write->changes[0].aggregate_type, "ladder"));
 }
 
@@ -285,7 +287,7 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
     }
     const uint32_t regions = gateway->trust.count;
     if (command->kind == GS_COMMAND_WRITE && command->request.write.count == 1 &&
-        ignores_other_regions(&command->request.write.writes[0])) {
+        (command->request.write.call != NULL || ignores_other_regions(&command->request.write.writes[0]))) {
         gateway->trust.count = 1;
     }
     if (error == GS_ENOTSTORED && command->kind == GS_COMMAND_WRITE && gs_write_allocate_results(command) != 0) {

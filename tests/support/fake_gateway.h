@@ -11,7 +11,7 @@
 #include "node/runtime/gateway/gateway.h"
 
 /* A gateway to a new, empty node of the region `region`, in a cluster of its own. NULL: it could not be made. */
-struct gs_gateway *fake_gateway_new(const char *region);
+struct gs_gateway *fake_gateway_new(const char *region, struct gs_shard shard);
 void fake_gateway_free(struct gs_gateway *gateway);
 
 /* For a test that submits from one thread. Submitted commands are queued until fake_gateway_release runs them. */

@@ -11,6 +11,7 @@
 #include "node/front/http/server.h"
 #include "node/history/finding.h"
 #include "node/runtime/lease/lease.h"
+#include "node/script/script.h"
 #include "node/service/route.h"
 #include "node/store/audit/audit.h"
 #include "tests/support/fake_gateway.h"
@@ -132,7 +133,8 @@ int main(int argc, char **argv) {
     struct gs_problem problem = {0};
     struct gs_http_server *server = NULL;
     options.service.waits_max = gs_http_waits_max(&options.http);
-    options.service.gateway = fake_gateway_new(options.service.region);
+    options.service.scripts = &gs_script_calls;
+    options.service.gateway = fake_gateway_new(options.service.region, options.service.shard);
     if (gs_audit_open("memory:", NULL, 0, &options.service.audit, &problem) != 0) {
         fprintf(stderr, "%s\n", problem.detail);
         return 3;

@@ -376,7 +376,7 @@ static int set_up(void **state) {
     struct fixture *fixture = calloc(1, sizeof *fixture);
     struct gs_problem problem = {0};
     assert_non_null(fixture);
-    fixture->gateway = fake_gateway_new("eu-west");
+    fixture->gateway = fake_gateway_new("eu-west", (struct gs_shard){0});
     assert_non_null(fixture->gateway);
     assert_int_equal(gs_audit_open("memory:", NULL, 0, &fixture->audit, &problem), 0);
     const struct gs_service_config config = {.region = "eu-west",

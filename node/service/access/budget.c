@@ -128,6 +128,9 @@ void gs_budget_attach(struct gs_request *request, struct gs_command *command) {
 }
 
 int gs_budget_fit_response(struct gs_request *request, struct gs_fault *fault) {
+    if (request->budget.has_response) { /* the handler has applied the budget itself */
+        return 0;
+    }
     const size_t bytes = count_content(request);
     int error = bytes > 0 ? gs_account_admit_response(request->budget.account, bytes, &fault->problem) : 0;
     request->budget.has_response = true;

@@ -109,7 +109,7 @@
         description: The function has returned, and its changes are written.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/ActionOutcome"}}}
-    x-problems: [not_found, cross_shard, erased, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, unknown_op, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, store_outcome_unknown]
+    x-problems: [not_found, cross_shard, erased, idempotency_key_reused, too_large, invalid_path, type_mismatch, counter_overflow, insufficient_rights, home_unreachable, rights_left, not_yet_stored, wrong_season, guard_failed, rule_violated, rule_failed, volatile_type, region_retired, draining, region_too_old, store_outcome_unknown]
   delete:
     operationId: deleteAction
     x-lane: worker
@@ -162,7 +162,9 @@ ActionOutcome:
     eventId: {type: string, description: "The ID of the event. It is absent if the call wrote nothing."}
     resultGone:
       type: boolean
-      description: The call is a retry, and this region lacks the original event's data, for example after an erasure.
+      description: >-
+        The call has written, but its result is unavailable. Either it is a retry and this region lacks the original
+        event's data, or the result exceeds a player's budget of unsent bytes.
     dryRun: {type: boolean}
     steps: {type: integer, description: "With `dryRun`, the cost of the call in steps of the Lua sandbox."}
     event:

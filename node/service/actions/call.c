@@ -21,10 +21,8 @@ static void write_event_id(const struct gs_write_result *result, struct gs_buffe
     gs_json_close_text(out);
 }
 
-/* `value` is empty if this region lacks the event's data. */
-static void write_replay(const struct gs_write_result *result, struct gs_slice value, struct gs_response *response) {
-    struct gs_buffer *out = &response->body;
-    gs_response_header(response, "Idempotency-Replayed", "true");
+/* Describes a call that has an event. `value` is its result, or empty if that is unavailable. */
+static void write_recorded(const struct gs_write_result *result, struct gs_slice value, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     if (value.length > 0) {
         gs_json_value(out, "result", value);
@@ -45,7 +43,8 @@ static int read_earlier_result(struct gs_request *request, struct gs_response *r
     error = error != 0 ? error : gs_replayed_event_load(&look.past, result, &record, &event, &fault->problem);
     if (error == 0) {
         const struct gs_slice detached = event != NULL ? event->detached : (struct gs_slice){0};
-        write_replay(result, gs_map_get(gs_map_get(detached, "data"), "result"), response);
+        gs_response_header(response, "Idempotency-Replayed", "true");
+        write_recorded(result, gs_map_get(gs_map_get(detached, "data"), "result"), &response->body);
     }
     gs_past_record_close(&record);
     gs_look_close(&look);
@@ -106,6 +105,20 @@ static int respond(struct gs_request *request, struct gs_response *response, str
         write_event_id(result, out);
     }
     gs_json_end_object(out);
+    return 0;
+}
+
+/* A result that exceeds a player's budget of unsent bytes must not turn a call that has written into an error. */
+static int fit_result(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_command *command = request->state;
+    const int error = gs_account_admit_response(request->budget.account, response->body.length, &fault->problem);
+    request->budget.has_response = true;
+    if (error == 0 || !request->is_applied) {
+        return error;
+    }
+    fault->problem = (struct gs_problem){0};
+    response->body.length = 0;
+    write_recorded(&command->result.write.items[0], (struct gs_slice){0}, &response->body);
     return 0;
 }
 
@@ -179,6 +192,7 @@ int gs_handle_call_action(struct gs_request *request, struct gs_response *respon
     request->state = command;
     if (request->principal->player) {
         gs_step_catch(request, redact_fault);
+        gs_step_push(request, request->budget.account != NULL ? fit_result : NULL);
     }
     return gs_await_write(request, command, respond);
 }

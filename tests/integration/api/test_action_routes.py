@@ -1,20 +1,25 @@
 """The routes of actions: stored definitions, who may call and see what, retries, statistics and personal data.
 
-usage: test_action_routes.py GLOBALSTATE
+usage: test_action_routes.py GLOBALSTATE [--without-faketime]
 """
+import base64
 import json
+import shutil
 import sys
 import unittest
 
 from support.cluster import Cluster, assert_equal_digests
 from support.http_client import token
 from support.players import listen, player, player_id, put_schema, receive_until, succeed
+from support.timed_node import TimedNode
 from support.waits import wait_for_progress
 from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
+HAS_FAKETIME = "--without-faketime" not in sys.argv  # sanitizers cannot run with it
 SERVER = "events:write state:read"
 NOT_ADMIN = "state:read state:write events:read events:write sync:read sync:write audit:read"
+LARGE = "if args.w then ctx.create('note', {a = 1}) end return string.rep('x', 30000)"
 COUNT = """local id = ctx.player or args.id
   local n = ((ctx.read("hero", id) or {}).n or 0) + 1
   ctx.change("hero", id, {{op = "increment", path = "/n", by = 1}})
@@ -77,7 +82,7 @@ class OneRegion(unittest.TestCase):
                 ([], 400, None, None), ({}, 400, "/source", None), ({"source": 1}, 400, "/source", None),
                 ({"source": "x = 1"}, 400, "/source", None), (function("\nx = = 1"), 400, "/source", 3),
                 ({"source": 'require("l")', "lib": {"l": "\n)"}}, 400, "/lib/l", 2),
-                (function("", lib={"l": 1}), 400, "/lib/l", None), (function("", lib=[]), 400, "/lib", None),
+                (function("", lib={"l": 1}), 400, "/lib", None), (function("", lib=[]), 400, "/lib", None),
                 (function("", players=1), 400, "/players", None), (function("", player=True), 400, "/player", None),
                 (function("", args=[]), 400, "/args", None), (function("", args={"a/b": 1}), 400, "/args/a~1b", None),
                 (function("", args={"a": {"index": True}}), 400, "/args/a", None),
@@ -108,23 +113,23 @@ class OneRegion(unittest.TestCase):
     def test_only_admin_reads_or_writes_a_source(self):
         node, bearer = self.node, token("almost", NOT_ADMIN)
         socket = self.enterContext(WebSocket(node.stream_port, bearer, timeout=60))
-        define(node, "odds", "-- SECRET 1")
+        define(node, "odds", "-- ODDS 1")
         socket.subscribe("q", "gs.action/*", "marker/*")
         seen = socket.receive_snapshots("q")
         succeed(node.call("PUT", "/subscriptions/s", {"types": ["gs.action", "marker"], "from": "start"},
                           bearer=bearer))
-        define(node, "odds", "-- SECRET 2")
+        define(node, "odds", "-- ODDS 2")
         succeed(node.call("PUT", "/state/marker/m", {"a": "LAST"}))
         seen += receive_until(socket, ["LAST"])
         seen.append(node.call("POST", "/subscriptions/s/take", {}, bearer=bearer).json)
         self.assertIn("LAST", json.dumps(seen[-1]))
-        self.assertNotIn("SECRET", json.dumps(seen))
+        self.assertNotIn("ODDS", json.dumps(seen))
         reads = [("GET", path) for path in (
             "/actions/odds", "/state/gs.action/odds", "/state/gs%2Eaction/odds?atVersion=1", "/state/gs.action",
             "/events/gs.action/odds", "/events?limit=1000", "/events?type=gs.action", "/history?eventType=gs.action")]
         for request in [*reads, ("POST", "/state/read", {"aggregates": [{"type": "gs.action", "id": "odds"}]})]:
-            wait_for_progress(f"admin reads {request}", lambda: b"SECRET" in node.call(*request).body)
-            self.assertNotIn(b"SECRET", node.call(*request, bearer=bearer).body, request)
+            wait_for_progress(f"admin reads {request}", lambda: b"ODDS" in node.call(*request).body)
+            self.assertNotIn(b"ODDS", node.call(*request, bearer=bearer).body, request)
         define(node, "peek", "return ctx.read(args.type, 'odds')")
         self.assertEqual(self.call("peek", {"type": "gs.action"}, bearer=bearer).status, 422)
         for request in (("PUT", "/state/gs.action/odds", {"a": 1}), ("DELETE", "/state/gs.action/odds"),
@@ -204,7 +209,7 @@ class OneRegion(unittest.TestCase):
         self.assertEqual(event["data"], {"args": {"say": 1}, "result": written["result"]})
 
         def audit(query):
-            return [entry["action"] for entry in self.node.call("GET", "/audit?" + query).json["items"]]
+            return [entry["action"] for entry in self.node.call("GET", "/audit?" + query).json["entries"]]
 
         wait_for_progress("the entry", lambda: audit("kind=write&target=/state/hero/" + id))
         self.assertEqual(audit("kind=write&target=/state/hero/" + id), ["POST /actions/{}"])
@@ -237,8 +242,7 @@ class OneRegion(unittest.TestCase):
         self.assertNotIn(b"invented", self.node.call("GET", "/metrics").body)
 
     def test_the_event_counts_against_the_budget_of_written_bytes(self):
-        define(self.node, "large", "if args.w then ctx.create('note', {a = 1}) end return string.rep('x', 30000)",
-               players=True)
+        define(self.node, "large", LARGE, players=True)
         calls = [({"pad": "x" * 15000}, None)] * 4 + [({"w": 1}, key) for key in "abca"]
         responses = [self.call("large", *each, bearer=player("big")) for each in calls]
         self.assertEqual([each.status for each in responses], [200] * 6 + [429, 200])
@@ -252,6 +256,14 @@ class OwnCluster(unittest.TestCase):
         responses = (call(node, "spin", bearer=player("ada")) for _ in range(2000))
         self.assertIn("GS_PLAYER_CPU_MS", next(each for each in responses if each.status != 422).json["detail"])
 
+    def test_a_result_that_exceeds_the_budget_of_unsent_bytes(self):
+        (node,) = self.enterContext(Cluster(PROGRAM, regions=["eu-west"], GS_RATE_PLAYER="0",
+                                            GS_PLAYER_UNSENT_BYTES="20000"))
+        define(node, "large", LARGE, players=True)
+        self.assertEqual(problem(call(node, "large", bearer=player("ada")), "code"), (422, "too_large"))
+        for _ in range(2):
+            self.assertEqual(set(call(node, "large", {"w": 1}, "k", player("ada")).json), {"eventId", "resultGone"})
+
     def test_the_number_of_actions_is_limited(self):
         (node,) = self.enterContext(Cluster(PROGRAM, regions=["eu-west"], GS_RATE_SUBJECT="0"))
         for i in range(1000):
@@ -260,8 +272,21 @@ class OwnCluster(unittest.TestCase):
         define(node, "a0", "return 1")
         self.assertEqual(list(listed(node)), sorted(f"a{i}" for i in range(1000)))
 
-    def start(self):
-        cluster = self.enterContext(Cluster(PROGRAM, regions=["eu-west", "us-east"], GS_RATE_PLAYER="0"))
+    def test_a_backup_has_definitions_and_results(self):
+        (node,) = cluster = self.enterContext(Cluster(PROGRAM, regions=["eu-west"]))
+        define(node, "count", COUNT)
+        first = call(node, "count", {"id": "a"}, "k").json
+        node.stop()
+        folders = cluster.directory + "/backup", "--data-dir", node.directory + "/data"
+        self.assertEqual(cluster.run("backup", *folders).returncode, 0)
+        shutil.rmtree(folders[2])
+        self.assertEqual(cluster.run("restore", *folders, GS_REGION=node.region).returncode, 0)
+        node.start()
+        self.assertEqual(call(node, "count", {"id": "a"}, "k").json, first)
+        self.assertEqual(call(node, "count", {"id": "a"}).json["result"], {"n": 2})
+
+    def start(self, **more):
+        cluster = self.enterContext(Cluster(PROGRAM, regions=["eu-west", "us-east"], GS_RATE_PLAYER="0", **more))
         for node in cluster:
             wait_for_progress("the feature level", lambda: node.call(
                 "PUT", "/actions/" + node.region, function(COUNT, players=True)).status == 200)
@@ -286,6 +311,23 @@ class OwnCluster(unittest.TestCase):
             self.assertEqual(node.call("GET", "/actions/both").json, versions[call(node, "both").json["result"]])
             self.assertEqual(list(listed(node)), ["both", "us-east"])
         self.assertEqual(call(eu, "eu-west", {"id": "a"}, "k").json, first)
+
+    @unittest.skipUnless(HAS_FAKETIME, "needs libfaketime")
+    def test_only_admin_reads_a_quarantined_definition(self):
+        eu, ahead = self.start(node_type=TimedNode)
+        eu.stop()
+        ahead.set_clock(3600)
+        lasting = token(exp=2**33)
+        succeed(ahead.call("PUT", "/actions/early", function("-- ODDS"), bearer=lasting))
+        eu.start()
+
+        def is_readable(bearer):
+            items = [eu.call("GET", "/quarantine/" + item["id"], bearer=bearer).json
+                     for item in eu.call("GET", "/quarantine").json["items"]]
+            return any(b"ODDS" in base64.b64decode(item.get("record", "")) for item in items)
+
+        wait_for_progress("the quarantined definition", lambda: is_readable(lasting))
+        self.assertFalse(is_readable(token("almost", NOT_ADMIN)))
 
     def test_export_and_erasure_match_the_player_of_a_call(self):
         eu, us = cluster = self.start()
@@ -314,4 +356,4 @@ class OwnCluster(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(argv=[each for each in sys.argv if each != "--without-faketime"])

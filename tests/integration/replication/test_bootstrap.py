@@ -214,10 +214,14 @@ class Late(unittest.TestCase):
         client = eu.client()
         event = {"aggregateType": "player", "aggregateId": "p", "eventType": "t",
                  "ops": [{"op": "increment", "path": "/gold", "by": 1}]}
+        action = {"source": "function run(ctx) ctx.create('item', {n = 1}) return 42 end"}
+        call = "POST", "/actions/answer", {}, {"Idempotency-Key": "k"}
+        self.assertEqual(eu.call("PUT", "/actions/answer", action).status, 200)
+        event_id = eu.call(*call).json["eventId"]
 
         def forgotten():
             self.assertEqual(client.call("POST", "/events", {"events": [event] * 20}).status, 201)
-            return eu.status()["counters"]["recordsRemoved"] > 0
+            return eu.status()["counters"]["recordsRemoved"] > 0 and "result" not in eu.call(*call).json
         wait_for("old events are gone", forgotten, every=0.5)
         client.close()
         cluster.write(cluster.trust_file, eu.trust_line + "\n" + ap.trust_line + "\n")
@@ -227,6 +231,9 @@ class Late(unittest.TestCase):
         ap.wait_ready()
         self.assertEqual(ap.states("player"), eu.states("player"))
         self.assertIn("a snapshot was installed", ap.log())
+        self.assertEqual(eu.call(*call).json, {"eventId": event_id, "resultGone": True})
+        self.assertEqual(ap.call("POST", "/actions/answer?dryRun=true").json["result"], 42)
+        self.assertEqual([item["name"] for item in ap.call("GET", "/actions").json["items"]], ["answer"])
 
         def unseen():
             return [job for job in ap.call("GET", "/sync").json["items"] if job["mode"] == "history"
