@@ -192,7 +192,7 @@ class OneRegion(unittest.TestCase):
         replay = self.call("once?replayOnly=true", *requests[0][1:])
         self.assertEqual((replay.json, replay.headers["idempotency-replayed"]), (first[0], "true"))
         for target, id in (("count", "r"), ("once", "other"), ("once?player=" + player_id("r1"), "r")):
-            self.assertEqual(self.call(target, {"id": id}, *requests[2][2:]).json["code"], "idempotency_key_reused")
+            self.assertEqual(self.call(target, {"id": id}, *requests[2][2:]).json.get("code"), "idempotency_key_reused")
         self.assertEqual(self.call("count?replayOnly=true", {"id": "r"}, "new").status, 503)
         self.assertEqual(self.node.state("hero/r"), {"n": 2})
         define(self.node, "silent", "ctx.create('note', {a = 1})")
