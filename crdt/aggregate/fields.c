@@ -79,6 +79,15 @@ static void write_names(const struct gs_dot_map *root, const struct gs_path *pat
     }
 }
 
+uint32_t gs_aggregate_count_names(const struct gs_aggregate *aggregate, uint32_t limit) {
+    struct gs_map_members members = gs_map_members_begin(&aggregate->root, true);
+    uint32_t count = 0;
+    while (count < limit && gs_map_members_next(&members)) {
+        count++;
+    }
+    return count;
+}
+
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out) {
     write_names(&aggregate->root, path, out);
 }

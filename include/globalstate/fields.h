@@ -38,6 +38,9 @@ typedef int (*gs_field_fn)(void *context, const struct gs_path *path, int type);
 int gs_aggregate_visit_fields(const struct gs_aggregate *aggregate, const struct gs_path *path, gs_field_fn visit,
                               void *context);
 
+/* Counts the keys at the aggregate's top level, and stops at `limit`. */
+uint32_t gs_aggregate_count_names(const struct gs_aggregate *aggregate, uint32_t limit);
+
 /* Appends the sorted keys of the map at `path` to `out`, as a canonically encoded array of strings. The empty path
  * selects the aggregate's top level. The array is empty if no map is at `path`. */
 void gs_aggregate_names(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_buffer *out);

@@ -9,6 +9,7 @@ core_lib = static_library(
     'actions/host.c',
     'actions/produce.c',
     'actions/run.c',
+    'actions/view.c',
     'check.c',
     'closing/accessors.c',
     'closing/closing.c',

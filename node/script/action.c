@@ -8,8 +8,8 @@
 
 #include <stdio.h>
 
-void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*thread_time_ns)(void)) {
-    scripts->thread_time_ns = thread_time_ns;
+void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*busy_us)(void)) {
+    scripts->busy_us = busy_us;
 }
 
 static int report(const struct gs_script_location *location, int code, const char *field, const char *reason,
@@ -95,6 +95,12 @@ int gs_script_compile_action(struct gs_scripts *scripts, struct gs_slice source,
     return 0;
 }
 
+static uint32_t count_steps(const struct gs_scripts *scripts) {
+    const uint64_t counted = (uint64_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
+    const uint64_t timed = scripts->elapsed_us * GS_SCRIPT_STEPS_MAX / GS_SCRIPT_TIME_MAX_MS / 1000;
+    return (uint32_t)(counted > timed ? counted : timed);
+}
+
 int gs_script_run_action(const struct gs_script *script, const struct gs_script_call *call,
                          struct gs_script_outcome *outcome, struct gs_problem *problem) {
     struct gs_scripts *scripts = script->scripts;
@@ -106,7 +112,7 @@ int gs_script_run_action(const struct gs_script *script, const struct gs_script_
     scripts->host_steps = call->host->steps;
     const int status = lua_pcall(scripts->lua, 2, 0, 1);
     scripts->context = NULL;
-    outcome->steps = (uint32_t)(GS_SCRIPT_STEPS_MAX - scripts->steps_left);
+    outcome->steps = count_steps(scripts);
     if (status == LUA_OK) {
         return 0;
     }

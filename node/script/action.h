@@ -22,11 +22,11 @@ enum {
     GS_SCRIPT_TIME_MAX_MS = 7,         /* The processor time of compiling or of one run. */
 };
 
-/* Enables the time limit of actions. `thread_time_ns` returns the processor time of the calling thread.
+/* Enables the time limit of actions, or disables it for NULL. `busy_us` returns the thread's processor time.
  *
  * The step limit ends ordinary scripts first. The time limit is for work inside Lua that steps cannot measure, such as
  * colliding table keys or quadratic parsing. It never applies to checks, which all regions must evaluate alike. */
-void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*thread_time_ns)(void));
+void gs_scripts_set_clock(struct gs_scripts *scripts, uint64_t (*busy_us)(void));
 
 /* Where compiling or running an action failed. */
 struct gs_script_location {
@@ -46,7 +46,8 @@ struct gs_script_target {
  * the failure in `problem`, which is never NULL. GS_ECHECK denotes a mistake in the script. */
 struct gs_script_host {
     void *context;
-    /* Yields the aggregate's state, or NULL if it does not exist. It is called for every ctx.read. */
+    /* Yields the aggregate's state, or NULL if it does not exist. It is called for every ctx.read. The state's
+     * callbacks return GS_ETOOBIG for a value that is too large to read. */
     int (*read)(void *context, const struct gs_script_target *target, const struct gs_script_source **ret_state,
                 struct gs_problem *problem);
     /* `path` is a JSON Pointer, and `query` is a map. An empty `*ret_value` is nil in the script. */
@@ -84,7 +85,8 @@ struct gs_script_outcome {
     struct gs_slice result; /* after success: the canonical value, which is nil if the function returned nothing */
     struct gs_slice reason; /* after ctx.reject: 1 to GS_SCRIPT_REASON_MAX bytes of UTF-8 */
     struct gs_script_location location; /* after any failure */
-    uint32_t steps;                     /* the cost of the run */
+    /* The cost of the run. If it used a larger share of the time limit than of the step limit, that share counts. */
+    uint32_t steps;
 };
 
 /* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a

@@ -14,7 +14,8 @@
 #define SOURCE_CHUNK "action"
 #define LIBRARY_CHUNK "lib/"
 
-enum { PIECE_BYTES = 512 };       /* The source that is parsed between checks of the time limit. */
+enum { PIECE_BYTES = 512 }; /* The source that is parsed between checks of the time limit. */
+enum { JUMPS_MAX = 1000 };
 enum { LOADED = 1, MODULES = 2 }; /* the upvalues of `require` */
 
 static bool is_library_name(struct gs_slice name) {
@@ -68,6 +69,18 @@ static const char *read_piece(lua_State *lua, void *context, size_t *ret_size) {
     return piece;
 }
 
+/* Lua resolves all pending jumps at once, in quadratic time, where the time limit cannot interrupt it. */
+static void check_jumps(lua_State *lua, struct gs_slice text) {
+    uint32_t jumps = 0;
+    for (size_t i = 0; i + strlen("break") <= text.length; i++) {
+        jumps += memcmp(text.bytes + i, "goto", strlen("goto")) == 0 ||
+                 memcmp(text.bytes + i, "break", strlen("break")) == 0;
+    }
+    if (jumps > JUMPS_MAX) {
+        gs_room_fail(lua, "a source may contain the words goto and break at most %d times", JUMPS_MAX);
+    }
+}
+
 /* Compiles and runs `text`, and pushes the value that it returns. `chunk` begins with "=". */
 static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const char *chunk, struct gs_slice text) {
     struct gs_scripts *scripts = gs_room_of(lua);
@@ -77,6 +90,7 @@ static void run_chunk(lua_State *lua, struct gs_script_modules *modules, const c
         gs_room_fail(lua, "the source and the libraries that it requires have more than %d bytes",
                      GS_SCRIPT_ACTION_TEXT_MAX);
     }
+    check_jumps(lua, text);
     luaL_checkstack(lua, LUA_MINSTACK, NULL); /* The stack is mutable, so it must not grow into `code`. */
     struct gs_slice rest = text;
     scripts->code = modules->code;

@@ -11,7 +11,7 @@
 
 enum {
     LOOKUP_STEPS = 8,  /* what it takes to call back and to make a value, in instructions of Lua */
-    ENTRY_STEPS = 3,   /* to encode one entry of a collection */
+    ENTRY_STEPS = 7,   /* to encode one entry of a collection */
     BYTES_A_STEP = 16, /* of a value that is passed over */
 };
 
@@ -44,6 +44,9 @@ static struct gs_reader reader_at(const struct seen *seen, const uint8_t *at) {
 }
 
 static void check_callback(lua_State *lua, int error) {
+    if (error == GS_ETOOBIG && gs_room_of(lua)->is_action) {
+        gs_room_fail(lua, "the value is too large to read at once: read single members, or use ctx.entries");
+    }
     if (error != 0) {
         gs_room_of(lua)->error = error;
         gs_room_fail(lua, "the state could not be read");
@@ -56,6 +59,7 @@ static void prepay(lua_State *lua, const struct gs_script_source *source, const 
     uint32_t entries = 0;
     if (gs_room_of(lua)->is_action && source->count != NULL && path->depth > 0) {
         check_callback(lua, source->count(source->context, path, &entries));
+        check_callback(lua, entries > GS_SCRIPT_STEPS_MAX / ENTRY_STEPS ? GS_ETOOBIG : 0);
         gs_room_spend(lua, (size_t)entries * ENTRY_STEPS);
     }
 }

@@ -14,7 +14,7 @@ enum {
     LONG_TEXT_BYTES = 8192,          /* With a longer string, an action's budget is checked at every instruction. */
     CLOCK_EVERY_STEPS = 256,
     /* The most that one interval between readings counts, so that a stall of the machine does not fail a run. */
-    INTERVAL_MAX_NS = 2500 * 1000,
+    INTERVAL_MAX_US = 2500,
     REASON_MAX = 240,
 };
 
@@ -122,8 +122,8 @@ void gs_room_restore(struct gs_scripts *scripts, const struct gs_room_image *ima
     scripts->context = NULL;
     scripts->host_steps = NULL;
     scripts->clock_due = GS_SCRIPT_STEPS_MAX - CLOCK_EVERY_STEPS;
-    scripts->clock_ns = 0;
-    scripts->elapsed_ns = 0;
+    scripts->clock_us = 0;
+    scripts->elapsed_us = 0;
 }
 
 void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image) {
@@ -140,17 +140,18 @@ struct gs_scripts *gs_room_of(lua_State *lua) {
 /* The first reading starts the measurement, so a short run makes no system call. */
 void gs_room_check_time(lua_State *lua) {
     struct gs_scripts *scripts = gs_room_of(lua);
-    if (!scripts->is_action || scripts->thread_time_ns == NULL) {
+    if (!scripts->is_action || scripts->busy_us == NULL) {
         scripts->clock_due = INT64_MIN;
         return;
     }
-    const uint64_t now_ns = scripts->thread_time_ns();
-    const uint64_t interval_ns = scripts->clock_ns != 0 ? now_ns - scripts->clock_ns : 0;
-    scripts->elapsed_ns += interval_ns < INTERVAL_MAX_NS ? interval_ns : INTERVAL_MAX_NS;
-    scripts->clock_ns = now_ns;
+    const uint64_t now_us = scripts->busy_us();
+    const uint64_t interval_us = scripts->clock_us != 0 ? now_us - scripts->clock_us : 0;
+    scripts->elapsed_us += interval_us < INTERVAL_MAX_US ? interval_us : INTERVAL_MAX_US;
+    scripts->clock_us = now_us;
     scripts->clock_due = scripts->steps_left - CLOCK_EVERY_STEPS;
-    if (scripts->elapsed_ns > GS_SCRIPT_TIME_MAX_MS * UINT64_C(1000000)) {
-        gs_room_fail(lua, "the limit of %d ms of processor time was exceeded", GS_SCRIPT_TIME_MAX_MS);
+    if (scripts->elapsed_us > GS_SCRIPT_TIME_MAX_MS * UINT64_C(1000)) {
+        gs_room_fail(lua, "the limit of %d ms of processor time was exceeded after %d steps", GS_SCRIPT_TIME_MAX_MS,
+                     (int)(GS_SCRIPT_STEPS_MAX - scripts->steps_left));
     }
 }
 

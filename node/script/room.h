@@ -30,10 +30,10 @@ struct gs_scripts {
     struct gs_memory *memory;
     uint8_t *block; /* GS_SCRIPT_MEMORY bytes, aligned for any type */
     size_t used;
-    lua_State *lua;                   /* The Lua state, which is allocated in `block`. */
-    struct gs_room_image bare;        /* The image with the global environment but no script. */
-    uint64_t (*thread_time_ns)(void); /* may be NULL */
-    struct gs_buffer encoded;         /* The value being encoded. It is here because Lua errors skip C frames. */
+    lua_State *lua;            /* The Lua state, which is allocated in `block`. */
+    struct gs_room_image bare; /* The image with the global environment but no script. */
+    uint64_t (*busy_us)(void); /* may be NULL */
+    struct gs_buffer encoded;  /* The value being encoded. It is here because Lua errors skip C frames. */
     /* The remaining members describe the current run. */
     int64_t steps_left;
     size_t text_longest; /* The length in bytes of the longest string created. */
@@ -48,8 +48,8 @@ struct gs_scripts {
     struct gs_arena *code;
     uint64_t *host_steps; /* see gs_script_host; may be NULL */
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */
-    uint64_t clock_ns;    /* The last reading, or 0. */
-    uint64_t elapsed_ns;
+    uint64_t clock_us;    /* The last reading, or 0. */
+    uint64_t elapsed_us;
 };
 
 /* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */

@@ -297,6 +297,7 @@ const struct gs_script_calls gs_script_calls = {
     .compile = gs_script_compile,
     .free = gs_script_free,
     .run = gs_script_run,
+    .set_clock = gs_scripts_set_clock,
     .compile_action = gs_script_compile_action,
     .run_action = gs_script_run_action,
 };

@@ -110,6 +110,7 @@ struct gs_script_calls {
                const struct gs_script_source *after, const struct gs_script_event *event,
                struct gs_script_result *ret_result, struct gs_problem *problem);
     /* See action.h. */
+    void (*set_clock)(struct gs_scripts *scripts, uint64_t (*busy_us)(void));
     int (*compile_action)(struct gs_scripts *scripts, struct gs_slice source, struct gs_slice libraries,
                           struct gs_script **ret_script, struct gs_script_location *location,
                           struct gs_problem *problem);

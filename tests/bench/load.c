@@ -26,6 +26,7 @@ static const char usage[] =
     "  --fill           creates each player once, instead of a measurement (http, redis)\n"
     "  --player FILE    --fill sends this body with PUT (http), or these fields and values, one per line (redis)\n"
     "  --items N        a write purchases one of N items: it changes the gold, the item's count and the xp\n"
+    "  --action         makes such a purchase by calling the action `purchase` (http)\n"
     "  --script SHA     the loaded script that makes such a purchase (redis)\n"
     "  --minimal        requests return=minimal, and operations instead of states for the listener (http)\n"
     "  --listener PORT  like --listen, over a second connection: a WebSocket (http) or SUBSCRIBE (redis)\n"
@@ -105,6 +106,7 @@ static bool set_flag(struct load_options *options, const char *name) {
                  : strcmp(name, "--listen") == 0  ? &options->listen
                  : strcmp(name, "--wait") == 0    ? &options->wait
                  : strcmp(name, "--hold") == 0    ? &options->hold
+                 : strcmp(name, "--action") == 0  ? &options->action
                  : strcmp(name, "--minimal") == 0 ? &options->minimal
                                                   : NULL;
     if (flag != NULL) {
@@ -173,6 +175,7 @@ static void parse_options(struct load_options *options, int argc, char **argv) {
     require_usage(!options->listen || protocol == &load_websocket, "--listen");
     require_usage(options->batch == 0 || protocol == &load_http, "--batch");
     require_usage(!options->keyed || protocol != &load_redis, "--keyed");
+    require_usage(!options->action || (protocol == &load_http && options->items > 0), "--action");
     require_usage(!options->minimal || (protocol == &load_http && options->batch == 0), "--minimal");
     require_usage(options->items == 0 || (options->batch == 0 && !options->fill), "--items");
     require_usage((options->script != NULL) == (options->items > 0 && protocol == &load_redis), "--script");

@@ -28,7 +28,7 @@ struct load_options {
     uint32_t clients, depth, players, write_percent, batch, pid, items;
     uint64_t requests;
     double rate, seconds, patience_s;
-    bool fill, keyed, listen, wait, hold, minimal;
+    bool fill, keyed, listen, wait, hold, minimal, action;
 };
 
 struct load_request {

@@ -143,6 +143,10 @@ static void http_encode(struct load_link *link, const struct load_request *reque
     } else if (link->options->fill) {
         gs_buffer_append(&body, link->options->player.bytes, link->options->player.length);
         gs_buffer_printf(out, "PUT /state/player/p%u", request->player);
+    } else if (link->options->action) {
+        gs_buffer_printf(&body, "{\"player\":\"p%u\",\"item\":\"i%04u\"}", request->player,
+                         item_of(link->options, request));
+        gs_buffer_text(out, "POST /actions/purchase");
     } else {
         write_patch(link->options, request);
         gs_buffer_printf(out, "PATCH /state/player/p%u", request->player);
@@ -191,6 +195,8 @@ static struct load_message http_parse(struct load_link *link, const char *bytes,
     bool success = false;
     if (is_batch(link->options, request)) {
         success = status == 201 && after(content, size, "\"eventId\":") != NULL;
+    } else if (request->write && link->options->action) {
+        success = status == 200 && after(content, size, "\"eventId\":") != NULL;
     } else if (request->write && link->options->minimal) {
         success = status == 204 || is_created;
     } else {

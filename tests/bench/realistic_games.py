@@ -102,7 +102,8 @@ class Stage:
 class Game:
     """Creates the players on a new server. `purchases` and `listeners` are arguments for the load generator."""
 
-    def __init__(self, stage: Stage, side: Side, players: int, items: int = realistic.ITEMS, minimal: bool = False):
+    def __init__(self, stage: Stage, side: Side, players: int, items: int = realistic.ITEMS, minimal: bool = False,
+                 action: bool = False):
         self.stage, self.side, self.players, self.meter = stage, side, players, Meter(side.pids)
         self.purchases: list[object] = ["--players", players, "--items", items]
         if isinstance(side, RedisSide):
@@ -114,6 +115,9 @@ class Game:
             realistic.install_schema(side.node)
             text, flags = player_json(items), ["--minimal"]
             self.purchases += ["--keyed", *(flags if minimal else [])]
+            if action:
+                realistic.install_action(side.node)
+                self.purchases.append("--action")
             self.listeners = ["--listener", side.node.stream_port]
         self.empty_bytes = side.state_bytes()
         with tempfile.NamedTemporaryFile("w", encoding="ascii") as file:

@@ -61,6 +61,7 @@ def cost(stage: Stage) -> str:
              "minimal, a tenth of the size": Game(stage, stage.node(), players, ITEMS // 10, minimal=True),
              "default, PostgreSQL": Game(stage, stage.node(postgres=True), players),
              "default, three regions": Game(stage, stage.node(regions=3), players),
+             "action": Game(stage, stage.node(), players, minimal=True, action=True),
              "Redis script": Game(stage, RedisSide(stage.stack), players)}
     costs = metered(stage, games, lambda game: ["--clients", players, "--rate", rate, *game.listeners])
     for name, game in games.items():
@@ -71,6 +72,8 @@ def cost(stage: Stage) -> str:
              f"{one['memory'] / 1000:.1f} KB", milliseconds(one["p99"])] for name, one in costs.items()]
     for title, name, base in (("default ÷ Redis", "default", "Redis script"),
                               ("minimal ÷ Redis", "minimal", "Redis script"),
+                              ("action ÷ Redis", "action", "Redis script"),
+                              ("action ÷ minimal", "action", "minimal"),
                               ("full size ÷ a tenth", "minimal", "minimal, a tenth of the size")):
         rows.append([title, *(f"{divide(value, costs[base][key]):.2f}" for key, value in costs[name].items())])
     return (f"{players:,} players of {len(player_json(ITEMS)) / 1000:.1f} KB make {rate:,} purchases per second, "

@@ -2,8 +2,10 @@
  *
  *   build/tests/bench/script_bench [ROUNDS]
  *
- * The last ones reach a cap: that is the longest that a write can be held up. */
-#include "tests/support/script_state.h"
+ * The last ones reach a cap: that is the longest that a write can be held up. Actions follow, with the processor
+ * time of the slowest known ones. */
+#include "node/base/clock.h"
+#include "tests/support/script_host.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -70,6 +72,84 @@ static void measure(struct gs_scripts *scripts, const struct example *example, s
     gs_script_free(script);
 }
 
+/* The source is `top`, `times` copies of `repeated` and `rest`, then a function with `body`. */
+struct action {
+    const char *name, *body, *top, *repeated, *rest;
+    int times;
+};
+
+#define FOREVER(statement) " while true do " statement " end"
+#define PURCHASE \
+    "if ctx.read('p', 'a').gold > 5 then ctx.change('p', 'a', {{op = 'increment', path = '/gold', by = -5}}) end"
+#define TABLE(count, key) "local t = {} for i = 1, " #count " do t[" key "] = -i end "
+#define ZEROS(count) "local a, b = ('\\0'):rep(250):rep(" #count "), ('\\0'):rep(250):rep(" #count ")"
+
+static const struct action actions[] = {
+    {"a purchase", .body = PURCHASE},
+    {"the same, 60 KB of source", PURCHASE, .times = 500,
+     .repeated = "function f(hero, n) if hero.gold < n * 5 then return nil, 'poor' end return {gold = hero.gold - n, "
+                 "xp = n // 2} end\n"},
+    {"sorting 200 records", .body = "local t = {} for i = 1, 200 do t[i] = {n = ctx.random(99)} end "
+                                    "table.sort(t, function(a, b) return a.n < b.n end)"},
+    {"a loop", .body = FOREVER("")},
+    {"fields", .body = "local p = ctx.read('p', 'a')" FOREVER("local g = p.gold")},
+    {"draws", .body = FOREVER("ctx.random(6)")},
+    {"changes", .body = FOREVER("ctx.change('p', 'a', {{op = 'unset', path = {'a', 1}}})")},
+    {"copies", .body = "local p = ctx.read('p', 'a')" FOREVER("table.copy(p)")},
+    {"a large map", .body = TABLE(5000, "'k' .. i") "return t"},
+    {"shared tables", .body = "local t = {} for i = 1, 15 do t = {t, t, t, t} end return t"},
+    {"sorting", .body = TABLE(2000, "i") FOREVER("table.sort(t)")},
+    {"pairs", .body = TABLE(12000, "i * 7919") FOREVER("pairs(t)")},
+    {"an emptied table", .body = TABLE(9000, "-i") "for i = 1, 9000 do t[-i] = nil end" FOREVER("next(t)")},
+    {"colliding keys", .body = TABLE(16000, "1 + i * 0x1p-50")},
+    {"formatting floats", .body = FOREVER("local s = ('%99.99f'):format(1e308)")},
+    {"joining floats", .body = "local x = 1e308" FOREVER("local s = x .. x .. x")},
+    {"comparing 250 zero bytes", .body = ZEROS(1) FOREVER("if a < b then end")},
+    {"8,000 zero bytes", .body = FOREVER("if a < b then end"), .top = ZEROS(32)},
+    {"130,000 zero bytes", .body = FOREVER("if a < b then end"), .top = ZEROS(520)},
+    {"strings as numbers", .body = "local a = ('0'):rep(250):rep(520)" FOREVER("math.abs(a)")},
+    {"a pattern", .body = "return (('a'):rep(5000)):match(('a*'):rep(20) .. 'b')"},
+    {"recursion", .body = "return 1 + run()"},
+    {"memory", .body = "local t" FOREVER("t = {t}")},
+    {"top level: a loop", "", .top = FOREVER("")},
+    {"top level: dense data", "", .top = "t = {", .repeated = "{a=1.5},", .rest = "}", .times = 8000},
+    {"top level: a chain of or", "", .top = "a = a", .repeated = " or a", .times = 13000},
+    {"top level: jumps", "", .repeated = "goto a ", .rest = "::a::", .times = 1000},
+};
+
+static void measure_action(struct gs_scripts *scripts, const struct action *action, const char *state) {
+    struct gs_buffer source = {0};
+    struct gs_script_outcome outcome = {0};
+    struct gs_problem problem = {0};
+    uint64_t least_us[2] = {UINT64_MAX, UINT64_MAX};
+    gs_buffer_text(&source, action->top != NULL ? action->top : "");
+    for (int i = 0; i < action->times; i++) {
+        gs_buffer_text(&source, action->repeated);
+    }
+    gs_buffer_printf(&source, "%s function run(ctx) %s end", action->rest != NULL ? action->rest : "", action->body);
+    for (int round = 0; round < 5; round++) {
+        struct gs_script *script = NULL;
+        struct script_host host;
+        script_host_open(&host, state);
+        uint64_t at_us[3] = {gs_busy_us()};
+        const int error = gs_script_compile_action(scripts, gs_slice_make(source.bytes, source.length),
+                                                   (struct gs_slice){0}, &script, NULL, &problem);
+        at_us[1] = gs_busy_us();
+        if (error == 0) {
+            (void)gs_script_run_action(script, &host.call, &outcome, &problem);
+        }
+        at_us[2] = gs_busy_us();
+        for (int i = 0; i < 2; i++) {
+            least_us[i] = at_us[i + 1] - at_us[i] < least_us[i] ? at_us[i + 1] - at_us[i] : least_us[i];
+        }
+        gs_script_free(script);
+        script_host_close(&host);
+    }
+    printf("action: %-26s %5u us a run  %5u us to compile  %6u steps  %s\n", action->name, (unsigned)least_us[1],
+           (unsigned)least_us[0], outcome.steps, problem.detail);
+    gs_buffer_close(&source);
+}
+
 int main(int argc, char **argv) {
     int runs = argc > 1 ? (int)strtol(argv[1], NULL, 10) : 2000;
     struct gs_scripts *scripts = NULL;
@@ -87,6 +167,10 @@ int main(int argc, char **argv) {
     }
     for (size_t i = 0; i < sizeof examples / sizeof *examples; i++) {
         measure(scripts, &examples[i], states, examples[i].is_long ? 5 : runs);
+    }
+    gs_scripts_set_clock(scripts, gs_busy_us);
+    for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
+        measure_action(scripts, &actions[i], (const char *)json.bytes);
     }
     gs_scripts_close(scripts);
     script_state_close(&states[0]);

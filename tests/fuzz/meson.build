@@ -1,6 +1,6 @@
 # Fuzzing with clang's libFuzzer, where it is installed: a bounded run of each target. run.sh compiles; README.md.
-fuzz_targets = ['delta', 'state', 'join', 'json', 'batch', 'sealed', 'message', 'compare', 'snapshot', 'link', 'member', 'compress', 'frames', 'head', 'jwks', 'jwt', 'message_pack', 'pointer', 'sheet', 'used_names']
-fuzz_sources = files('fuzz_batch.c', 'fuzz_compare.c', 'fuzz_compress.c', 'fuzz_delta.c', 'fuzz_frames.c', 'fuzz_head.c', 'fuzz_join.c', 'fuzz_json.c', 'fuzz_jwks.c', 'fuzz_jwt.c', 'fuzz_link.c', 'fuzz_member.c', 'fuzz_message.c', 'fuzz_message_pack.c', 'fuzz_pointer.c', 'fuzz_sealed.c', 'fuzz_sheet.c', 'fuzz_snapshot.c', 'fuzz_state.c', 'fuzz_used_names.c')
+fuzz_targets = ['delta', 'state', 'join', 'json', 'batch', 'sealed', 'message', 'compare', 'snapshot', 'link', 'member', 'compress', 'frames', 'head', 'jwks', 'jwt', 'lua_values', 'message_pack', 'pointer', 'sheet', 'used_names']
+fuzz_sources = files('fuzz_batch.c', 'fuzz_compare.c', 'fuzz_compress.c', 'fuzz_delta.c', 'fuzz_frames.c', 'fuzz_head.c', 'fuzz_join.c', 'fuzz_json.c', 'fuzz_jwks.c', 'fuzz_jwt.c', 'fuzz_link.c', 'fuzz_lua_values.c', 'fuzz_member.c', 'fuzz_message.c', 'fuzz_message_pack.c', 'fuzz_pointer.c', 'fuzz_sealed.c', 'fuzz_sheet.c', 'fuzz_snapshot.c', 'fuzz_state.c', 'fuzz_used_names.c')
 clang = find_program('clang', required: false)
 fuzzing = clang.found() and get_option('b_sanitize') == 'none' and run_command(
   'sh', '-c', 'echo "int LLVMFuzzerTestOneInput(void); int LLVMFuzzerTestOneInput(void) { return 0; }" | "$1" -fsanitize=fuzzer,address,undefined -x c - -o "$2"',

@@ -44,6 +44,12 @@ exec 9>&- # other targets may go on
 libraries=("-Wl,--gc-sections,-z,start-stop-gc" -lsodium -lcrypto -lzstd -lm -lmsgpackc -lwslay)
 if [[ $target == head ]]; then
     libraries+=(-lcivetweb)
+elif [[ $target == lua_values ]]; then
+    for package in lua5.4 lua-5.4 lua54 lua; do
+        pkg-config --exists "$package" && break
+    done
+    read -ra lua <<<"$(pkg-config --cflags --libs "$package")"
+    libraries+=("$root"/node/script/*.c "$root"/tests/support/script_{host,state}.c "$out/library.a" "${lua[@]}")
 fi
 clang "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" "${libraries[@]}" \
     -o "$out/fuzz_$target"

@@ -258,6 +258,7 @@ def websocket_frames(data):
 SEEDS = {
     "used_names": used_names,
     "message_pack": message_packs,
+    "lua_values": lambda data: [text.encode() for text in JSON] + [bytes(range(n, 256, 7)) for n in range(16)],
     "sheet": sheets,
     "compress": frames,
     "frames": websocket_frames,

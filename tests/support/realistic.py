@@ -17,6 +17,19 @@ SCHEMA = {"writes": "home", "closed": True, "fields": {
     "/quests/*": {"type": "register", "value": "string"},
     "/stats/*": {"type": "counter"},
     "/friends": {"type": "set", "maxSize": 1000}}}
+# The same purchase as an action.
+ACTION = {"args": {"player": {"value": "string"}, "item": {"value": "string"}}, "source": """
+function run(ctx, args)
+  local player = ctx.read("player", args.player)
+  local gold = player.gold
+  if gold < 5 then ctx.reject("insufficient_gold") end
+  local count = player.bag[args.item].count
+  ctx.change("player", args.player, {
+    {op = "increment", path = "/gold", by = -5},
+    {op = "increment", path = {"bag", args.item, "count"}, by = 1},
+    {op = "increment", path = "/xp", by = 10}})
+  return {gold = gold - 5, count = count + 1}
+end"""}
 
 
 def player(items: int = ITEMS) -> dict[str, Any]:
@@ -35,6 +48,11 @@ def purchase(item: int) -> dict[str, Any]:
     """The body of a PATCH. The load generator sends the same one."""
     changes = {"/gold": -PRICE, f"/bag/i{item:04}/count": 1, "/xp": 10}
     return {"ops": [{"op": "increment", "path": path, "by": by} for path, by in changes.items()]}
+
+
+def install_action(client: Any) -> None:
+    response = client.call("PUT", "/actions/purchase", ACTION)
+    assert response.status in (200, 201), response
 
 
 def install_schema(client: Any) -> None:

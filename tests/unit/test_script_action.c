@@ -191,6 +191,10 @@ static void limits_end_a_run(void **state) {
     (void)snprintf(text, sizeof text, "{\"a\":\"%*s\"}", GS_SCRIPT_ACTION_TEXT_MAX, "");
     assert_non_null(strstr(run(text, "{}"), "too_large /source: the source has"));
     assert_non_null(strstr(run("require('a')", text), "too_large /source: line 1"));
+    for (size_t i = 0; i <= 1000; i++) {
+        memcpy(text + i * strlen("goto a "), "goto a ", sizeof "goto a ");
+    }
+    assert_non_null(strstr(run(text, "{}"), "at most 1000 times"));
 }
 
 static void the_host_charges_steps_and_states_are_lazy(void **state) {
@@ -209,14 +213,14 @@ static void the_host_charges_steps_and_states_are_lazy(void **state) {
     gs_script_free(script);
 }
 
-static uint64_t clock_ns, tick_ns, stall_ns;
+static uint64_t clock_us, tick_us, stall_us;
 
-/* Each reading takes tick_ns, and the next one also stall_ns. */
+/* Each reading takes tick_us, and the next one also stall_us. */
 static uint64_t read_clock(void) {
-    const uint64_t now_ns = clock_ns += tick_ns;
-    clock_ns += stall_ns;
-    stall_ns = 0;
-    return now_ns;
+    const uint64_t now_us = clock_us += tick_us;
+    clock_us += stall_us;
+    stall_us = 0;
+    return now_us;
 }
 
 static void the_time_limit_ends_slow_actions_only(void **state) {
@@ -224,15 +228,15 @@ static void the_time_limit_ends_slow_actions_only(void **state) {
     static char source[20000];
     (void)snprintf(source, sizeof source, "%*s", (int)sizeof source - 1, "function run() end");
     gs_scripts_set_clock(scripts, read_clock);
-    tick_ns = 1000000;
+    tick_us = 1000;
     expect_error("for i = 1, 9000 do end", "processor time");
     assert_non_null(strstr(run(source, "{}"), "processor time"));
     struct gs_script *check = NULL;
     assert_int_equal(gs_script_compile(scripts, text_of("for i = 1, 9000 do end function check() end"), &check, NULL),
                      0);
     gs_script_free(check);
-    tick_ns = 1000;
-    stall_ns = 5000000000;
+    tick_us = 1;
+    stall_us = 5000000;
     assert_string_equal(run(source, "{}"), "null");
     gs_scripts_set_clock(scripts, NULL);
 }
@@ -288,6 +292,32 @@ static void a_run_does_not_copy_bytecode(void **state) {
     gs_buffer_close(&source);
 }
 
+static void every_allocation_may_fail(void **state) {
+    (void)state;
+    const char *source = "function run(ctx) ctx.change('h', 'a', {{path = {'x'}}}) return {('x'):rep(5000)} end";
+    for (uint64_t fail_at = 1, count = 1; fail_at <= count; fail_at++) {
+        struct failing_memory failing = {.fail_at = fail_at};
+        struct gs_memory memory = failing_memory(&failing);
+        struct gs_scripts *sandbox = NULL;
+        struct gs_script *script = NULL;
+        struct gs_script_outcome outcome;
+        struct script_host host;
+        script_host_open(&host, "{}");
+        host.arena.memory = &memory;
+        int error = gs_scripts_open(&memory, &sandbox);
+        if (error == 0) {
+            error = gs_script_compile_action(sandbox, text_of(source), (struct gs_slice){0}, &script, NULL, NULL);
+        }
+        error = error != 0 ? error : gs_script_run_action(script, &host.call, &outcome, NULL);
+        assert_int_equal(error, failing.count >= fail_at ? GS_ENOMEM : 0);
+        count = failing.count + 1;
+        gs_script_free(script);
+        gs_scripts_close(sandbox);
+        script_host_close(&host);
+        assert_int_equal(failing.live, 0);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(context_reaches_the_host),
@@ -302,6 +332,7 @@ int main(void) {
         cmocka_unit_test(draws_are_uniform),
         cmocka_unit_test(runs_depend_only_on_their_call),
         cmocka_unit_test(a_run_does_not_copy_bytecode),
+        cmocka_unit_test(every_allocation_may_fail),
     };
     if (gs_scripts_open(NULL, &scripts) != 0) {
         return 1;

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { LINE_MAX_BYTES = 4096, EXAMPLES = 5 };
+enum { LINE_MAX_BYTES = 4096, EXAMPLES = 6 };
 
 static const char *path;
 
@@ -47,6 +47,7 @@ static void play(const struct gs_script *script, const char *line) {
                                                  open_state(&after, gs_map_get(value, "after"))};
     struct gs_script_event members = {.actor = gs_map_get(event, "actor"),
                                       .event_type = gs_map_get(event, "eventType"),
+                                      .time = gs_map_get(event, "time"),
                                       .ops = read_ops,
                                       .context = &event};
     if (gs_script_run(script, sources[0], sources[1], &members, &verdict, &problem) != 0) {

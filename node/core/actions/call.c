@@ -20,6 +20,7 @@ enum {
     STEP_COST_MAX = GS_SCRIPT_STEPS_MAX / 2,   /* no run begins in a step whose runs have cost this much */
     CHECK_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no check of a call begins after its checks have cost this much */
     RUN_COST = 50,                             /* the steps that a run costs beyond its function and its write */
+    SLOW_COMPILE_US = 1000,                    /* after a slower compilation, the run begins in a later step */
     /* More loads mean that the aggregates are evicted as fast as they arrive. */
     LOADS_MAX = 4 * GS_SCRIPT_READS_MAX
 };
@@ -106,6 +107,7 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     memcpy(input.seed, call->progress.seed, sizeof input.seed);
     error = run->core->config.scripts->run_action(action->script, &input, &outcome, problem);
     call->steps += outcome.steps;
+    run->function_steps = error == 0 ? outcome.steps : 0;
     if (error == 0) {
         call->result = outcome.result;
     } else if (error == GS_EGUARD) {
@@ -181,6 +183,9 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command, bool *ret_wri
         return await_original(core, command, update);
     }
     command->progress.write.in_line = command->progress.write.needs != NULL; /* homes that have arrived must stay */
+    if (!gs_calls_are_paused(core) && gs_actions_precompile(core, call->write.event_type) > SLOW_COMPILE_US) {
+        core->calls->step_cost += STEP_COST_MAX;
+    }
     if (gs_calls_are_paused(core)) {
         gs_cold_defer(core, command, update);
         gs_cold_retry_in(core, 1);

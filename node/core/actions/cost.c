@@ -1,12 +1,21 @@
 #include "node/core/actions/cost.h"
 
+#include "node/core/rules/rules.h"
 #include "node/core/write/prepare.h"
 
 #include <globalstate/fields.h>
+#include <globalstate/packer.h>
 #include <globalstate/workload.h>
 
 enum {
     WRITE_STEPS_MAX = GS_SCRIPT_STEPS_MAX,
+    CALL_STEPS_MAX = 120 * 1000,     /* of the function and its write together, which run in one step of the core */
+    LARGE_STATE_BYTES = 1024 * 1024, /* of memory; an access to such a state usually unpacks a page, or misses caches */
+    SEARCH_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* a search may begin just before the function's time limit */
+    LOOKUP_STEPS = 16,
+    LARGE_LOOKUP_STEPS = 64,
+    LARGE_OP_STEPS = 150,
+    VALIDATION_FACTOR = 3, /* for a type with field rules */
     CHANGE_STEPS = 150,
     FIELD_STEPS = 25,
     ELEMENT_STEPS = 8,
@@ -14,9 +23,19 @@ enum {
     SCANNED_STEPS = 3,
     GUARDED_BYTES_PER_STEP = 2,
     BYTES_PER_STEP = 8,
+    ENTRY_STEPS = 2,
+    ROOT_ENTRY_STEPS = 5, /* the root has no cached count */
     PAGE_STEPS = 30,
     MEMBER_STEPS = 15
 };
+
+static bool is_large(const struct gs_aggregate *state) {
+    return state != NULL && gs_aggregate_unpacked_bytes(state) > LARGE_STATE_BYTES;
+}
+
+uint32_t gs_action_price_lookup(const struct gs_aggregate *state) {
+    return is_large(state) ? LARGE_LOOKUP_STEPS : LOOKUP_STEPS;
+}
 
 int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate *state, const struct gs_schema *schema,
                             struct gs_path path, const struct gs_entries_wanted *wanted, struct gs_problem *problem) {
@@ -26,11 +45,14 @@ int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate
     const int type = path.depth > 0 ? gs_aggregate_field(state, &path, NULL) : GS_TYPE_MAP;
     uint64_t steps = PAGE_STEPS + (uint64_t)wanted->member_count * MEMBER_STEPS;
     if (type == GS_TYPE_MAP || type == GS_TYPE_SET_RW) { /* these are scanned (globalstate/entries.h) */
-        steps += (uint64_t)gs_aggregate_count_entries(state, &path) * (1 + wanted->member_count);
+        const uint64_t entries = path.depth > 0
+                                     ? gs_aggregate_count_entries(state, &path)
+                                     : gs_aggregate_count_names(state, SEARCH_STEPS_MAX / ROOT_ENTRY_STEPS + 1);
+        steps += entries * ((path.depth > 0 ? ENTRY_STEPS : ROOT_ENTRY_STEPS) + wanted->member_count);
     } else if (type == GS_TYPE_REGISTER || type == GS_TYPE_MVREGISTER) {
-        steps += gs_workload_of_field(state, &path, GS_SCRIPT_STEPS_MAX) * REPLACED_STEPS;
+        steps += gs_workload_of_field(state, &path, SEARCH_STEPS_MAX / REPLACED_STEPS + 1) * REPLACED_STEPS;
     }
-    if (steps > GS_SCRIPT_STEPS_MAX) {
+    if (steps > SEARCH_STEPS_MAX) {
         return gs_problem_set(problem, GS_ETOOBIG, "path", "is too large to scan: read single members with ctx.read");
     }
     run->steps += steps;
@@ -63,7 +85,7 @@ static uint64_t price_new_value(struct gs_slice value) {
 }
 
 static uint64_t price_new_values(const struct gs_write_change *change) {
-    uint64_t steps = CHANGE_STEPS + price_new_value(change->document);
+    uint64_t steps = change->document.length > 0 ? price_new_value(change->document) : 0;
     size_t bytes = 0;
     for (uint32_t i = 0; i < change->op_count && steps <= WRITE_STEPS_MAX; i++) {
         const struct gs_op *op = &change->ops[i];
@@ -77,6 +99,13 @@ static uint64_t price_new_values(const struct gs_write_change *change) {
     return steps;
 }
 
+static uint64_t price_change(const struct gs_action_run *run, const struct gs_action_target *target) {
+    const struct gs_rules *rules = gs_rules_find(run->core, target->key.aggregate_type);
+    const uint64_t factor = rules != NULL && rules->schema.count > 0 ? VALIDATION_FACTOR : 1;
+    const uint64_t op_steps = is_large(target->state) ? LARGE_OP_STEPS : 0;
+    return CHANGE_STEPS + factor * price_new_values(target->change) + op_steps * target->change->op_count;
+}
+
 static int add_workload(const struct gs_action_run *run, const struct gs_action_target *target,
                         struct gs_workload *workload) {
     const bool deletes = target->change->kind == GS_WRITE_DELETE;
@@ -85,7 +114,7 @@ static int add_workload(const struct gs_action_run *run, const struct gs_action_
         return GS_ENOMEM;
     }
     gs_workload_add_ops(workload, target->state, ops, deletes ? 1 : target->change->op_count,
-                        WRITE_STEPS_MAX / SCANNED_STEPS);
+                        (CALL_STEPS_MAX - run->function_steps) / SCANNED_STEPS);
     return 0;
 }
 
@@ -93,7 +122,7 @@ int gs_action_charge_write(const struct gs_action_run *run, struct gs_problem *p
     struct gs_workload workload = {0};
     uint64_t steps = run->call->write.detached.length / BYTES_PER_STEP;
     for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
-        steps += target->change != NULL ? price_new_values(target->change) : 0;
+        steps += target->change != NULL ? price_change(run, target) : 0;
         if (target->change != NULL && target->state != NULL && add_workload(run, target, &workload) != 0) {
             return GS_ENOMEM;
         }
@@ -108,6 +137,11 @@ int gs_action_charge_write(const struct gs_action_run *run, struct gs_problem *p
         return gs_problem_set(problem, GS_ETOOBIG, "",
                               "the call removes, replaces or scans too much state for an action: change a part in "
                               "each call, let the aggregate expire, or use PATCH or DELETE");
+    }
+    if (run->function_steps + steps > CALL_STEPS_MAX) {
+        return gs_problem_set(problem, GS_ECHECK, "",
+                              "the function took %u steps and its event would take %u, but the limit for both is %d",
+                              (unsigned)run->function_steps, (unsigned)steps, CALL_STEPS_MAX);
     }
     run->call->steps += steps;
     return 0;

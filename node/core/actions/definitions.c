@@ -96,6 +96,13 @@ int gs_actions_follow(struct gs_core *core, const struct gs_cell *cell) {
     return read_definition(cell->aggregate, entry);
 }
 
+static void limit_time(const struct gs_script_calls *calls, struct gs_scripts *sandbox, uint64_t (*busy_us)(void)) {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    busy_us = NULL; /* Sanitizers slow valid actions beyond the limit. */
+#endif
+    calls->set_clock(sandbox, busy_us);
+}
+
 /* Returns 0 or GS_ENOMEM. Any other failure is permanent, and is recorded in the entry. */
 static int compile(struct gs_core *core, struct entry *entry) {
     const struct gs_action_definition *definition = &entry->action.definition;
@@ -105,27 +112,53 @@ static int compile(struct gs_core *core, struct entry *entry) {
         return 0;
     }
     struct gs_scripts *sandbox = gs_check_sandbox(core);
-    if (sandbox == NULL || core->config.scripts->compile_action(sandbox, definition->source, definition->lib,
-                                                                &entry->action.script, NULL, &problem) == GS_ENOMEM) {
+    if (sandbox == NULL) {
         return GS_ENOMEM;
+    }
+    /* The definition met the time limit when it was stored, and must not fail now on a slower machine. */
+    const struct gs_script_calls *calls = core->config.scripts;
+    calls->set_clock(sandbox, NULL);
+    const int error =
+        calls->compile_action(sandbox, definition->source, definition->lib, &entry->action.script, NULL, &problem);
+    limit_time(calls, sandbox, core->config.busy_us);
+    if (error == GS_ENOMEM) {
+        return error;
     }
     entry->defect = problem;
     return 0;
 }
 
 int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs_action_definition *definition,
-                            uint32_t *line, struct gs_problem *problem) {
+                            uint64_t (*busy_us)(void), uint32_t *line, struct gs_problem *problem) {
     struct gs_scripts *sandbox = NULL;
     struct gs_script *script = NULL;
     struct gs_script_location location = {0};
+    struct gs_problem cause = {0};
     int error = calls->open(NULL, &sandbox);
     if (error == 0) {
-        error = calls->compile_action(sandbox, definition->source, definition->lib, &script, &location, problem);
+        limit_time(calls, sandbox, busy_us);
+        error = GS_EINVAL;
+    }
+    /* The first attempt also pays for the page faults of the new sandbox, which count toward the time limit. */
+    for (int attempt = 0; attempt < 2 && error == GS_EINVAL; attempt++) {
+        error = calls->compile_action(sandbox, definition->source, definition->lib, &script, &location, &cause);
+    }
+    if (error != 0 && problem != NULL) {
+        *problem = cause;
     }
     *line = error != 0 ? location.line : 0;
     calls->free(script);
     calls->close(sandbox);
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
+}
+
+uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {
+    struct entry *entry = core->config.busy_us != NULL ? find_entry(core, name) : NULL;
+    if (entry == NULL || !entry->exists || entry->action.script != NULL || entry->defect.code != 0) {
+        return 0;
+    }
+    const uint64_t start_us = core->config.busy_us();
+    return compile(core, entry) == 0 ? core->config.busy_us() - start_us : 0;
 }
 
 int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,

@@ -18,9 +18,14 @@ struct gs_stored_action {
 };
 
 /* Tests whether a definition compiles, in a temporary sandbox, so any thread may call it. Returns the errors of
- * gs_script_compile_action, and sets `*line` to the line of the error, or to 0. */
+ * gs_script_compile_action, and sets `*line` to the line of the error, or to 0. `busy_us` is the clock for the time
+ * limit, or NULL. */
 int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs_action_definition *definition,
-                            uint32_t *line, struct gs_problem *problem);
+                            uint64_t (*busy_us)(void), uint32_t *line, struct gs_problem *problem);
+
+/* Does the compiling that gs_actions_find would do on its first call, and leaves errors to that function. Returns the
+ * microseconds of processor time that it took. */
+uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name);
 
 /* Finds an action. The result is borrowed until its definition changes.
  * Returns 0, GS_ENOTFOUND, GS_ENOMEM, or GS_ECHECK if this version cannot read or compile the definition. */

@@ -1,8 +1,9 @@
 #include "node/core/actions/host.h"
 
 #include "node/core/actions/entries.h"
+#include "node/core/actions/view.h"
 #include "node/core/replica.h"
-#include "node/core/rules/checks.h"
+#include "node/core/rules/rules.h"
 #include "node/core/write/new_id.h"
 
 #include <string.h>
@@ -48,7 +49,7 @@ static int read_state(void *context, const struct gs_script_target *name, const 
         return error;
     }
     if (target->state != NULL && target->source == NULL) {
-        target->source = gs_check_source(target->state, find_schema(run, name->type), run->arena);
+        target->source = gs_action_view(target->state, find_schema(run, name->type), run->arena, &run->steps);
         if (target->source == NULL) {
             return GS_ENOMEM;
         }

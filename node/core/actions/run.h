@@ -37,7 +37,8 @@ struct gs_action_run {
     struct gs_action_target *targets;
     const struct gs_action_target *missing; /* the reason for GS_ACTION_NEEDS_LOAD */
     uint32_t change_count, op_count, created_count;
-    uint64_t steps; /* the cost of the host's work that the sandbox has not charged yet */
+    uint64_t steps;          /* the cost of the host's work that the sandbox has not charged yet */
+    uint32_t function_steps; /* the cost of the function, once it has succeeded */
 };
 
 /* Extends a call that the core starts. Both hooks are called for every run, and either may be NULL. */

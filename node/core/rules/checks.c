@@ -129,18 +129,6 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     return error != 0 ? error : kept;
 }
 
-const struct gs_script_source *gs_check_source(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
-                                               struct gs_arena *arena) {
-    struct looking *looking = gs_arena_alloc(arena, sizeof *looking);
-    struct gs_script_source *source = gs_arena_alloc(arena, sizeof *source);
-    if (looking == NULL || source == NULL) {
-        return NULL;
-    }
-    *looking = (struct looking){.aggregate = aggregate, .schema = schema, .arena = arena};
-    *source = (struct gs_script_source){looking, find, list_names, peek, count_entries};
-    return source;
-}
-
 struct telling {
     const struct gs_delta *delta;
     struct gs_arena *arena;

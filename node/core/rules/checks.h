@@ -8,18 +8,12 @@
 #include "node/core/rules/rules.h"
 
 struct gs_script_calls;
-struct gs_script_source;
 struct gs_scripts;
 struct gs_write_target;
 
 /* Returns the core's sandbox, which checks and actions share, or NULL when out of memory. config.scripts must be set.
  */
 struct gs_scripts *gs_check_sandbox(struct gs_core *core);
-
-/* Returns a source through which a script reads `aggregate`, or NULL when out of memory. The source and the values that
- * it yields are allocated in `arena`. `schema`, which may be NULL, resolves the aliases of fields. */
-const struct gs_script_source *gs_check_source(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
-                                               struct gs_arena *arena);
 
 /* Compiles a check. Returns 0, GS_ENOMEM, or a compile error with the problem at "/check". The script is NULL if this
  * core runs no scripts. */

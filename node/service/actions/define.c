@@ -1,5 +1,6 @@
 /* PUT, GET and DELETE /actions/{name}. A definition replicates as one register of a system aggregate. */
 #include "node/base/action_type.h"
+#include "node/base/clock.h"
 #include "node/core/actions/definitions.h"
 #include "node/core/peers/forms.h"
 #include "node/core/rules/rules.h"
@@ -126,7 +127,8 @@ int gs_handle_put_action(struct gs_request *request, struct gs_response *respons
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &document, fault);
     error = error != 0 ? error : gs_action_definition_read(document, &request->arena, &definition, &fault->problem);
     if (error == 0 && request->service->scripts != NULL) {
-        error = gs_action_try_compiling(request->service->scripts, &definition, &fault->line, &fault->problem);
+        error =
+            gs_action_try_compiling(request->service->scripts, &definition, gs_busy_us, &fault->line, &fault->problem);
     }
     return error != 0 ? error : await_stored(request, document, replace, fault);
 }

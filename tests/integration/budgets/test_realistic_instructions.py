@@ -17,13 +17,15 @@ from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 PLAYERS, ROUNDS = 8, 3
-RESPONSES = {"default": ({}, 200), "minimal": ({"Prefer": "return=minimal"}, 204)}
+RESPONSES = {"default": ({}, 200), "minimal": ({"Prefer": "return=minimal"}, 204), "action": ({}, 200)}
 BUDGETS = {  # by inventory entries and response
     (20, "default"): {"front": 87_000, "core": 290_000},
     (20, "minimal"): {"front": 87_000, "core": 235_000},
     (200, "default"): {"front": 87_000, "core": 290_000},
     (200, "minimal"): {"front": 87_000, "core": 235_000},
+    (200, "action"): {"front": 52_000, "core": 380_000},
 }
+ACTION_RATIO = 1.5  # of a whole request, with its signature and commit, to the PATCH with the minimal response
 
 
 class RealisticInstructions(unittest.TestCase):
@@ -31,6 +33,7 @@ class RealisticInstructions(unittest.TestCase):
         self.profiler = Profiler(self.enterContext(contextlib.ExitStack()), PROGRAM)
         self.call = self.profiler.client.call
         realistic.install_schema(self.profiler.client)
+        realistic.install_action(self.profiler.client)
 
     def settle(self):
         """Returns the profile up to the end of the compaction, which is the last work to follow a change."""
@@ -38,29 +41,37 @@ class RealisticInstructions(unittest.TestCase):
                  every=0.5)
         return self.profiler.mark()
 
-    def count_round(self, paths, headers, status):
+    def count_round(self, paths, response):
+        headers, status = RESPONSES[response]
         for number, path in enumerate(paths):
             key = {"Idempotency-Key": str(uuid.uuid4())}
-            self.assertEqual(self.call("PATCH", path, realistic.purchase(number), headers | key).status, status)
+            request = "PATCH", path, realistic.purchase(number)
+            if response == "action":
+                request = "POST", "/actions/purchase", {"player": path.split("/")[-1], "item": f"i{number:04}"}
+            self.assertEqual(self.call(*request, headers | key).status, status)
         requests = self.profiler.mark()
         calls = read_calls(requests) + read_calls(self.settle())
         steps, *excluded = (sum(count for (_, callee), count in calls.items() if callee == name)
                             for name in ("gs_core_step", "gs_sign", "gs_keep_consider"))
-        return {"front": count_parts(requests)["front"], "core": steps - sum(excluded)}
+        parts = count_parts(requests)
+        return {"front": parts["front"], "core": steps - sum(excluded), "request": sum(parts.values())}
 
     def test_budgets(self):
+        totals = {}
         for (items, response), budgets in BUDGETS.items():
             paths = [f"/state/player/p{items}-{number}" for number in range(PLAYERS)]
             for path in paths if response == "default" else []:
                 self.assertEqual(self.call("PUT", path, realistic.player(items)).status, 201)
             self.settle()
-            rounds = [self.count_round(paths, *RESPONSES[response]) for _ in range(ROUNDS)]
-            counts = {part: min(one[part] for one in rounds) // PLAYERS for part in budgets}
+            rounds = [self.count_round(paths, response) for _ in range(ROUNDS)]
+            counts = {part: min(one[part] for one in rounds) // PLAYERS for part in rounds[0]}
+            totals[items, response] = counts["request"]
             print(f"instructions of a purchase, {items} items, {response} response: {counts}", file=sys.stderr)
             for part, budget in budgets.items():
                 with self.subTest(items=items, response=response, part=part):
                     self.assertLessEqual(counts[part], budget)
                     self.assertGreater(counts[part], 0, "a function was renamed")
+        self.assertLessEqual(totals[200, "action"], ACTION_RATIO * totals[200, "minimal"])
 
 
 if __name__ == "__main__":

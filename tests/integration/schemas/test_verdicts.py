@@ -100,6 +100,8 @@ STORIES = {
     "check": ({"check": "function check(b, a) if (a.x or 0) + (a.y or 0) > 10 then return 'too much' end end"}, [],
               [(EU, [gain(6, "/x")], VALID), (US, [gain(6, "/y")], BREACH), (AP, [gain(4, "/y")], VALID)],
               {"x": 6, "y": 4}),
+    "event_time": ({"check": "function check(b, a, e) if e.time > 1e12 and a.x and a.y then return 'both' end end"}, [],
+                   [(EU, [gain(6, "/x")], VALID), (US, [gain(6, "/y")], BREACH)], {"x": 6}),
     "renamed": (field("set", maxSize=1, was="/old"), [], each(add("a", "/old"), add("b"), add("c", "/old")),
                 {"f": ["a"], "old": ["a"]}),
     "other_fields_stay": (field("set", maxSize=1), [],
