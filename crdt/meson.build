@@ -26,6 +26,7 @@ crdt_lib = static_library(
     'aggregate/prepare_require.c',
     'aggregate/prepare_set.c',
     'aggregate/seasons.c',
+    'aggregate/timers.c',
     'aggregate/used_names.c',
     'aggregate/workload.c',
     'base/arena.c',

@@ -37,7 +37,8 @@ bool gs_aggregate_has_only_rights(const struct gs_aggregate *aggregate) {
 bool gs_delta_changes_expiry(const struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        if (gs_expiry_is_at(&change->path) || (change->kind == GS_OP_UNSET && change->path.depth == 0)) {
+        if ((change->path.depth == 1 && gs_expiry_is_at(&change->path)) ||
+            (change->kind == GS_OP_UNSET && change->path.depth == 0)) {
             return true;
         }
     }
@@ -120,5 +121,6 @@ int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op) 
     const void *value = number.failed ? NULL : gs_arena_copy(preparing->arena, number.bytes, number.length);
     size_t length = number.length;
     gs_buffer_close(&number);
-    return value ? gs_preparing_set(preparing, &gs_expiry_path, gs_slice_make(value, length), false) : GS_ENOMEM;
+    const struct gs_op set = {.kind = GS_OP_SET, .path = gs_expiry_path, .value = gs_slice_make(value, length)};
+    return value ? gs_preparing_resolve(preparing, &set) : GS_ENOMEM;
 }

@@ -528,6 +528,24 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
     return gs_preparing_resolve_field(preparing, op, kind, dead);
 }
 
+/* Sets or unsets the expiry time or one timer. They share the reserved name, and must not displace each other. */
+static int resolve_hidden(struct gs_preparing *preparing, const struct gs_op *op) {
+    const bool is_timer = op->path.depth == 2;
+    struct gs_place place = {.parent = is_timer ? gs_root_timers(preparing->view) : preparing->view,
+                             .name = op->path.names[op->path.depth - 1]};
+    place.shown = place.parent ? gs_dot_map_find_alive(place.parent, place.name, GS_TYPE_REGISTER) : NULL;
+    if (op->kind == GS_OP_UNSET) {
+        return resolve_unset(preparing, &(struct gs_op){.kind = op->kind, .path = op->path, .type = GS_TYPE_REGISTER},
+                             &place);
+    }
+    if (is_timer && !op->again && !gs_root_is_alive(preparing->view) &&
+        !(preparing->rest && gs_root_is_alive(preparing->rest))) {
+        return gs_preparing_fail(preparing, GS_ECHECK, "", &(struct gs_path){0},
+                                 "does not exist: only an existing aggregate can have timers");
+    }
+    return gs_preparing_resolve_field(preparing, op, GS_OP_SET, place.shown);
+}
+
 static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     if (op->kind == GS_OP_REQUIRE) {
         return gs_preparing_require(preparing, op);
@@ -537,6 +555,9 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     }
     if (op->path.depth == 0) {
         return resolve_root(preparing, op);
+    }
+    if ((op->kind == GS_OP_SET || op->kind == GS_OP_UNSET) && op->path.depth <= 2 && gs_expiry_is_at(&op->path)) {
+        return resolve_hidden(preparing, op);
     }
     if (op->kind == GS_OP_SET) {
         return gs_preparing_set(preparing, &op->path, op->value, false);
@@ -667,7 +688,13 @@ static int give_fields(struct gs_preparing *preparing) {
 static int forget_old_end(struct gs_preparing *preparing) {
     bool is_left = !gs_root_is_alive(preparing->view) && !preparing->now &&
                    gs_dot_map_shown(preparing->view, gs_expiry_path.names[0]);
-    return is_left ? gs_preparing_resolve(preparing, &(struct gs_op){.kind = GS_OP_UNSET, .path = gs_expiry_path}) : 0;
+    if (!is_left) {
+        return 0;
+    }
+    struct gs_place place; /* leftover timers are removed too */
+    int error = gs_preparing_find(preparing, &gs_expiry_path, &place);
+    return error != 0 ? error
+                      : resolve_unset(preparing, &(struct gs_op){.kind = GS_OP_UNSET, .path = gs_expiry_path}, &place);
 }
 
 int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,

@@ -63,23 +63,47 @@ static int unset_names(struct gs_preparing *preparing, const struct gs_path *pat
     return error;
 }
 
-/* When the aggregate expires, which is not taken away with what its root shows; or NULL. */
-static const struct gs_field *find_expiry(const struct gs_path *path, const struct gs_dot_map *map) {
-    return path->depth == 0 ? gs_dot_map_find_alive(map, gs_expiry_path.names[0], GS_TYPE_REGISTER) : NULL;
+/* True for a root with an expiry time or timers, which are not removed together with its visible fields. */
+static bool has_hidden(const struct gs_path *path, const struct gs_dot_map *map) {
+    return path->depth == 0 && gs_dot_map_shown(map, gs_expiry_path.names[0]);
+}
+
+/* Appends the op that sets a register below `parent` to its present value. Other fields and NULL are ignored. */
+static int save_register(const struct gs_field *field, const struct gs_path *parent, struct gs_op_list *list) {
+    const struct gs_entry *entry =
+        field && field->type == GS_TYPE_REGISTER ? gs_store_fun_latest(&field->store.fun) : NULL;
+    if (!entry) {
+        return 0;
+    }
+    struct gs_path path;
+    struct gs_slice name = gs_field_name(field);
+    struct gs_slice value = gs_entry_value(entry);
+    name.bytes = gs_arena_copy(list->arena, name.bytes, name.length);
+    value.bytes = gs_arena_copy(list->arena, value.bytes, value.length);
+    int error = name.bytes && value.bytes ? gs_path_append(parent, name, list->arena, &path) : GS_ENOMEM;
+    return error != 0 ? error : gs_op_list_push(list, GS_OP_SET, &path, value);
+}
+
+static int save_hidden(const struct gs_dot_map *root, struct gs_op_list *list) {
+    const struct gs_dot_map *timers = gs_root_timers(root);
+    int error = save_register(gs_dot_map_find_alive(root, gs_expiry_path.names[0], GS_TYPE_REGISTER),
+                              &(struct gs_path){0}, list);
+    for (const struct gs_field *f = NULL; timers && error == 0 && (f = gs_dot_map_next_alive(timers, f));) {
+        error = save_register(f, &gs_expiry_path, list);
+    }
+    return error;
 }
 
 /* Takes the map away and makes it again. */
 static int empty_at_once(struct gs_preparing *preparing, const struct gs_path *path, const struct gs_dot_map *map) {
-    const struct gs_field *expiry = find_expiry(path, map);
-    struct gs_slice value = expiry ? gs_entry_value(gs_store_fun_latest(&expiry->store.fun)) : (struct gs_slice){0};
-    value.bytes = expiry ? gs_arena_copy(preparing->arena, value.bytes, value.length) : NULL;
-    if (expiry && !value.bytes) {
+    struct gs_op_list hidden = {.arena = preparing->arena};
+    if (has_hidden(path, map) && save_hidden(map, &hidden) != 0) {
         return GS_ENOMEM;
     }
     int error =
         gs_preparing_resolve(preparing, &(struct gs_op){.kind = GS_OP_UNSET, .path = *path, .type = GS_TYPE_MAP});
     error = error != 0 ? error : make_map(preparing, path);
-    return error == 0 && value.bytes ? gs_preparing_set(preparing, &gs_expiry_path, value, false) : error;
+    return error != 0 ? error : gs_preparing_resolve_list(preparing, &hidden);
 }
 
 /* Sets a map's members; `map` is what is there, NULL if nothing is. What the object lacks goes last: a map without
@@ -96,7 +120,7 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
     }
     int error = 0;
     bool is_part = preparing->left < SIZE_MAX; /* which brings nothing back */
-    if (map && count == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX && !(is_part && find_expiry(path, map))) {
+    if (map && count == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX && !(is_part && has_hidden(path, map))) {
         return empty_at_once(preparing, path, map);
     }
     if (!map || (count == 0 && map->presence.count == 0)) {

@@ -7,6 +7,7 @@
 
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 /* When an aggregate expires is a field that nobody names: the op that sets it is shown. */
 static void write_expiry(const struct gs_change *change, struct gs_buffer *out) {
@@ -65,7 +66,7 @@ void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
     const char *separator = "";
     gs_buffer_byte(out, '[');
     for (uint32_t i = 0; i < delta->count; i++) {
-        if (!gs_once_is_markers(delta->changes[i].once)) {
+        if (!gs_once_is_markers(delta->changes[i].once) && !gs_path_is_timer(&delta->changes[i].path)) {
             struct gs_change shown = delta->changes[i];
             shown.member = has_derived_name(&shown, name) ? (struct gs_slice){0} : shown.member;
             gs_buffer_text(out, separator);

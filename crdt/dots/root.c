@@ -15,6 +15,11 @@ bool gs_expiry_is_at(const struct gs_path *path) {
     return path->depth > 0 && gs_expiry_is_name(path->names[0]);
 }
 
+const struct gs_dot_map *gs_root_timers(const struct gs_dot_map *root) {
+    const struct gs_field *field = gs_dot_map_find_alive(root, own_name, GS_TYPE_MAP);
+    return field ? field->store.map : NULL;
+}
+
 struct gs_field *gs_root_next_shown(const struct gs_dot_map *root, const struct gs_field *field) {
     struct gs_field *next = gs_dot_map_next_shown(root, field);
     return next && gs_expiry_is_name(gs_field_name(next)) ? gs_dot_map_next_shown(root, next) : next;

@@ -1,11 +1,13 @@
 #include "crdt/aggregate/impl.h"
 #include "crdt/delta/path.h"
+#include "crdt/dots/root.h"
 #include "crdt/encoding/number.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/growth.h>
 #include <globalstate/json.h>
+#include <globalstate/timers.h>
 
 enum {
     NAME_BYTES = 4,     /* a colon, a comma, and the brackets of a new collection */
@@ -128,6 +130,7 @@ int gs_growth_estimate(const struct gs_aggregate *aggregate, const struct gs_del
         }
         const struct gs_field *field = gs_dot_map_shown_at(&aggregate->root, path);
         const size_t before = growth.added;
+        growth.removes = growth.removes || (field != NULL && gs_path_is_timer(path)); /* its old value is hidden */
         for (uint32_t at = field != NULL ? path->depth : find_top(aggregate, *path).depth - 1; at < path->depth; at++) {
             if (!shares_parent(delta, i, at + 1)) {
                 growth.added += count_json(&measuring, encode_text(&measuring, path->names[at])) + NAME_BYTES;
@@ -146,6 +149,10 @@ int gs_growth_estimate(const struct gs_aggregate *aggregate, const struct gs_del
 
 int gs_growth_measure_state(const struct gs_aggregate *aggregate, size_t *ret_bytes) {
     struct gs_buffer json = {0};
+    const struct gs_field *timers = gs_dot_map_find_alive(&aggregate->root, gs_expiry_path.names[0], GS_TYPE_MAP);
+    if (timers != NULL) {
+        gs_map_write_member(gs_field_name(timers), timers, &json);
+    }
     const int error = gs_aggregate_write_json(aggregate, &json) != 0 || json.failed != 0 ? GS_ENOMEM : 0;
     if (error == 0) {
         *ret_bytes = json.length;
@@ -191,7 +198,7 @@ int gs_growth_measure(const struct gs_aggregate *aggregate, const struct gs_delt
     struct gs_path paths[PREVIEWED_MAX];
     const uint32_t count = delta->count;
     for (uint32_t i = 0; i < count; i++) {
-        if (i == PREVIEWED_MAX || delta->changes[i].path.depth == 0) {
+        if (i == PREVIEWED_MAX || delta->changes[i].path.depth == 0 || gs_path_is_timer(&delta->changes[i].path)) {
             return measure_copy(aggregate, delta, ret_bytes);
         }
         paths[i] = find_top(aggregate, delta->changes[i].path);

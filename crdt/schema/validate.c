@@ -12,6 +12,7 @@
 #include <globalstate/json.h>
 #include <globalstate/once.h>
 #include <globalstate/schema.h>
+#include <globalstate/timers.h>
 #include <globalstate/value_rule.h>
 
 #include <stdio.h>
@@ -532,7 +533,7 @@ static int validate_container(const struct validation *validation, const struct 
 /* A collection from before the schema keeps its type here, too. */
 static int validate_new_container(const struct validation *validation, const struct gs_change *change) {
     int type = gs_change_type(change);
-    if (type == 0 || !has_rules_below(validation->schema, &change->path) ||
+    if (type == 0 || gs_path_is_timer(&change->path) || !has_rules_below(validation->schema, &change->path) ||
         (type != GS_TYPE_REGISTER && gs_aggregate_field(validation->aggregate, &change->path, NULL) == type)) {
         return 0;
     }
@@ -576,6 +577,9 @@ static bool precedes_removal(const struct gs_delta *delta, uint32_t index, uint3
 }
 
 static int take_change(struct validation *validation, const struct gs_change *change, bool is_removal) {
+    if (gs_path_is_timer(&change->path)) {
+        return 0;
+    }
     validation->change = change;
     int error = add_along(validation, &change->path, 1);
     if (error == 0 && change->kind == GS_OP_UNSET) {

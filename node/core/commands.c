@@ -21,6 +21,7 @@
 #include "node/core/show/show.h"
 #include "node/core/state/ledger.h"
 #include "node/core/storage.h"
+#include "node/core/timers/timers.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/backlog.h"
 #include "node/core/write/new_id.h"
@@ -107,6 +108,8 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
         return gs_contradictions_command(core, command, update);
     case GS_COMMAND_INDEXES:
         return gs_indexes_command(core, command, update);
+    case GS_COMMAND_TIMERS:
+        return gs_timers_command(core, command, update);
     case GS_COMMAND_CONFLICTS:
         return gs_ledger_command(core, command, update);
     case GS_COMMAND_REWRITE:

@@ -37,6 +37,7 @@
 #include "node/core/state/idempotency.h"
 #include "node/core/state/packing.h"
 #include "node/core/storage.h"
+#include "node/core/timers/timers.h"
 #include "node/core/volatile/volatile.h"
 
 #include <stdlib.h>
@@ -200,6 +201,7 @@ static int hand_out_notes(struct gs_core *core, struct gs_update *update) {
 static void withhold(struct gs_core *core, struct gs_update *update) {
     gs_group_fail_all(core, GS_ESHUTDOWN, update);
     gs_calls_answered(core, update);
+    gs_timers_answered(core, update);
     struct gs_command **answers = update->answers;
     uint32_t count = update->answer_count;
     uint32_t capacity = update->answer_capacity;
@@ -295,6 +297,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     gs_calls_answered(core, update);
     int failed = gs_import_answered(core, update);
     error = error != 0 ? error : failed;
+    gs_timers_answered(core, update);
     update->next_mono_ms = gs_modules_deadline(core);
     core->members->due_mono_ms = core->mode.recovering ? 0 : update->next_mono_ms;
     if (core->mode.broken == NULL && !core->mode.recovering &&

@@ -452,6 +452,11 @@ struct gs_core_stats {
     uint64_t homes_waited_ms;    /* … for so long in all */
     uint64_t homes_waiting;      /* requests that wait for one now */
     uint64_t homes_refused;      /* writes and reads whose home could not be had */
+    uint64_t timers;             /* now, in all aggregates */
+    uint64_t timers_overdue;     /* now, those that are late by more than GS_TIMER_OVERDUE_MS */
+    uint64_t timers_fired;       /* timers whose action wrote an event here */
+    uint64_t timers_skipped;     /* timers that were removed here, because their action wrote nothing */
+    uint64_t timers_failed;      /* failed attempts to fire a timer */
     uint64_t compacted;          /* times that bookkeeping of an aggregate went out of memory */
     uint64_t compacted_bytes;    /* that went */
     uint64_t unclean;            /* now, aggregates that changed and were not looked at since */

@@ -43,6 +43,7 @@
 #include "node/core/state/ledger.h"
 #include "node/core/state/packing.h"
 #include "node/core/storage.h"
+#include "node/core/timers/timers.h"
 #include "node/core/turns/turns.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/waits/waits.h"
@@ -101,6 +102,7 @@ static const struct module modules[] = {
     {.tick = gs_homes_tick, .deadline = gs_homes_deadline, .close = gs_homes_close},
     {.tick = gs_left_behind_consider},
     {.tick = gs_turns_tick, .deadline = gs_turns_deadline, .close = gs_turns_close},
+    {.tick = gs_timers_tick, .deadline = gs_timers_deadline, .close = gs_timers_close},
     {.tick = gs_ack_tick, .deadline = gs_ack_deadline},
     {.deadline = gs_waits_deadline, .close = gs_waits_close},
     {.close = gs_backlog_close},

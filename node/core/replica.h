@@ -43,6 +43,7 @@ struct gs_core {
     struct gs_idempotency_keys *idempotency;
     struct gs_ledger *ledger;
     struct gs_expiries *expiries;
+    struct gs_timers *timers;
     struct gs_erasures *erasures;
     struct gs_compaction *compaction;
     struct gs_cold *cold;

@@ -19,6 +19,7 @@ struct gs_core *gs_core_allocate(void) {
     core->idempotency = &storage->idempotency;
     core->ledger = &storage->ledger;
     core->expiries = &storage->expiries;
+    core->timers = &storage->timers;
     core->erasures = &storage->erasures;
     core->compaction = &storage->compaction;
     core->cold = &storage->cold;

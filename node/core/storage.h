@@ -22,6 +22,7 @@
 #include "node/core/rules/private.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/state/private.h"
+#include "node/core/timers/private.h"
 #include "node/core/turns/private.h"
 #include "node/core/volatile/private.h"
 #include "node/core/waits/private.h"
@@ -40,6 +41,7 @@ struct gs_core_storage {
     struct gs_idempotency_keys idempotency;
     struct gs_ledger ledger;
     struct gs_expiries expiries;
+    struct gs_timers timers;
     struct gs_erasures erasures;
     struct gs_compaction compaction;
     struct gs_cold cold;

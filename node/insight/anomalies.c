@@ -5,6 +5,7 @@
 #include "node/insight/paid.h"
 
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 #include <math.h>
 #include <string.h>
@@ -434,7 +435,10 @@ static void evaluate_fields(struct evaluation *evaluation) {
     uint64_t field = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        bool goes_on = i > 0 && is_same_path(evaluation->path, &change->path);
+        if (gs_path_is_timer(&change->path)) {
+            continue;
+        }
+        bool goes_on = field != 0 && is_same_path(evaluation->path, &change->path);
         evaluation->path = &change->path;
         field = goes_on ? field : hash_path(evaluation, &change->path);
         evaluate_change(evaluation, field, change, gives);

@@ -26,6 +26,7 @@
 #include "node/model/commands/stability.h"
 #include "node/model/commands/status.h"
 #include "node/model/commands/sync.h"
+#include "node/model/commands/timers.h"
 #include "node/model/commands/write.h"
 
 enum gs_command_kind {
@@ -45,6 +46,7 @@ enum gs_command_kind {
     GS_COMMAND_FORKS,
     GS_COMMAND_CONTRADICTIONS,
     GS_COMMAND_INDEXES,
+    GS_COMMAND_TIMERS,
     GS_COMMAND_HOME,
     GS_COMMAND_QUARANTINE
 };
@@ -87,6 +89,7 @@ struct gs_command {
         struct gs_rewrite_request rewrite;
         struct gs_stability_request stability;
         struct gs_sync_request sync;
+        struct gs_timers_request timers;
         struct gs_write_request write;
     } request;
 
@@ -107,6 +110,7 @@ struct gs_command {
         struct gs_stability_result stability;
         struct gs_status_result status;
         struct gs_sync_result sync;
+        struct gs_timers_result timers;
         struct gs_write_results write;
     } result;
 

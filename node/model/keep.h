@@ -58,7 +58,9 @@ struct gs_keep_marks {
     bool leaves_rights;   /* … one of which was taken away */
     bool has_fingerprint; /* its leaf may be made of a fingerprint */
     uint64_t ends_ms;     /* when it ends, 0: never */
-    gs_hash leaf;         /* in the digest tree */
+    uint32_t timer_count;
+    uint64_t timer_ms; /* the time of its earliest timer, if it has any */
+    gs_hash leaf;      /* in the digest tree */
 };
 
 enum { GS_KEEP_HASH_SIZE = 16 };

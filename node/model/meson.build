@@ -28,6 +28,7 @@ model_lib = static_library(
     'render/result.c',
     'render/stability.c',
     'render/status.c',
+    'render/timers.c',
     'render/types.c',
     'render/violations.c',
   ),

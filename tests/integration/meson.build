@@ -83,6 +83,7 @@ process_tests = [
   ['subscriptions_chaos', files('live/test_subscriptions_chaos.py'), [], 240],
   ['volatile', files('types/test_volatile.py'), [], 180],
   ['action_sandbox', files('actions/test_sandbox.py'), [], 240],
+  ['timers', files('actions/test_timers.py'), [], 300],
   ['expiry', files('types/test_expiry.py'), [], 180],
   ['standby_provider', files('standby/test_standby_provider.py'), [], 300],
   ['threat_model', files('access/test_threat_model.py'), [], 240],

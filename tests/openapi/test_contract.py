@@ -25,7 +25,7 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
              "listTypes", "listBans", "getBan", "banSubject", "unbanSubject", "listSubscriptions",
              "getSubscription", "putSubscription", "deleteSubscription", "takeEvents", "finishEvents",
              "listParkedEvents", "retryParkedEvents", "drainRegion", "endDrain", "confirmDisk", "getMe",
-             "listActions", "getAction", "putAction", "deleteAction", "callAction"}
+             "listActions", "getAction", "putAction", "deleteAction", "callAction", "listTimers"}
 
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
@@ -82,10 +82,15 @@ class Everything(unittest.TestCase):
     def path(self, operation, **values):
         kind = {"schema": "hero", "public": "board"}.get(operation.path.split("/")[1], "player")
         kind = "ghost" if operation.id.startswith(("eraseState", "getErasure")) else kind
-        kind = "sword" if operation.path.endswith("/home") else kind
+        kind = "sword" if operation.path.endswith(("/home", "/{key}")) else kind
         values = {"region": "ap-south", "type": kind, "id": "ada", "heldId": self.held, "syncId": self.sync,
                   "checkId": self.check, "forkOrigin": self.located, "file": "style.css", **values}
         return re.sub(r"\{(\w+)\}", lambda m: values.get(m[1], "x"), operation.path)
+
+    def set_timer(self):
+        self.call("PUT", "/state/sword/ada", {"n": 1})
+        self.call("PUT", "/actions/x", {"source": "function run(c) c.schedule('sword', 'ada', 'x', 'none', {}, 1) end"})
+        self.assertIn("eventId", self.call("POST", "/actions/x", {}).json)
 
     def lease(self):
         """Of an event that a worker has taken."""
@@ -109,6 +114,8 @@ class Everything(unittest.TestCase):
                 with self.subTest(operation.id):
                     if operation.id == "finishEvents":
                         body = {**body, "lease": self.lease()}
+                    if operation.id in ("listTimers", "deleteTimer"):
+                        self.set_timer()
                     answer = self.call(operation.method.upper(), self.path(operation), body)
                     if operation.id == "confirmDisk":  # it succeeds only after a reboot: test_confirm_disk.py
                         self.assertEqual(answer.status, 404, answer)
@@ -198,6 +205,7 @@ class Everything(unittest.TestCase):
                 self.assertEqual(self.call(method, f"/state/fault/{id}/home").status, 503)
         for id in ("away", "starting", "store", "doubt", "overloaded", "memory", "shutdown"):
             self.assertEqual(self.call("POST", f"/state/fault/{id}/home", {"region": "eu-west"}).status, 503)
+            self.assertEqual(self.call("DELETE", f"/timers/fault/{id}/x").status, 503)
         for body in ({}, {"region": ""}, {"region": "no region"}, {"region": "nowhere"}, {"region": 1}):
             self.assertEqual(self.call("POST", "/state/sword/ada/home", body).status, 400)
         stale = self.call("POST", "/state/sword/ada/home", {"region": "eu-west"}, {"If-Match": '"x"'})
@@ -205,6 +213,7 @@ class Everything(unittest.TestCase):
         self.assertEqual(self.server.call("PUT", "/schema/fault", {"public": {"maxAgeSeconds": 5}}).status, 200)
 
     def test_3_actions(self):
+        self.assertEqual(self.call("DELETE", "/timers/sword/ada/missing").status, 404)
         for method in ("GET", "HEAD", "POST", "DELETE"):
             self.assertEqual(self.call(method, "/actions/missing").status, 404)
         self.assertEqual(self.call("PUT", "/actions/apply", {"source": " " * 600000}).status, 422)

@@ -91,6 +91,8 @@ CASES = {
     "putAction": [("/actions/any", {"source": "function run() end"}, 403)],
     "callAction": [("/actions/any", {}, 403)],
     "deleteAction": reads(403, "/actions/any"),
+    "listTimers": reads(403, "/timers"),
+    "deleteTimer": of_aggregate("/timers/{}/key", own=404),
     "checkRules": [("/rules/check", {"type": "player", "schema": SCHEMA}, 403)],
     "getCheck": reads(403, "/rules/checks/<check>"),
     "deleteCheck": reads(403, "/rules/checks/<check>"),

@@ -88,6 +88,14 @@ test('simulation-expiry', executable(
   include_directories: root_include,
 ), suite: 'simulation', timeout: 120)
 
+test('simulation-timers', executable(
+  'test_timers',
+  files('sessions.c', 'test_timers.c'),
+  link_with: simulation,
+  dependencies: [core, script, test_batches, cmocka],
+  include_directories: root_include,
+), args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
+
 test('simulation-logs', executable(
   'test_logs',
   files('sessions.c', 'test_logs.c'),

@@ -47,6 +47,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
                  .interval_ms = 20},
     };
     config.address_count = 1;
+    config.scripts = world->plan.scripts;
     sim_forms_configure(world, node, &config);
     sim_requests_configure(world, &config);
     sim_witness_configure(world, node, &config);

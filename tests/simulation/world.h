@@ -78,6 +78,7 @@ struct sim_plan {
     bool tells;          /* what happens is printed: story.c */
     uint64_t chaos_ms;
     uint64_t settle_ms;
+    const struct gs_script_calls *scripts; /* NULL: the nodes run no checks or actions */
 };
 
 /* One record on a disk. */

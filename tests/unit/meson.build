@@ -33,6 +33,7 @@ unit_tests = [
   ['ops', files('test_ops.c'), [crdt]],
   ['require', files('test_require.c'), [crdt]],
   ['expiry', files('test_expiry.c'), [crdt]],
+  ['timers', files('test_timers.c'), [crdt]],
   ['list', files('test_list.c'), [crdt]],
   ['list_type', files('test_list_type.c'), [crdt]],
   ['delta', files('test_delta.c'), [crdt]],

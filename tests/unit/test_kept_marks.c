@@ -37,11 +37,14 @@ static void test_round_trip(void **state) {
     (void)state;
     struct random random = {1};
     for (int i = 0; i < 200; i++) {
-        const struct gs_keep_state kept = random_state(&random);
-        uint8_t marks[GS_KEPT_MARKS_SIZE];
+        struct gs_keep_state kept = random_state(&random);
+        kept.marks.timer_count = i % 2 == 0 ? 0 : (uint32_t)i * 1000;
+        kept.marks.timer_ms = i % 2 == 0 ? 0 : random_next(&random);
+        uint8_t marks[GS_KEPT_MARKS_MAX];
         struct gs_keep_marks found;
-        gs_kept_marks_write(&kept, marks);
-        assert_true(reads(marks, sizeof marks, &kept, &found));
+        assert_true(reads(marks, gs_kept_marks_write(&kept, marks), &kept, &found));
+        assert_int_equal(found.timer_count, kept.marks.timer_count);
+        assert_int_equal(found.timer_ms, kept.marks.timer_ms);
         assert_int_equal(found.exists, kept.marks.exists);
         assert_int_equal(found.has_rights, kept.marks.has_rights);
         assert_int_equal(found.leaves_rights, kept.marks.leaves_rights);
@@ -54,7 +57,7 @@ static void test_damage(void **state) {
     (void)state;
     struct random random = {2};
     struct gs_keep_state kept = random_state(&random);
-    uint8_t marks[GS_KEPT_MARKS_SIZE + 1] = {0};
+    uint8_t marks[GS_KEPT_MARKS_MAX + 1] = {0};
     struct gs_keep_marks found;
     gs_kept_marks_write(&kept, marks);
     for (size_t bit = 0; bit < 8 * GS_KEPT_MARKS_SIZE; bit++) {
@@ -80,7 +83,7 @@ static void test_marks_of_earlier_releases(void **state) {
     (void)state;
     struct random random = {3};
     const struct gs_keep_state kept = random_state(&random);
-    uint8_t marks[GS_KEPT_MARKS_SIZE + 8];
+    uint8_t marks[GS_KEPT_MARKS_MAX];
     struct gs_keep_marks found;
     gs_kept_marks_write(&kept, marks);
     gs_hash16("gs-marks-v2", kept.hash, sizeof kept.hash, marks, GS_KEPT_MARKS_SIZE - 8,

@@ -108,7 +108,7 @@ export class Shards {
 
     #place({ method, target }: Call, body: unknown, key: string | undefined): number {
         const [path = "", query] = target.split(/\?(.*)/);
-        const id = /^\/(?:state|events|public)\/[^/]+\/([^/]+)/.exec(path)?.[1];
+        const id = /^\/(?:state|events|public|timers)\/[^/]+\/([^/]+)/.exec(path)?.[1];
         if (id !== undefined) {
             return this.indexOf(decodeURIComponent(id));
         }

@@ -4,6 +4,7 @@
 #include "node/core/actions/view.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
+#include "node/core/timers/host.h"
 #include "node/core/write/new_id.h"
 
 #include <string.h>
@@ -148,5 +149,7 @@ struct gs_script_host gs_action_host(struct gs_action_run *run) {
                                    .change = change_state,
                                    .create = create_state,
                                    .remove = delete_state,
+                                   .schedule = gs_timers_schedule,
+                                   .cancel = gs_timers_cancel,
                                    .steps = &run->steps};
 }

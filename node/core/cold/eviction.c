@@ -10,6 +10,7 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/timers/timers.h"
 #include "node/core/write/backlog.h"
 #include "node/model/actor.h"
 
@@ -161,6 +162,7 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
     } else if (error == 0) {
         error = gs_digest_hash_cell(core, tree, cell, &ret_marks->leaf);
     }
+    gs_timers_mark(core, cell, ret_marks);
     ret_marks->has_fingerprint = cell->has_fingerprint;
     return error;
 }
@@ -180,5 +182,6 @@ int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_
     if (error == 0 && marks->exists) {
         error = gs_cells_list_restored(core, cell);
     }
+    error = error != 0 ? error : gs_timers_restore(core, cell, marks);
     return error == 0 && marks->ends_ms > 0 ? gs_expiry_put(core, cell, marks->ends_ms) : error;
 }

@@ -13,6 +13,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/compact.h"
 #include "node/core/state/expiry.h"
+#include "node/core/timers/timers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -108,6 +109,9 @@ static int warm(struct gs_core *core, struct gs_cell *cell, struct gs_slice stat
         gs_keep_touch(core, cell);
     }
     gs_cold_follow(core, cell);
+    if (gs_timers_loaded(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
     return gs_expiry_review(core, cell) != 0 ? GS_ENOMEM : gs_indexes_loaded(core, cell);
 }
 

@@ -12,6 +12,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
+#include "node/core/timers/timers.h"
 #include "node/core/waits/waits.h"
 
 #include <stdio.h>
@@ -165,6 +166,7 @@ static bool may_come(const struct gs_core *core, const struct home *home) {
 
 bool gs_homes_may_wait(const struct gs_core *core, const struct gs_command *command) {
     uint32_t most = command->waits_max > 0 ? command->waits_max * GS_HOME_WAITS_SHARE : GS_HOME_WAITS_OWN;
+    most += gs_timers_waiting_count(core); /* timers have their own limit */
     return !gs_waits_are_shut(core) && gs_waits_count(core) < GS_WAITS_MAX && gs_waits_count(core) < most;
 }
 

@@ -9,6 +9,7 @@
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/timers.h>
 #include <globalstate/traits.h>
 
 #include <string.h>
@@ -234,7 +235,9 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
 int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *script,
                  const struct gs_check_case *check_case, struct gs_violations *violations, struct gs_problem *problem) {
     struct gs_arena arena = {0};
-    int error = run(calls, script, check_case, &arena, violations, problem);
+    int error = gs_delta_changes_only_timers(check_case->delta)
+                    ? 0
+                    : run(calls, script, check_case, &arena, violations, problem);
     gs_arena_close(&arena);
     return error;
 }

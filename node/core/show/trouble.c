@@ -256,6 +256,16 @@ static void add_lost_state(struct list *list) {
     }
 }
 
+static void add_overdue_timers(struct list *list) {
+    const uint64_t count = list->core->stats.timers_overdue;
+    struct gs_trouble *trouble = count > 0 ? add(list, "timers_overdue", "") : NULL;
+    if (trouble != NULL) {
+        DETAIL(trouble, "timers are more than a minute overdue: currently %llu", (unsigned long long)count);
+        REMEDY(trouble, "GET /timers shows each timer's home, and in that region its last error; see docs/runbook.md, "
+                        "\"Timers are overdue\"");
+    }
+}
+
 static void add_forks(struct list *list) {
     for (uint32_t i = 0; i < list->core->origins.count; i++) {
         const struct gs_origin_state *origin = list->core->origins.list[i];
@@ -325,6 +335,7 @@ uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_tro
     add_held(&list);
     add_lost_state(&list);
     add_forks(&list);
+    add_overdue_timers(&list);
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
         if (!entry->revoked && !gs_closing_is_retired(core, &entry->key) &&

@@ -27,6 +27,7 @@
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/strikes.h"
+#include "node/core/timers/timers.h"
 #include "node/core/turns/turns.h"
 #include "node/core/waits/waits.h"
 #include "node/core/write/spend.h"
@@ -55,6 +56,9 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     }
     if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0 ||
         gs_actions_follow(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
+    if (gs_timers_follow(core, cell, delta) != 0) {
         return GS_ENOMEM;
     }
     return gs_drains_follow(core, cell) != 0 ? GS_ENOMEM : gs_cell_relist_delta(core, cell, delta);

@@ -98,6 +98,7 @@ struct gs_cell {
     /* The aggregate has a bounded counter, or its schema declares one. The permission to draw its grants may therefore
      * have to move to the region that last spent from it (home/follow.h). */
     bool may_have_grants : 1;
+    bool may_have_timers : 1; /* false if the schedule has no timer of the aggregate (timers/timers.h) */
     bool follow_queued : 1;
     /* The region in `spender` is known to hold the aggregate's home record, which lets it draw the grants. */
     bool spender_holds : 1;

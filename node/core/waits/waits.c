@@ -1,6 +1,7 @@
 #include "node/core/waits/waits.h"
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
+#include "node/core/timers/timers.h"
 #include "node/core/waits/private.h"
 #include "node/model/op_properties.h"
 
@@ -9,7 +10,7 @@
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     return !core->waits->shut && core->mono_ms < command->progress.write.until_mono_ms &&
-           core->waits->count < GS_WAITS_MAX && core->waits->count < command->waits_max;
+           core->waits->count < GS_WAITS_MAX && core->waits->count < command->waits_max + gs_timers_waiting_count(core);
 }
 
 int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update) {

@@ -77,6 +77,9 @@ void gs_render_result(const struct gs_command *command, struct gs_buffer *out) {
     case GS_COMMAND_INDEXES:
         gs_render_indexes(&command->result.indexes, out);
         break;
+    case GS_COMMAND_TIMERS:
+        gs_render_timers(&command->result.timers, out);
+        break;
     case GS_COMMAND_LIST:
         write_list(&command->request.list, &command->result.list, out);
         break;

@@ -5,6 +5,7 @@
 #include "node/service/access/player.h"
 
 #include <globalstate/json_document.h>
+#include <globalstate/timers.h>
 
 static const struct gs_slice no_name = {(const uint8_t *)"gs.nothing", sizeof "gs.nothing" - 1};
 static const struct gs_path no_path = {.depth = 1, .names = &no_name};
@@ -37,7 +38,7 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
                    gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
         struct gs_spellings spellings = {.schema = &renames, .of = &delta->changes[i].path};
-        while (!touched && gs_spellings_next(&spellings)) {
+        while (!touched && !gs_path_is_timer(spellings.of) && gs_spellings_next(&spellings)) {
             touched = meets_field(ask->query, &spellings.path, &text);
         }
     }

@@ -22,49 +22,58 @@ enum {
     MARK_RIGHTS = 2,
     MARK_LEAVES_RIGHTS = 4,
     MARK_FINGERPRINT = 8,
-    CHECK_AT = GS_HASH_SIZE + 9,
+    TIMERS_AT = GS_HASH_SIZE + 9,
     CHECK_SIZE = 8
 };
 
 /* A start uses a row's other columns without reading its state, so the check covers them, too. */
-static void check_marks(const struct gs_keep_state *state, const uint8_t *marks, uint8_t ret_check[CHECK_SIZE]) {
+static void check_marks(const struct gs_keep_state *state, const uint8_t *marks, size_t length,
+                        uint8_t ret_check[CHECK_SIZE]) {
     uint8_t head[GS_KEEP_HASH_SIZE + 16];
     uint8_t hash[16];
     memcpy(head, state->hash, GS_KEEP_HASH_SIZE);
     gs_put_be(head + GS_KEEP_HASH_SIZE, gs_manifest_term(state->type, state->id, state->version, state->position), 8);
     gs_put_be(head + GS_KEEP_HASH_SIZE + 8, state->updated, 8);
-    gs_hash16("gs-marks-v3", head, sizeof head, marks, CHECK_AT, hash);
+    gs_hash16("gs-marks-v3", head, sizeof head, marks, length, hash);
     memcpy(ret_check, hash, CHECK_SIZE);
 }
 
 /* The check that releases up to 0.3 wrote. */
-static void check_marks_v2(const struct gs_keep_state *state, const uint8_t *marks, uint8_t ret_check[CHECK_SIZE]) {
+static void check_marks_v2(const struct gs_keep_state *state, const uint8_t *marks, size_t length,
+                           uint8_t ret_check[CHECK_SIZE]) {
     uint8_t hash[16];
-    gs_hash16("gs-marks-v2", state->hash, sizeof state->hash, marks, CHECK_AT, hash);
+    gs_hash16("gs-marks-v2", state->hash, sizeof state->hash, marks, length, hash);
     memcpy(ret_check, hash, CHECK_SIZE);
 }
 
-void gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_SIZE]) {
+size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_MAX]) {
     const struct gs_keep_marks *marks = &state->marks;
     memcpy(ret_marks, marks->leaf.bytes, GS_HASH_SIZE);
     gs_put_be(ret_marks + GS_HASH_SIZE, marks->ends_ms, 8);
     ret_marks[GS_HASH_SIZE + 8] =
         (uint8_t)((marks->exists ? MARK_EXISTS : 0) | (marks->has_rights ? MARK_RIGHTS : 0) |
                   (marks->leaves_rights ? MARK_LEAVES_RIGHTS : 0) | (marks->has_fingerprint ? MARK_FINGERPRINT : 0));
-    check_marks(state, ret_marks, ret_marks + CHECK_AT);
+    const size_t size = marks->timer_count > 0 ? GS_KEPT_MARKS_MAX : GS_KEPT_MARKS_SIZE;
+    if (marks->timer_count > 0) {
+        gs_put_be(ret_marks + TIMERS_AT, marks->timer_ms, 8);
+        gs_put_be(ret_marks + TIMERS_AT + 8, marks->timer_count, 4);
+    }
+    check_marks(state, ret_marks, size - CHECK_SIZE, ret_marks + size - CHECK_SIZE);
+    return size;
 }
 
 void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
     uint8_t check[CHECK_SIZE];
     state->marks = (struct gs_keep_marks){.known = false};
-    if (bytes.length != GS_KEPT_MARKS_SIZE) {
+    if (bytes.length != GS_KEPT_MARKS_SIZE && bytes.length != GS_KEPT_MARKS_MAX) {
         return;
     }
-    check_marks(state, bytes.bytes, check);
-    if (memcmp(check, bytes.bytes + CHECK_AT, CHECK_SIZE) != 0) {
-        check_marks_v2(state, bytes.bytes, check);
+    const size_t checked = bytes.length - CHECK_SIZE;
+    check_marks(state, bytes.bytes, checked, check);
+    if (memcmp(check, bytes.bytes + checked, CHECK_SIZE) != 0) {
+        check_marks_v2(state, bytes.bytes, checked, check);
     }
-    if (memcmp(check, bytes.bytes + CHECK_AT, CHECK_SIZE) != 0) {
+    if (memcmp(check, bytes.bytes + checked, CHECK_SIZE) != 0) {
         return;
     }
     uint8_t flags = bytes.bytes[GS_HASH_SIZE + 8];
@@ -76,6 +85,10 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state) {
         .has_fingerprint = (flags & MARK_FINGERPRINT) != 0,
         .ends_ms = gs_get_be(bytes.bytes + GS_HASH_SIZE, 8),
     };
+    if (bytes.length == GS_KEPT_MARKS_MAX) {
+        state->marks.timer_ms = gs_get_be(bytes.bytes + TIMERS_AT, 8);
+        state->marks.timer_count = (uint32_t)gs_get_be(bytes.bytes + TIMERS_AT + 8, 4);
+    }
     memcpy(state->marks.leaf.bytes, bytes.bytes, GS_HASH_SIZE);
 }
 

@@ -12,8 +12,9 @@ void gs_kept_state_hash(struct gs_slice type, struct gs_slice id, const struct g
                         uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
 
 /* The marks of a kept state, with a check that binds them to it by its hash. */
-enum { GS_KEPT_MARKS_SIZE = GS_HASH_SIZE + 8 + 1 + 8 };
-void gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_SIZE]);
+enum { GS_KEPT_MARKS_SIZE = GS_HASH_SIZE + 8 + 1 + 8, GS_KEPT_MARKS_MAX = GS_KEPT_MARKS_SIZE + 8 + 4 };
+/* Returns their size, which is GS_KEPT_MARKS_MAX for a state with timers. Releases up to 0.3 ignore such marks. */
+size_t gs_kept_marks_write(const struct gs_keep_state *state, uint8_t ret_marks[GS_KEPT_MARKS_MAX]);
 /* Fills in `state->marks`. Bytes that are missing or damaged are no marks: the state itself says what they would. */
 void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state);
 

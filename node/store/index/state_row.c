@@ -50,6 +50,6 @@ int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, stru
     }
     *row = (struct gs_state_row){.stored = bytes_of(state)};
     memcpy(row->hash, hashed.hash, sizeof row->hash);
-    gs_kept_marks_write(&hashed, row->marks);
+    row->marks_size = gs_kept_marks_write(&hashed, row->marks);
     return gs_state_row_has_body(state, inline_max) ? make_patch(state, old_body, row) : 0;
 }

@@ -22,7 +22,8 @@ bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max)
 
 struct gs_state_row {
     uint8_t hash[GS_KEEP_HASH_SIZE];
-    uint8_t marks[GS_KEPT_MARKS_SIZE];
+    uint8_t marks[GS_KEPT_MARKS_MAX];
+    size_t marks_size;
     struct gs_slice stored; /* the column `state`; borrowed from the state or from `patch` */
     /* The full encoding to store outside the row, or empty if none needs writing. It is borrowed from the state. */
     struct gs_slice new_body;

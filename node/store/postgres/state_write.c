@@ -89,7 +89,7 @@ static int add_change(struct changes *changes, const struct gs_base *base, const
     gs_pg_put_int8(&rows->columns[UPDATED], state->updated);
     gs_pg_put_bytes(&rows->columns[HASH], gs_slice_make(row.hash, sizeof row.hash));
     gs_pg_put_bytes(&rows->columns[STATE], row.stored);
-    gs_pg_put_bytes(&rows->columns[MARKS], gs_slice_make(row.marks, state->marks.known ? sizeof row.marks : 0));
+    gs_pg_put_bytes(&rows->columns[MARKS], gs_slice_make(row.marks, state->marks.known ? row.marks_size : 0));
     if (row.keeps_body) {
         gs_pg_put_null(&rows->columns[BODY]);
     } else {

@@ -67,7 +67,7 @@ static int put_row(sqlite3_stmt *put, const struct gs_keep_state *state, const s
         sqlite3_bind_int64(put, 5, (int64_t)state->updated),
         sqlite3_bind_blob(put, 6, row->hash, sizeof row->hash, SQLITE_STATIC),
         sqlite3_bind_blob64(put, 7, stored, row->stored.length, SQLITE_STATIC),
-        state->marks.known ? sqlite3_bind_blob(put, 8, row->marks, sizeof row->marks, SQLITE_STATIC) : SQLITE_OK,
+        state->marks.known ? sqlite3_bind_blob(put, 8, row->marks, (int)row->marks_size, SQLITE_STATIC) : SQLITE_OK,
         number > 0 ? sqlite3_bind_int64(put, 9, number) : SQLITE_OK,
     };
     int bound = SQLITE_OK;

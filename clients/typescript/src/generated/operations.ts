@@ -223,6 +223,12 @@ export interface Operations {
     deleteSync: { arguments: { syncId: string }; result: Api.Sync };
     /** Get a sync job: `GET /sync/{syncId}`. */
     getSync: { arguments: { syncId: string; watch?: string | undefined }; result: Api.Sync };
+    /** List timers: `GET /timers`. */
+    listTimers: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; limit?: number | undefined;
+        cursor?: string | undefined }; result: Api.TimerList };
+    /** Remove a timer: `DELETE /timers/{type}/{id}/{key}`. */
+    deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; wait?: number | undefined };
+        result: undefined };
     /** List cross-region violations: `GET /violations`. */
     listViolations: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; region?: Api.Region
         | undefined; actor?: string | undefined; since?: string | undefined; limit?: number | undefined;
@@ -326,5 +332,7 @@ export const ROUTES = {
     postSync: ["POST", "/sync", [], [], true],
     deleteSync: ["DELETE", "/sync/{syncId}", [], [], false],
     getSync: ["GET", "/sync/{syncId}", ["watch"], [], false],
+    listTimers: ["GET", "/timers", ["type", "id", "limit", "cursor"], [], false],
+    deleteTimer: ["DELETE", "/timers/{type}/{id}/{key}", [], ["Wait"], false],
     listViolations: ["GET", "/violations", ["type", "id", "region", "actor", "since", "limit", "cursor"], [], false],
 } as const;

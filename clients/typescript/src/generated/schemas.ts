@@ -282,6 +282,10 @@ export type SyncStatus = "queued" | "running" | "completed" | "failed" | "cancel
 export type TakeRequest = { limit?: number; waitMs?: number };
 export type TakenEvents = { events: FeedEvent[]; lease: string | null; until?: Time };
 export type Time = string;
+export type Timer = { aggregateType: Name; aggregateId: Name; key: Name; action: Name; args: { [key: string]: unknown };
+    at: Int; dueAt: Time; player: string | null; home: string | null; failures: number; lastError: { code: string;
+    detail: string } | null };
+export type TimerList = { items: Timer[]; total: number; next: string | null };
 export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
     }> };
 export type UnbanRequest = { reason?: BanReason };

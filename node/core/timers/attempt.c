@@ -1,0 +1,259 @@
+#include "node/core/timers/attempt.h"
+
+#include "node/core/cold/cold.h"
+#include "node/core/core.h"
+#include "node/core/home/home.h"
+#include "node/core/peers/removal_time.h"
+#include "node/core/replica.h"
+#include "node/core/show/show.h"
+#include "node/core/timers/hooks.h"
+#include "node/core/timers/private.h"
+#include "node/core/waits/waits.h"
+#include "node/core/write/write.h"
+
+#include <globalstate/expiry.h>
+#include <globalstate/timers.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    PAUSE_MIN_MS = 1000,
+    PAUSE_MAX_MS = 60 * 1000,
+    ELSEWHERE_MS = 60 * 1000, /* a fallback: schedule.c notices when a home changes */
+    EXPIRED_MS = 1000,        /* the aggregate is about to be deleted, unless the clock is corrected */
+    CALLS_MAX = 8             /* each further call has read other aggregates than those that were caught up with */
+};
+
+/* Decides whether this node fires the aggregate's timers. The home record must be in memory. */
+static bool fires_here(struct gs_core *core, const struct gs_cell *cell) {
+    return gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED &&
+           gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell));
+}
+
+/* Ends the attempt. */
+static int requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum gs_timer_queue_kind kind,
+                   uint64_t due_ms) {
+    struct gs_timer_entry *entry = attempt->entry;
+    entry->attempt = NULL;
+    attempt->entry = NULL;
+    return gs_timer_queue_put(&core->timers->queues[kind],
+                              (struct gs_timer_slot){due_ms, gs_timer_entry_since_ms(entry), &entry->place});
+}
+
+static int fail(struct gs_core *core, struct gs_timer_attempt *attempt, int error, const char *detail) {
+    struct gs_timer_entry *entry = attempt->entry;
+    const uint32_t earlier = entry->failure != NULL ? entry->failure->count : 0;
+    const size_t size = strlen(detail) + 1;
+    struct gs_timer_failure *failure = realloc(entry->failure, sizeof *failure + size);
+    if (failure == NULL) {
+        return GS_ENOMEM;
+    }
+    failure->count = earlier + 1;
+    failure->error = error;
+    memcpy(failure->detail, detail, size);
+    entry->failure = failure;
+    core->stats.timers_failed++;
+    uint64_t pause_ms = PAUSE_MIN_MS;
+    for (uint32_t i = 0; i < earlier && pause_ms < PAUSE_MAX_MS; i++) {
+        pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
+    }
+    return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + pause_ms);
+}
+
+static int load(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_cell *cell) {
+    if (attempt->loading == cell && !cell->asked && cell->unreadable) {
+        return fail(core, attempt, GS_ESTORE, "the aggregate cannot be loaded from the store");
+    }
+    attempt->loading = cell;
+    return gs_cold_ask(core, cell);
+}
+
+/* Returns the attempt that owns the command, or NULL. */
+static struct gs_timer_attempt *find_owner(const struct gs_timers *timers, const struct gs_command *command) {
+    const uintptr_t offset = (uintptr_t)command->owner - (uintptr_t)timers->attempts;
+    return offset < GS_TIMER_ATTEMPTS_MAX * sizeof *timers->attempts ? command->owner : NULL;
+}
+
+static struct gs_timer_command *find_command(struct gs_timer_attempt *attempt, const struct gs_command *command) {
+    struct gs_timer_command *own = attempt->commands;
+    while (own->command != command) {
+        own++;
+    }
+    return own;
+}
+
+static void take_waits(struct gs_timers *timers, struct gs_update *update) {
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < update->wait_count; i++) {
+        struct gs_timer_attempt *attempt = find_owner(timers, update->waits[i]);
+        if (attempt == NULL) {
+            update->waits[kept++] = update->waits[i];
+            continue;
+        }
+        struct gs_timer_command *own = find_command(attempt, update->waits[i]);
+        timers->waiting += own->has_waited ? 0 : 1;
+        own->has_waited = true;
+    }
+    update->wait_count = kept;
+}
+
+static struct gs_command *add_command(struct gs_timer_attempt *attempt, enum gs_command_kind kind) {
+    struct gs_command *command = gs_command_new(kind);
+    if (command != NULL) {
+        command->owner = attempt;
+        command->wait_ms = GS_HOME_WAIT_MS;
+        command->waits_max = GS_WAITS_MAX;
+        attempt->commands[attempt->command_count++] = (struct gs_timer_command){.command = command};
+    }
+    return command;
+}
+
+static int call_action(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
+    if (attempt->calls++ == CALLS_MAX) {
+        return fail(core, attempt, GS_ECHECK, "the action writes nothing, and reads different aggregates in every run");
+    }
+    struct gs_command *command = add_command(attempt, GS_COMMAND_WRITE);
+    if (command == NULL || gs_timer_call_fill(command) != 0) {
+        return GS_ENOMEM;
+    }
+    gs_write_begin(core, command);
+    attempt->may_wait = core->timers->waiting < GS_TIMER_WAITING_MAX;
+    if (!attempt->may_wait) {
+        command->progress.write.until_mono_ms = command->progress.write.home_until_mono_ms = 0;
+    }
+    const int error = gs_write_command(core, command, update);
+    take_waits(core->timers, update);
+    return error;
+}
+
+/* Reads the newest states of the next few aggregates, which waits for the events of their homes. */
+static int catch_up(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
+    static const struct gs_slice hidden = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
+    static const struct gs_path no_path = {1, &hidden}; /* selects no field, so the state is not rendered */
+    if (attempt->reads_started == 0 && core->timers->waiting >= GS_TIMER_WAITING_MAX) {
+        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms);
+    }
+    int error = 0;
+    while (error == 0 && attempt->reads_started < attempt->read_count &&
+           attempt->command_count < GS_TIMER_COMMANDS_MAX) {
+        struct gs_command *command = add_command(attempt, GS_COMMAND_READ);
+        if (command == NULL) {
+            return GS_ENOMEM;
+        }
+        command->request.read = (struct gs_read_request){
+            .keys = &attempt->reads[attempt->reads_started++], .count = 1, .fields = {&no_path, 1}, .newest = true};
+        error = gs_read_command(core, command, update);
+    }
+    attempt->phase = attempt->reads_started < attempt->read_count ? GS_TIMER_CATCH_UP : GS_TIMER_CALL;
+    take_waits(core->timers, update);
+    return error;
+}
+
+static int skip(struct gs_core *core, struct gs_timer_attempt *attempt) {
+    struct gs_arena arena = {0};
+    struct gs_op removal;
+    const struct gs_write_change change = {.aggregate_type = gs_cell_type(attempt->entry->cell),
+                                           .aggregate_id = gs_cell_id(attempt->entry->cell),
+                                           .ops = &removal,
+                                           .op_count = 1};
+    const struct gs_write write = {.event_type =
+                                       gs_slice_make(GS_TIMER_SKIPPED_EVENT_TYPE, strlen(GS_TIMER_SKIPPED_EVENT_TYPE)),
+                                   .actor = gs_slice_make(GS_TIMER_ACTOR, strlen(GS_TIMER_ACTOR)),
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
+    int error = gs_timer_make_unset(gs_timer_entry_key(attempt->entry), &arena, &removal);
+    error = error != 0 ? error : gs_write_own(core, &write);
+    gs_arena_close(&arena);
+    core->stats.timers_skipped += error == 0 ? 1 : 0;
+    if (error == GS_EINVAL) {
+        return fail(core, attempt, error, "the aggregate does not accept the removal of the timer");
+    }
+    return error == GS_EBUSY ? 0 : error;
+}
+
+int gs_timer_attempt_advance(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
+    struct gs_cell *cell = attempt->entry->cell;
+    if (attempt->phase == GS_TIMER_FAIL) {
+        return fail(core, attempt, attempt->problem.code, attempt->problem.detail);
+    }
+    if (attempt->phase == GS_TIMER_DEFER || cell->expired) {
+        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + (cell->expired ? EXPIRED_MS : 0));
+    }
+    if (attempt->entry->at_ms > gs_removal_time_ms(core)) { /* the clock was set back */
+        return requeue(core, attempt, GS_TIMERS_UPCOMING, attempt->entry->at_ms);
+    }
+    const struct gs_home_type *homes = gs_home_type_find(core, gs_cell_type(cell));
+    if (homes == NULL || !homes->wanted) {
+        return fail(core, attempt, GS_EINVAL, "the aggregate's type no longer has \"writes\":\"home\" in its schema");
+    }
+    struct gs_cell *record = gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell));
+    if (record != NULL && record->aggregate == NULL) {
+        return load(core, attempt, record);
+    }
+    if (!fires_here(core, cell)) {
+        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+    }
+    if (cell->aggregate == NULL) {
+        return load(core, attempt, cell);
+    }
+    if (attempt->phase == GS_TIMER_SKIP) {
+        return skip(core, attempt);
+    }
+    return attempt->phase == GS_TIMER_CATCH_UP ? catch_up(core, attempt, update) : call_action(core, attempt, update);
+}
+
+static void note_failure(struct gs_timer_attempt *attempt, int error, const struct gs_problem *problem) {
+    attempt->phase = GS_TIMER_FAIL;
+    gs_problem_set(&attempt->problem, error, "", "%s",
+                   problem->code == error ? problem->detail : gs_error_message(error));
+}
+
+static void note_result(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_write_result *result) {
+    if (result->error == GS_EGUARD || (result->error == 0 && result->unchanged)) {
+        attempt->phase = attempt->reads_started < attempt->read_count ? GS_TIMER_CATCH_UP : GS_TIMER_SKIP;
+    } else if (result->error == 0) {
+        core->stats.timers_fired++;
+    } else if (result->error == GS_EBUSY ||
+               (!attempt->may_wait && (result->error == GS_EHOME || result->is_unreachable))) {
+        attempt->phase = GS_TIMER_DEFER;
+    } else {
+        note_failure(attempt, result->error, &result->problem);
+    }
+}
+
+void gs_timers_answered(struct gs_core *core, struct gs_update *update) {
+    struct gs_timers *timers = core->timers;
+    if (timers->oldest == NULL) {
+        return;
+    }
+    take_waits(timers, update);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < update->answer_count; i++) {
+        struct gs_command *command = update->answers[i];
+        struct gs_timer_attempt *attempt = find_owner(timers, command);
+        if (attempt == NULL) {
+            update->answers[kept++] = command;
+            continue;
+        }
+        if (command->error != 0) {
+            note_failure(attempt, command->error, &command->problem);
+        } else if (command->kind == GS_COMMAND_WRITE) {
+            note_result(core, attempt, &command->result.write.items[0]);
+        }
+        struct gs_timer_command *own = find_command(attempt, command);
+        timers->waiting -= own->has_waited ? 1 : 0;
+        *own = attempt->commands[--attempt->command_count];
+        gs_command_free(command);
+        timers->advance_mono_ms = core->mono_ms;
+    }
+    update->answer_count = kept;
+}
+
+void gs_timer_attempt_close(struct gs_timer_attempt *attempt) {
+    while (attempt->command_count > 0) {
+        gs_command_free(attempt->commands[--attempt->command_count].command);
+    }
+    gs_arena_close(&attempt->arena);
+}

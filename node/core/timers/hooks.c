@@ -1,0 +1,121 @@
+#include "node/core/timers/hooks.h"
+
+#include "node/core/actions/run.h"
+#include "node/core/home/home.h"
+#include "node/core/peers/removal_time.h"
+#include "node/core/timers/attempt.h"
+#include "node/core/timers/private.h"
+
+#include <globalstate/timers.h>
+
+#include <string.h>
+
+static bool copy_slice(struct gs_arena *arena, struct gs_slice *slice) {
+    slice->bytes = slice->length > 0 ? gs_arena_copy(arena, slice->bytes, slice->length) : NULL;
+    return slice->length == 0 || slice->bytes != NULL;
+}
+
+static int find_target(struct gs_action_run *run, const struct gs_cell *cell, struct gs_action_target **ret_target,
+                       struct gs_problem *problem) {
+    return gs_action_run_find(run, &(struct gs_script_target){gs_cell_type(cell), gs_cell_id(cell)}, ret_target,
+                              problem);
+}
+
+/* While the call waits, the home can leave and return, and another region can fire, replace or cancel the timer. */
+static int check_timer(struct gs_action_run *run, struct gs_problem *problem) {
+    struct gs_timer_attempt *attempt = run->command->owner;
+    const struct gs_timer_entry *entry = attempt->entry;
+    struct gs_action_target *target = NULL;
+    if (entry == NULL || entry->at_ms > gs_removal_time_ms(run->core) ||
+        gs_home_step_of(run->core, gs_cell_type(entry->cell)) != GS_HOME_OWNED) {
+        return GS_EBUSY;
+    }
+    if (attempt->calls == 1) {
+        memcpy(attempt->seed, run->call->progress.seed, sizeof attempt->seed);
+    } else {
+        memcpy(run->call->progress.seed, attempt->seed, sizeof attempt->seed);
+    }
+    int error = find_target(run, entry->cell, &target, problem);
+    error = error != 0 ? error : gs_action_run_load(run, target);
+    return error == 0 && target->state == NULL ? GS_EBUSY : error;
+}
+
+static bool may_be_stale(struct gs_core *core, const struct gs_timer_attempt *attempt, const struct gs_read_key *key) {
+    if (gs_home_step_of(core, key->aggregate_type) < GS_HOME_STOPS) {
+        return false;
+    }
+    for (uint32_t i = 0; i < attempt->reads_started; i++) {
+        if (gs_slice_compare(attempt->reads[i].aggregate_id, key->aggregate_id) == 0 &&
+            gs_slice_compare(attempt->reads[i].aggregate_type, key->aggregate_type) == 0) {
+            return false;
+        }
+    }
+    const struct gs_cell *record = gs_home_record(core, key->aggregate_type, key->aggregate_id);
+    return (record != NULL && record->aggregate == NULL) ||
+           !gs_home_is_here(core, key->aggregate_type, key->aggregate_id);
+}
+
+static int note_reads(const struct gs_action_run *run, struct gs_timer_attempt *attempt) {
+    attempt->read_count = attempt->reads_started;
+    for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
+        struct gs_read_key key = target->key;
+        if (!target->is_read || !may_be_stale(run->core, attempt, &key)) {
+            continue;
+        }
+        if (!copy_slice(&attempt->arena, &key.aggregate_type) || !copy_slice(&attempt->arena, &key.aggregate_id) ||
+            gs_arena_grow(&attempt->arena, (void *)&attempt->reads, attempt->read_count, &attempt->read_capacity, 4,
+                          sizeof key) != 0) {
+            return GS_ENOMEM;
+        }
+        attempt->reads[attempt->read_count++] = key;
+    }
+    return 0;
+}
+
+static bool changes_timer(const struct gs_write_change *change, struct gs_slice key) {
+    for (uint32_t i = 0; change != NULL && i < change->op_count; i++) {
+        if (gs_path_is_timer(&change->ops[i].path) && gs_slice_compare(change->ops[i].path.names[1], key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The reads of a successful run are recorded too, because a `require` can still reject its write. */
+static int add_removal(struct gs_action_run *run, int error, struct gs_problem *problem) {
+    struct gs_timer_attempt *attempt = run->command->owner;
+    if (note_reads(run, attempt) != 0) {
+        return GS_ENOMEM;
+    }
+    if (error != 0 || run->change_count == 0) {
+        return error;
+    }
+    const struct gs_slice key = gs_timer_entry_key(attempt->entry);
+    struct gs_action_target *target = NULL;
+    struct gs_op removal;
+    error = find_target(run, attempt->entry->cell, &target, problem);
+    if (error != 0 || target->is_deleted || changes_timer(target->change, key)) {
+        return error;
+    }
+    error = gs_timer_make_unset(key, run->arena, &removal);
+    return error != 0 ? error : gs_action_run_add_ops(run, target, &removal, 1, problem);
+}
+
+int gs_timer_call_fill(struct gs_command *command) {
+    static const struct gs_call_hooks hooks = {.before = check_timer, .after = add_removal};
+    const struct gs_timer_entry *entry = ((const struct gs_timer_attempt *)command->owner)->entry;
+    struct gs_timer timer;
+    const bool is_stored = gs_aggregate_timer(entry->cell->aggregate, gs_timer_entry_key(entry), &timer);
+    GS_ASSERT(is_stored);
+    struct gs_action_call *call = gs_command_add_call(command);
+    if (call == NULL || !copy_slice(&command->arena, &timer.action) || !copy_slice(&command->arena, &timer.args) ||
+        !copy_slice(&command->arena, &timer.player)) {
+        return GS_ENOMEM;
+    }
+    call->write.event_type = timer.action;
+    call->write.actor = gs_slice_make(GS_TIMER_ACTOR, strlen(GS_TIMER_ACTOR));
+    call->args = timer.args;
+    call->player = timer.player;
+    call->hooks = &hooks;
+    return 0;
+}

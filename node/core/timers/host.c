@@ -1,0 +1,85 @@
+#include "node/core/timers/host.h"
+
+#include "node/core/actions/run.h"
+#include "node/core/home/home.h"
+#include "node/core/peers/forms.h"
+#include "node/core/write/dot_names.h"
+#include "node/model/action.h"
+
+#include <globalstate/timers.h>
+
+#define AT_MS_MAX INT64_C(253402300799999) /* the end of the year 9999 */
+
+static int find_target(struct gs_action_run *run, const struct gs_script_target *name, struct gs_slice key,
+                       struct gs_action_target **ret_target, struct gs_problem *problem) {
+    const int error = gs_action_run_find(run, name, ret_target, problem);
+    if (error != 0) {
+        return error;
+    }
+    const struct gs_home_type *homes = gs_home_type_find(run->core, name->type);
+    if (homes == NULL || !homes->wanted) { /* while the regions switch to homes, timers are accepted and wait */
+        return gs_problem_set(problem, GS_ECHECK, "", "timers require \"writes\":\"home\" in the schema of \"%.*s\"",
+                              (int)name->type.length, (const char *)name->type.bytes);
+    }
+    if (!gs_id_valid(key) || gs_is_dot_name(key)) {
+        return gs_problem_set(problem, GS_ECHECK, "",
+                              "a timer's key must be 1 to 128 of the characters A-Z a-z 0-9 _ . : -, and not . or ..");
+    }
+    return 0;
+}
+
+/* Only the home knows that an aggregate does not exist. Any other region obtains the home and runs the call again. */
+static int check_exists(struct gs_action_run *run, struct gs_action_target *target, struct gs_problem *problem) {
+    const struct gs_slice type = target->key.aggregate_type;
+    const struct gs_slice id = target->key.aggregate_id;
+    const int error = target->is_changed ? 0 : gs_action_run_load(run, target);
+    if (error == 0 &&
+        (target->is_changed ? target->is_deleted : target->state == NULL && gs_home_is_here(run->core, type, id))) {
+        return gs_problem_set(problem, GS_ECHECK, "", "cannot set a timer, because %.*s/%.*s does not exist",
+                              (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
+    }
+    return error;
+}
+
+static int make_op(const struct gs_timer *timer, struct gs_arena *arena, struct gs_op *ret_op,
+                   struct gs_problem *problem) {
+    if (gs_action_check_name(timer->action, problem) != 0) {
+        return gs_problem_set(problem, GS_ECHECK, "", "a timer's action must be the name of an action");
+    }
+    if (timer->at_ms > AT_MS_MAX) {
+        return gs_problem_set(problem, GS_ECHECK, "",
+                              "a timer's time must be in milliseconds since 1970, and before the year 10000");
+    }
+    const int error = timer->args.length > GS_TIMER_ARGS_MAX ? GS_ETOOBIG : gs_timer_make_set(timer, arena, ret_op);
+    return error == 0 || error == GS_ENOMEM
+               ? error
+               : gs_problem_set(problem, GS_ECHECK, "", "a timer's arguments can have at most %d bytes and %d levels",
+                                GS_TIMER_ARGS_MAX, GS_VALUE_DEPTH_MAX - 1);
+}
+
+int gs_timers_schedule(void *context, const struct gs_script_target *name, struct gs_slice key, struct gs_slice action,
+                       struct gs_slice args, int64_t at_ms, struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    const struct gs_timer timer = {
+        .key = key, .action = action, .player = run->call->player, .args = args, .at_ms = (uint64_t)at_ms};
+    struct gs_action_target *target = NULL;
+    struct gs_op op;
+    int error = find_target(run, name, key, &target, problem);
+    error = error != 0 ? error : make_op(&timer, run->arena, &op, problem);
+    error = error != 0 ? error : check_exists(run, target, problem);
+    run->call->write.feature_level = GS_FORM_ACTIONS; /* an older region could become the home, and would not fire it */
+    return error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
+}
+
+int gs_timers_cancel(void *context, const struct gs_script_target *name, struct gs_slice key,
+                     struct gs_problem *problem) {
+    struct gs_action_run *run = context;
+    struct gs_action_target *target = NULL;
+    struct gs_op op;
+    int error = find_target(run, name, key, &target, problem);
+    if (error != 0 || target->is_deleted) {
+        return error;
+    }
+    error = gs_timer_make_unset(key, run->arena, &op);
+    return error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
+}

@@ -1,0 +1,76 @@
+#include "node/core/timers/queue.h"
+
+#include "node/core/exchange/update.h"
+
+static bool precedes(const struct gs_timer_slot *left, const struct gs_timer_slot *right) {
+    return left->due_ms != right->due_ms ? left->due_ms < right->due_ms : left->since_ms < right->since_ms;
+}
+
+static void store(struct gs_timer_queue *queue, uint32_t index, struct gs_timer_slot slot) {
+    queue->slots[index] = slot;
+    *slot.place = (struct gs_timer_place){.queue = queue, .index = index};
+}
+
+static void sift_down(struct gs_timer_queue *queue, uint32_t index, struct gs_timer_slot slot) {
+    for (uint32_t child = (2 * index) + 1; child < queue->count; child = (2 * index) + 1) {
+        if (child + 1 < queue->count && precedes(&queue->slots[child + 1], &queue->slots[child])) {
+            child++;
+        }
+        if (!precedes(&queue->slots[child], &slot)) {
+            break;
+        }
+        store(queue, index, queue->slots[child]);
+        index = child;
+    }
+    store(queue, index, slot);
+}
+
+static void fill_hole(struct gs_timer_queue *queue, uint32_t index, struct gs_timer_slot slot) {
+    for (; index > 0 && precedes(&slot, &queue->slots[(index - 1) / 2]); index = (index - 1) / 2) {
+        store(queue, index, queue->slots[(index - 1) / 2]);
+    }
+    sift_down(queue, index, slot);
+}
+
+void gs_timer_queue_remove(struct gs_timer_place *place) {
+    struct gs_timer_queue *queue = place->queue;
+    if (queue != NULL && place->index < --queue->count) {
+        fill_hole(queue, place->index, queue->slots[queue->count]);
+    }
+    place->queue = NULL;
+}
+
+int gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot) {
+    if (gs_array_reserve((void **)&queue->slots, &queue->capacity, queue->count, sizeof *queue->slots) != 0) {
+        return GS_ENOMEM;
+    }
+    gs_timer_queue_remove(slot.place);
+    fill_hole(queue, queue->count++, slot);
+    return 0;
+}
+
+uint64_t gs_timer_queue_due_ms(const struct gs_timer_queue *queue) {
+    return queue->count > 0 ? queue->slots[0].due_ms : UINT64_MAX;
+}
+
+void gs_timer_queue_expedite(struct gs_timer_queue *queue) {
+    for (uint32_t i = queue->count; i-- > 0;) {
+        queue->slots[i].due_ms = 0;
+        sift_down(queue, i, queue->slots[i]);
+    }
+}
+
+uint32_t gs_timer_queue_count_due(const struct gs_timer_queue *queue, uint64_t ms) {
+    enum { DEPTH_MAX = 34 };
+    uint64_t pending[DEPTH_MAX] = {0};
+    uint32_t count = 0;
+    for (uint32_t depth = 1; depth > 0;) {
+        const uint64_t index = pending[--depth];
+        if (index < queue->count && queue->slots[index].due_ms < ms) {
+            count++;
+            pending[depth++] = (2 * index) + 1;
+            pending[depth++] = (2 * index) + 2;
+        }
+    }
+    return count;
+}

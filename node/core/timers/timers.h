@@ -1,0 +1,43 @@
+/* Runs actions at the times that are stored in aggregates (globalstate/timers.h). README.md explains why each timer
+ * takes effect once. Unless stated otherwise, the functions return 0 or an error that is fatal to the core. */
+#ifndef GS_NODE_CORE_TIMERS_TIMERS_H
+#define GS_NODE_CORE_TIMERS_TIMERS_H
+
+#include <stdint.h>
+
+struct gs_cell;
+struct gs_command;
+struct gs_core;
+struct gs_delta;
+struct gs_keep_marks;
+struct gs_update;
+
+#define GS_TIMER_ACTOR "gs.timer"
+#define GS_TIMER_SKIPPED_EVENT_TYPE "gs.timer.skipped"
+
+enum { GS_TIMER_OVERDUE_MS = 60 * 1000 };
+
+/* schedule.c keeps the schedule equal to the timers of all aggregates. */
+/* Call after each change of an aggregate, before it is relisted. `delta` is NULL if anything may have changed. */
+int gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
+/* Call when an evicted aggregate has been loaded. */
+int gs_timers_loaded(struct gs_core *core, struct gs_cell *cell);
+/* Adds the number and the earliest time of an aggregate's timers to its checkpoint metadata. */
+void gs_timers_mark(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *marks);
+/* Schedules an aggregate at startup from that metadata, without loading its state. */
+int gs_timers_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_marks *marks);
+/* Returns the number of the timers' commands that have waited for other regions and are still unanswered. */
+uint32_t gs_timers_waiting_count(const struct gs_core *core);
+
+/* tick.c starts the timers that are due. */
+int gs_timers_tick(struct gs_core *core, struct gs_update *update);
+uint64_t gs_timers_deadline(const struct gs_core *core);
+void gs_timers_close(struct gs_core *core);
+
+/* Takes the timers' own commands out of the update. Call it at the end of each step (attempt.c). */
+void gs_timers_answered(struct gs_core *core, struct gs_update *update);
+
+/* Runs GS_COMMAND_TIMERS (list.c). */
+int gs_timers_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+
+#endif

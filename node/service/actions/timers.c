@@ -1,0 +1,69 @@
+/* GET /timers and DELETE /timers/{type}/{id}/{key}. */
+#include "node/service/handlers.h"
+#include "node/service/request/query.h"
+#include "node/service/request/text.h"
+#include "node/service/state/writing.h"
+
+#include <globalstate/timers.h>
+
+int gs_handle_list_timers(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_timers_request page = {.type = gs_query_text(request, "type"),
+                                           .id = gs_query_text(request, "id"),
+                                           .after = gs_query_text(request, "cursor"),
+                                           .limit = (uint32_t)gs_query_uint(request, "limit")};
+    (void)response;
+    if (page.id.length > 0 && page.type.length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "id", "requires the parameter \"type\"");
+    }
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_TIMERS);
+    if (command == NULL) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    command->request.timers = page;
+    return gs_await_json(request, command);
+}
+
+struct removal {
+    struct gs_op op;
+    struct gs_write_change change;
+    struct gs_write write;
+};
+
+static int finish_removal(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_write_result *result = &gs_step_result(request)->result.write.items[0];
+    if (result->unchanged || result->error == GS_EPRECONDITION || result->error == GS_EVOLATILE ||
+        result->error == GS_EERASED) {
+        return gs_problem_set(&fault->problem, GS_ENOTFOUND, "", "the aggregate has no timer with this key");
+    }
+    response->status = 204;
+    return gs_write_result_fault(request, result, fault);
+}
+
+int gs_handle_delete_timer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    const struct gs_slice key = request->target.segments[3];
+    /* This kind writes no event if the timer is absent. */
+    struct gs_write_change change = {.kind = GS_WRITE_BACK, .op_count = 1, .precondition = {.must_exist = true}};
+    (void)response;
+    const int error = gs_request_aggregate(request, &change.aggregate_type, &change.aggregate_id, fault);
+    if (error != 0) {
+        return error;
+    }
+    if (!gs_id_valid(key)) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "key",
+                              "must be 1 to 128 of the characters A-Z a-z 0-9 _ . : -");
+    }
+    struct removal *removal = gs_step_state(request, sizeof *removal, NULL);
+    struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
+    if (removal == NULL || command == NULL || gs_timer_make_unset(key, &command->arena, &removal->op) != 0) {
+        return gs_fault_set(fault, GS_ENOMEM);
+    }
+    removal->change = change;
+    removal->change.ops = &removal->op;
+    removal->write = (struct gs_write){.event_type = gs_text_slice("gs.timer.deleted"),
+                                       .actor = request->principal->subject,
+                                       .change_count = 1,
+                                       .changes = &removal->change};
+    command->request.write.writes = &removal->write;
+    command->request.write.count = 1;
+    return gs_await_write(request, command, finish_removal);
+}

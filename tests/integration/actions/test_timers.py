@@ -1,0 +1,288 @@
+"""Timers through the API. tests/simulation/test_timers.c covers races, faults and lateness in virtual time.
+
+usage: test_timers.py GLOBALSTATE"""
+import json
+import os
+import sqlite3
+import sys
+import unittest
+from contextlib import closing
+
+from support.builders import assign, increment
+from support.cluster import REGIONS, Cluster, assert_equal_digests, assert_replicated
+from support.players import listen, player, player_id, put_schema, receive_until, succeed
+from support.postgres import Postgres
+from support.standbys import LONG_LEASE, add_process, start_active, start_standby, wait_active
+from support.waits import wait_for_progress
+
+PROGRAM = sys.argv.pop(1)
+EU, US, _ = REGIONS
+DAY = 86_400_000
+HOME = {"writes": "home"}
+SET = """function run(ctx, a)
+  for i = 1, a.count or 1 do
+    ctx.schedule(a.type or "hero", a.id, a.key or ("secret" .. i), a.action or "tick",
+                 a.args or {id = a.id}, a.at or ctx.now + a.delay)
+  end
+end"""
+TICK = """function run(ctx, a)
+  ctx.change("hero", a.id, {{op = "increment", path = "/ticks", by = 1}})
+  if (a.more or 0) > 0 then ctx.schedule("hero", a.id, "secret1", "tick", {id = a.id, more = a.more - 1}, 0) end
+  return ctx.player
+end"""
+
+
+def define(node, name, body, **more):
+    source = body if body.startswith("function") else f"function run(ctx, a) {body} end"
+    succeed(node.call("PUT", "/actions/" + name, {"source": source, **more}))
+
+
+def give_homes(node, type, **schema):
+    put_schema(node, type, {**HOME, **schema})
+    wait_for_progress("homes", lambda: node.call("GET", f"/state/{type}/x/home").json.get("agreed"))
+
+
+def install(node):
+    give_homes(node, "hero", access={"read": ["*"]})
+    define(node, "set", SET, players=True)
+    define(node, "tick", TICK)
+
+
+def try_schedule(node, id, delay=DAY, bearer=None, **more):
+    return node.call("POST", "/actions/set", {"id": id, "delay": delay, **more}, None, bearer)
+
+
+def schedule(node, id, delay=DAY, type="hero", **more):
+    node.write(f"{type}/{id}", assign("/name", id))
+    return succeed(try_schedule(node, id, delay, type=type, **more)).json
+
+
+def timers(node, id, type="hero"):
+    return succeed(node.call("GET", f"/timers?type={type}&id={id}")).json["items"]
+
+
+def wait_done(node, id, type="hero"):
+    wait_for_progress(lambda: f"the end of {timers(node, id, type)}", lambda: not timers(node, id, type))
+
+
+def wait_error(node, id, type="hero", after=0):
+    return wait_for_progress("a failure", lambda: [t for t in timers(node, id, type) if t["failures"] > after])[0]
+
+
+def events(node, id):
+    return succeed(node.call("GET", "/events/hero/" + id)).json["events"]
+
+
+def problems(node):
+    return [problem["code"] for problem in node.call("GET", "/health").json["problems"]]
+
+
+class OneRegion(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cluster = Cluster(PROGRAM, regions=(EU,))
+        cls.addClassCleanup(cluster.close)
+        cls.node = cluster[EU]
+        install(cls.node)
+
+    def test_a_recurring_timer_runs_for_its_player_despite_a_ban(self):
+        schedule(self.node, "ada", 50, action="late", args={"id": "ada", "more": 2}, bearer=player("ada"))
+        succeed(self.node.call("POST", "/subjects/player:ada/ban", {"reason": "test"}))
+        define(self.node, "late", TICK)
+        wait_done(self.node, "ada")
+        self.assertEqual(self.node.state("hero/ada"), {"name": "ada", "ticks": 3})
+        self.assertEqual([(e["eventType"], e["actor"], e["data"]["result"], e["metadata"]["player"])
+                          for e in events(self.node, "ada")[2:]],
+                         [(name, "gs.timer", player_id("ada"), player_id("ada")) for name in ("late", "tick", "tick")])
+
+    def test_no_route_shows_or_accepts_a_timer(self):
+        node, path = self.node, "/state/hero/hid"
+        node.write("hero/hid", assign("/name", "hid"))
+        socket = listen(node, "bob", "hero/hid", content="changes")
+        self.addCleanup(socket.close)
+        socket.receive_snapshots("q")
+        schedule(node, "hid")
+        node.write("hero/hid", {"op": "expire", "inSeconds": 9999}, assign("/name", "last"))
+        shown = [json.dumps(receive_until(socket, ['"op": "expire"']))]
+        shown += [succeed(node.call("GET", target)).body.decode() for target in (
+            path, path + "?fields=/gs.expiresAt", path + "?atVersion=3", path + "/export", path + "/conflicts",
+            "/state/hero", "/events/hero/hid")]
+        shown.append(node.call("GET", path + "/entries?path=/gs.expiresAt").body.decode())
+        shown.append(succeed(node.call("POST", path + "/rollback?dryRun=true", {"toVersion": 1})).body.decode())
+        self.assertEqual([text for text in shown if "secret" in text], [])
+        forged = {"k": [1, "tick", "", {"id": "hid"}]}
+        define(node, "forge", 'ctx.change("hero", "hid", {{op = "unset", path = {"gs.expiresAt", "secret1"}}})')
+        for response in (node.patch("hero/hid", assign("/gs.expiresAt/k", forged["k"])),
+                         node.patch("hero/hid", assign("", {"gs.expiresAt": forged})),
+                         node.call("PUT", path, {"gs.expiresAt": forged}), node.call("POST", "/actions/forge", {})):
+            self.assertEqual(response.status, 422, response)
+        self.assertEqual([timer["key"] for timer in timers(node, "hid")], ["secret1"])
+
+    def test_rules_do_not_see_timers(self):
+        give_homes(self.node, "strict", closed=True, fields={"/*": {"type": "register", "value": "string"}},
+                   check='function check(before, after, event) if before then return "frozen" end end')
+        schedule(self.node, "free", 0, type="strict")
+        wait_done(self.node, "free", "strict")
+        self.assertEqual(self.node.state("hero/free"), {"ticks": 1})
+        self.node.write("strict/free", assign("/name", "other"), status=422)
+
+    def test_put_and_rollback_neither_cancel_nor_restore(self):
+        node, path = self.node, "/state/hero/kept"
+        event = schedule(node, "kept")["eventId"]
+        before = timers(node, "kept")
+        succeed(node.call("PUT", path, {}))
+        self.assertEqual(node.call("POST", path + "/rollback", {"events": [event]}).json["code"], "already_rolled_back")
+        succeed(node.call("POST", path + "/rollback", {"toVersion": 1}))
+        self.assertEqual((timers(node, "kept"), len(before)), (before, 1))
+        succeed(node.call("DELETE", path))
+        succeed(node.call("POST", path + "/rollback", {"toVersion": 2}))
+        self.assertEqual((node.state("hero/kept"), timers(node, "kept")), ({"name": "kept"}, []))
+
+    def test_every_way_to_remove_a_timer(self):
+        node = self.node
+        define(node, "cancel", 'ctx.cancel("hero", a.id, "secret1") ctx.cancel("hero", a.id, "absent")')
+        define(node, "renew", 'ctx.delete("hero", a.id) ctx.change("hero", a.id, {{op="set", path="/n", value=1}})')
+        total = node.call("GET", "/timers").json["total"]
+        for id, request in {"r1": ("POST", "/actions/cancel", {"id": "r1"}),
+                            "r2": ("POST", "/actions/renew", {"id": "r2"}),
+                            "r3": ("DELETE", "/timers/hero/r3/secret1"),
+                            "r4": ("DELETE", "/state/hero/r4"),
+                            "r5": ("POST", "/state/hero/r5/erase", {"reason": "test"}),
+                            "r6": ("PATCH", "/state/hero/r6", {"ops": [{"op": "unset", "path": "/name"}]}),
+                            "r7": ("PATCH", "/state/hero/r7", {"ops": [{"op": "expire", "at": "2020-01-01T00:00:00Z"}]})
+                            }.items():
+            schedule(node, id)
+            succeed(node.call(*request))
+            self.assertEqual(timers(node, id), [], id)
+            self.assertIn(node.call("DELETE", f"/timers/hero/{id}/secret1").status, (404, 410), id)
+        wait_for_progress("the count", lambda: node.metric("gs_timers") == total)
+
+    def test_a_timer_of_a_new_aggregate_deletes_it(self):
+        define(self.node, "end", 'ctx.delete("hero", a.id)')
+        define(self.node, "spawn", 'local id = ctx.create("hero", {}) ctx.schedule("hero", id, "k", "end", {id=id}, 1)'
+                                   " return id")
+        id = succeed(self.node.call("POST", "/actions/spawn", {})).json["result"]
+        wait_done(self.node, id)
+        self.assertEqual([event["eventType"] for event in events(self.node, id)], ["spawn", "end"])
+        self.assertEqual(self.node.call("GET", "/state/hero/" + id).status, 404)
+
+    def test_a_run_that_writes_nothing_uses_the_timer_up(self):
+        for name, body in {"rejects": 'ctx.reject("no")', "idles": "return 1",
+                           "requires": 'ctx.change("hero", a.id, {{op="require", path="/name", equals="x"}})'}.items():
+            define(self.node, name, body)
+            schedule(self.node, name, 0, action=name)
+            wait_done(self.node, name)
+            self.assertEqual([e["eventType"] for e in events(self.node, name)[2:]], ["gs.timer.skipped"])
+
+    def test_a_failure_is_reported_until_the_action_is_fixed(self):
+        node = self.node
+        schedule(node, "sick", -120_000, action="cure")
+        self.assertEqual(wait_error(node, "sick")["lastError"]["code"], "not_found")
+        define(node, "cure", "return a.x.y")
+        wait_for_progress("the new error", lambda: "line 1" in timers(node, "sick")[0]["lastError"]["detail"])
+        wait_for_progress("the condition", lambda: "timers_overdue" in problems(node))
+        self.assertEqual(node.call("GET", "/health/ready").status, 200)
+        define(node, "cure", TICK)
+        wait_done(node, "sick")
+        self.assertEqual(node.state("hero/sick")["ticks"], 1)
+        wait_for_progress("its end", lambda: "timers_overdue" not in problems(node))
+
+    def test_timers_are_suspended_while_the_type_has_no_homes(self):
+        node = self.node
+        give_homes(node, "nomad")
+        schedule(node, "n", 0, type="nomad", action="wander")
+        put_schema(node, "nomad", {"writes": "anywhere"})
+        wait_for_progress("the reason", lambda: "writes" in wait_error(node, "n", "nomad")["lastError"]["detail"])
+        define(node, "wander", TICK)
+        self.assertIsNone(wait_error(node, "n", "nomad", timers(node, "n", "nomad")[0]["failures"])["home"])
+        give_homes(node, "nomad")
+        wait_done(node, "n", "nomad")
+        self.assertEqual(node.state("hero/n"), {"ticks": 1})
+
+    def test_bad_input_writes_nothing(self):
+        self.node.write("hero/bad", assign("/name", "bad"))
+        for words, more in (('"writes":"home"', {"type": "plain"}), ("key", {"key": "a/b"}), ("key", {"key": ""}),
+                            ("key", {"key": ".."}), ("key", {"key": "k" * 129}), ("action", {"action": "gs.x"}),
+                            ("1970", {"at": 2 ** 62}), ("schedule", {"at": -1}), ("schedule", {"at": "soon"}),
+                            ("16384 bytes", {"args": {"a": "x" * 17000}}), ("does not exist", {"id": "nobody"})):
+            response = try_schedule(self.node, **{"id": "bad", **more})
+            self.assertEqual((response.status, response.json.get("code")), (422, "rule_failed"), response)
+            self.assertRegex(response.json["detail"], "^line [34]: .*" + words)
+        self.assertEqual(len(events(self.node, "bad")), 1)
+        for method, target in (("GET", "/timers?id=bad"), ("GET", "/timers?type=" + "t" * 500),
+                               ("GET", "/timers?limit=0"), ("DELETE", "/timers/hero/bad/a%20b")):
+            self.assertEqual(self.node.call(method, target).status, 400, target)
+
+    def test_timers_count_toward_the_size_budget(self):
+        give_homes(self.node, "small", access={"read": ["*"], "maxBytes": 2048})
+        more = {"type": "small", "args": {"pad": "x" * 800}, "bearer": player("eve")}
+        for key in "abab":
+            schedule(self.node, "s", key=key, **more)
+        self.assertEqual(try_schedule(self.node, "s", key="c", **more).json.get("code"), "too_large")
+
+
+class Restarts(unittest.TestCase):
+    DUE = ("d1", "d2", "d3")
+    CHECKPOINTS = "SELECT count(DISTINCT id) FROM {}.aggregate_states WHERE type = 'hero' AND version = 2"
+
+    def fill(self, node, is_checkpointed):
+        """The due timers fail, because their action does not exist yet."""
+        install(node)
+        for id in ("a", "a-b", "c"):
+            schedule(node, id, count=3)
+        for id in self.DUE:
+            schedule(node, id, 0, count=200, action="later")
+        self.first_page = node.call("GET", "/timers?limit=2").json
+        for i in range(40):  # memory pressure causes checkpoints
+            node.write(f"filler/{i}", assign("/text", "x" * 60000))
+        wait_for_progress("the checkpoints", is_checkpointed, 90)
+
+    def check(self, node):
+        define(node, "later", TICK)
+        wait_for_progress("the due timers", lambda: node.metric("gs_timers") == 9)
+        self.assertEqual([node.state("hero/" + id)["ticks"] for id in self.DUE], [200] * 3)
+        page, items = self.first_page, self.first_page["items"]
+        while page["next"]:
+            page = succeed(node.call("GET", "/timers?limit=2&cursor=" + page["next"])).json
+            items += page["items"]
+        self.assertEqual([(item["aggregateId"], item["key"]) for item in items],
+                         [(id, f"secret{i}") for id in ("a-b", "a", "c") for i in (1, 2, 3)])
+        self.assertEqual(len(timers(node, "a")), 3)
+
+    def test_sqlite_restart_with_evicted_aggregates(self):
+        with Cluster(PROGRAM, regions=(EU,), GS_L1_BYTES="1048576") as cluster:
+            node = cluster[EU]
+            with closing(sqlite3.connect(os.path.join(node.directory, "data", "globalstate.db"))) as database:
+                self.fill(node, lambda: database.execute(self.CHECKPOINTS.format("main")).fetchall() == [(6,)])
+            node.kill()
+            node.start()
+            self.check(node)
+
+    def test_postgres_standby_takes_over(self):
+        with Postgres() as server, Cluster(PROGRAM, regions=(EU,), start=False, GS_L1_BYTES="1048576", GS_STANDBY="on",
+                                           GS_LEASE=LONG_LEASE, DATABASE_URL=server.url()) as cluster:
+            node = start_active(cluster[EU])
+            self.fill(node, lambda: server.query(self.CHECKPOINTS.format("global_state")) == [["6"]])
+            standby = start_standby(add_process(node, "b"))
+            node.stop()
+            self.check(wait_active(standby))
+
+
+class TwoRegions(unittest.TestCase):
+    def test_timers_fire_once_while_the_home_moves(self):
+        with Cluster(PROGRAM, regions=(EU, US)) as cluster:
+            cluster.wait_converged()
+            install(cluster[EU])
+            schedule(cluster[EU], "a", key="distant")
+            cluster.wait_converged()
+            schedule(cluster[US], "a", 0, args={"id": "a", "more": 39})
+            for region in (EU, US) * 3:
+                cluster[region].write("hero/a", increment("/moves", 1), headers={"Wait": "10000"})
+            wait_for_progress("the removal", lambda: cluster[EU].call("DELETE", "/timers/hero/a/distant").status == 204)
+            wait_done(cluster[EU], "a")
+            assert_replicated("hero/a", {"name": "a", "ticks": 40, "moves": 6}, *cluster)
+            assert_equal_digests(*cluster)
+
+
+if __name__ == "__main__":
+    unittest.main()
