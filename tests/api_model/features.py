@@ -35,15 +35,19 @@ FEATURES = {  # and what counts as taking effect
     "chosen id": "a node chose the aggregate's id",
     "player": "an access rule let a player read or change the aggregate",
     "gain": "a counter with `maxGain` was changed",
+    "action": "an action read the aggregate and wrote to it",
+    "timer": "an action set or canceled a timer of the aggregate",
 }
+SINCE_0_4 = ("action", "timer")
 Pair = frozenset[str]
 EXCLUDED = {  # pairs that the docs rule out
     # A volatile aggregate is only in memory and has no history. Its `initial` values would be rights without a log.
     *(frozenset(("volatile", other)) for other in (
         "initial", "home", "flag", "compensation", "rollback", "worker", "eviction", "base version", "past",
-        "erasure", "gain")),
+        "erasure", "gain", "action", "timer")),
     # Only one region at a time writes to an aggregate with a home.
-    *(frozenset(("home", other)) for other in ("flag", "compensation", "concurrent writes")),
+    *(frozenset((homed, other)) for homed in ("home", "timer")
+      for other in ("flag", "compensation", "concurrent writes")),
 }
 FOCUS_SIZE = 14
 
@@ -53,24 +57,25 @@ def pairs_of(features: Iterable[str]) -> set[Pair]:
 
 
 class Coverage:
-    def __init__(self) -> None:
+    def __init__(self, release: tuple[int, int]) -> None:
+        self.pairs = pairs_of(name for name in FEATURES if release >= (0, 4) or name not in SINCE_0_4) - EXCLUDED
         self.met: collections.Counter[Pair] = collections.Counter()
 
     def add(self, features: Iterable[str]) -> None:
         self.met.update(pairs_of(FEATURES.keys() & features))
 
     def unmet(self) -> set[Pair]:
-        return pairs_of(FEATURES) - EXCLUDED - self.met.keys()
+        return self.pairs - self.met.keys()
 
     def choose(self, rng: random.Random, count: int, steers: bool) -> list[list[str]]:
         """The features on which each of `count` scenarios concentrates, chosen greedily to cover many pairs.
         With `steers`, the pairs that have not met come first."""
         chosen, wanted = [], set()
         for _ in range(count):
-            wanted = wanted or steers and self.unmet() or pairs_of(FEATURES) - EXCLUDED
+            wanted = wanted or steers and self.unmet() or set(self.pairs)
             focus = list(rng.choice(sorted(map(sorted, wanted))))
             while len(focus) < FOCUS_SIZE:
-                fitting = [name for name in FEATURES if name not in focus and not pairs_of([*focus, name]) & EXCLUDED]
+                fitting = [name for name in FEATURES if name not in focus and pairs_of([*focus, name]) <= self.pairs]
                 focus.append(max(fitting, key=lambda name: len(pairs_of([*focus, name]) & wanted) + 2 * rng.random()))
             wanted -= pairs_of(focus)
             chosen.append(focus)
@@ -79,7 +84,7 @@ class Coverage:
     def table(self) -> str:
         """How often each pair met: `-` marks an excluded pair, and `!` one that never met."""
         def cell(pair: Pair) -> str:
-            return "-" if pair in EXCLUDED else str(min(self.met[pair], 999) or "!")
+            return "-" if pair not in self.pairs else str(min(self.met[pair], 999) or "!")
 
         names = list(FEATURES)
         lines = [f"{row + 1:2} {name:18}" + "".join(f"{cell(frozenset((name, other))):>4}" for other in names[:row])

@@ -100,6 +100,8 @@ class Draws:
         options.update(self.transport())
         if rng.random() < 0.02:
             options["probe"] = True  # sent even if the home is unreachable, which takes a second
+        if self.release >= (0, 4) and rng.random() < 0.12:
+            return self.call(key, region, **options)
         if chance < 0.8 and rng.random() < 0.15:
             options["once"] = f"daily-{rng.randint(1, 3)}"
         if chance < 0.3:
@@ -130,6 +132,11 @@ class Draws:
 
         events = [event() for _ in range(1 if mode == "single" else self.rng.randint(2, 3))]
         return self.step("events", region, mode=mode, events=events, **options)
+
+    def call(self, key: str, region: str, **options: Any) -> Step:
+        if options.get("via") == "socket+subscribe":  # a live query does not wait for a call (docs/live.md)
+            options["via"] = "socket"
+        return {**self.events(key, region, "single", **options), "do": "call"}
 
     def create(self, key: str) -> Step:
         region = self.region()

@@ -100,6 +100,21 @@ class Recipes(Draws):
         yield self.touch(self.region(region))
         yield self.step("move_home", on=self.key, to=self.region())
 
+    def make_action(self) -> Steps:
+        yield self.call(self.key, self.region(), keyed=True, **self.transport())
+        number = self.count
+        yield self.step("retry", self.any_region(), of=number)
+        if self.rng.random() < 0.4:
+            yield self.step("rollback", on=self.key, cancel=number)
+
+    def make_timer(self) -> Steps:
+        yield from self.schema(lambda document: document.update(writes="home"))
+        for verb in ("schedule", self.rng.choice(("schedule", "cancel"))):
+            yield self.step("call", events=[{self.key: [op("set", "/note", value=self.count)]}],
+                            **{verb: self.rng.choice(WORDS[:2])})
+        yield self.rng.choice((self.write, self.rollback))()
+        yield self.step("timers", on=self.key)
+
     def make_rule(self) -> Steps:
         yield from self.schema(lambda document: declare(document, "/name", **RULES["/name"]))
         yield self.patch(op("set", "/name", value="x" * (10 + self.count)))

@@ -2,6 +2,7 @@
 take turns between two of these."""
 from typing import Callable, Iterable
 
+import actions
 from regions import Regions
 from scenario import Scenario
 from session import Step
@@ -50,6 +51,8 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
 
 
 def play_round(regions: Regions, faults: list[Step], sources: list[Source]) -> list[Scenario]:
+    if regions.release >= (0, 4):
+        actions.define(regions)
     regions.begin_round()
     scenarios = [Scenario(regions) for _ in sources]
     for index, fault in enumerate([*faults, {"do": "join"}]):

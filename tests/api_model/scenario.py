@@ -3,6 +3,7 @@ import collections
 import time
 from typing import Callable, Collection, Optional
 
+import actions
 import entries
 import erasures
 import feeds
@@ -30,7 +31,7 @@ STEPS: dict[str, Callable[[Session, Step], object]] = {
     "subscribe": workers.subscribe, "take": workers.take, "take_all": workers.take_all, "abandon": workers.abandon,
     "park": workers.park, "create": writes.write, "move_home": writes.move_home, "erase": erasures.erase,
     "export": erasures.export, "player_read": players.player_read, "public_read": players.public_read,
-    "new_entries": entries.new_entries,
+    "new_entries": entries.new_entries, "call": actions.call, "timers": actions.timers,
     "feed": feeds.feed, "search": feeds.search, "conflicts": feeds.conflicts, "catalog": feeds.catalog,
     "sleep": lambda session, step: None,  # a `lapse` of this scenario alone; `play` waits
 }
@@ -115,7 +116,8 @@ class Scenario:
             raise Skip("the region is stopped")
         if step["do"] in NEED_WRITABLE_REGION and region == self.regions.drained:
             raise Skip("the region is drained")
-        if "on" in step and STEPS[step["do"]] is not writes.write and self.world.is_erased(step["on"], region):
+        if "on" in step and STEPS[step["do"]] not in (writes.write, actions.timers) and self.world.is_erased(
+                step["on"], region):
             erasures.check_hidden(self.session, step)
             return
         places = {(region, key) for key in keys_in(step)}
@@ -182,6 +184,8 @@ class Scenario:
         steps += [{"do": "list", "in": REGIONS[index], "type": kind} for index, kind in enumerate(TYPES)]
         steps += [{"do": "history", "in": REGIONS[index % 3], "on": key} for index, key in enumerate(KEYS)
                   if self.world.history(key, self.world.events)]
+        steps += [{"do": "timers", "in": region, "on": key} for region in REGIONS for key in KEYS
+                  if "timer" in self.session.features.get(key, ())]
         steps += [{"do": "feed", "in": REGIONS[1], "type": TYPES[0], "limit": 1000}]
         steps += [{"do": "hear", "n": 0, "in": each.region, "who": who} for who, each in self.session.listeners.items()]
         return [*steps, {"do": "violations", "in": REGIONS[0]}, {"do": "take_all"}]

@@ -1,7 +1,7 @@
 """The events of one scenario, and which region has which of them. States are computed from these sets."""
 import time
 from dataclasses import dataclass, field
-from typing import Collection, Iterable, Iterator
+from typing import Collection, Iterable, Iterator, Optional
 
 from editor import Editor
 from invariants import Intent
@@ -37,6 +37,8 @@ class Event:
     schemas: dict[str, Schema] = field(default_factory=dict)  # that applied to them
     # By volatile aggregate with a pointer rule: the clock of its creation or of a server's last change of its players.
     access_clocks: dict[str, float] = field(default_factory=dict)
+    # By aggregate and key: the number of the step that set the timer, or None if the event cancels it.
+    timers: dict[tuple[str, str], Optional[int]] = field(default_factory=dict)
 
     def rank(self, key: str) -> tuple[float, float]:
         return self.access_clocks.get(key, self.clock), self.clock

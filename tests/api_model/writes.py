@@ -364,7 +364,7 @@ class Write:
 
 
 def events_of(step: Step) -> list[dict[str, Ops]]:
-    if step["do"] == "events":
+    if "events" in step:
         return step["events"]
     put = [{"op": "set", "path": "", "value": step.get("document")}]
     return [{step["on"]: {"patch": step.get("ops"), "put": put, "create": put, "delete": DELETE}[step["do"]]}]
@@ -448,7 +448,10 @@ def retry(session: Session, step: Step) -> None:
     expect_status("retry", answer, 200, 201, 204, 207)
     expect("retry: Idempotency-Replayed", answer.headers.get("idempotency-replayed"), "true")
     expect("retry: Location", answer.headers.get("location"), sent.answer.headers.get("location"))
-    if method == "POST" and "?prefix=" not in path and not (is_erased and answer.status == 204):
+    if path.startswith("/actions/"):
+        gone = {"eventId": sent.answer.json["eventId"], "resultGone": True}
+        expect("retry: result", answer.json, gone if is_erased else sent.answer.json)
+    elif method == "POST" and "?prefix=" not in path and not (is_erased and answer.status == 204):
         removed = {name for _, name, _ in sent.aliases - aliases_of(session, sent.keys)}
         both = answer.json, sent.answer.json
         expect("retry: events", *(event_summaries(each, not is_erased, removed) for each in both))
