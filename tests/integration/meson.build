@@ -139,6 +139,7 @@ process_tests = [
   ['sizes', files('schemas/test_sizes.py'), [], 120],
   ['whole_floats', files('api/test_whole_floats.py'), [], 120],
   ['action_execution', files('actions/test_execution.py'), [], 300],
+  ['action-contention', files('actions/test_contention.py'), [], 300],
   ['renames', files('schemas/test_renames.py'), [], 180],
   ['schema', files('schemas/test_schema.py'), [], 180],
   ['verdicts', files('schemas/test_verdicts.py'), [], 300],

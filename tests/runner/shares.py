@@ -84,6 +84,7 @@ DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
     "simulation/test_timers": lambda words, seed, part: DRAWS["simulate"](words, seed, part),
     "harness.py": lambda words, seed, part: ["--seed", str(seed * SEEDS_APART), *scaled(words, "--programs", part)],
     "test_linearizable.py": lambda words, seed, part: [str(seed)],
+    "test_contention.py": lambda words, seed, part: [str(seed)],
     "test_replay.py": lambda words, seed, part: ["--short"],
     "test_dashboard.py": lambda words, seed, part: [str(seed)],
     "tidy/lint.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(ANALYZED_PART)],
