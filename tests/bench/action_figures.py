@@ -38,20 +38,27 @@ ACTIONS = {
     "change a large map": EACH("ctx.change('large', 'map', {{op = 'set', path = {'v', 'k' .. i * 97}, value = 1}})"),
     "change a leaderboard": EACH("ctx.change('large', 'board', {{op = 'score', path = '/v', member = 'k' .. i * 7,"
                                  "by = 999}})"),
+    "set timers": EACH("ctx.schedule('player', 'p' .. i // 8 + 1, 'k' .. i, 'worst', {n = 0}, ctx.now + 86400000)"),
     "create aggregates": EACH("ctx.create('thing', {a = 1, b = 2, c = 3, d = 4, e = 5, f = 6, g = 7, h = 8})"),
     "create fields": FIELDS,
     "create players": "local p = ctx.read('player', 'p1') " + EACH("ctx.create('player', p)"),
     "create long strings": "local s = ('x'):rep(100):rep(80) " + EACH("ctx.create('thing', {s = s})"),
+    "create a set": "local t = {} " + EACH("t[i] = i * 7919 % 10007") + " ctx.create('tagged', {tags = t})",
+    "replace bags": "local bag = {} for i = 1, 5 do bag['j' .. i] = {count = 1} end "
+                    + EACH("ctx.change('plain', 'p' .. args.first + i, {{op = 'set', path = '/bag', value = bag}})"),
+    "delete players": EACH("ctx.delete('plain', 'p' .. 257 - args.first - i)"),
     "delete a large map": "ctx.delete('large', 'map')",
     "slow instructions": EACH("local s = 1e308 .. ''"),
-    "slow instructions, then changes": EACH("local s = 1e308 .. ''") + " n = 80 " + CHANGES,
+    "slow instructions, then changes": EACH("local s = 1e308 .. ''") + " n = 50 " + CHANGES,
 }
 
 
 def fill(client: Any) -> None:
     realistic.install_schema(client)
+    assert client.call("PUT", "/schema/tagged", {"fields": {"/tags": {"type": "set"}}}).status < 300
     for number in range(1, 257):
-        assert client.call("PUT", f"/state/player/p{number}", realistic.player()).status == 201
+        for kind in "player", "plain":
+            assert client.call("PUT", f"/state/{kind}/p{number}", realistic.player()).status == 201
     for first in range(0, LARGE, 1000):
         names = [f"k{number}" for number in range(first, first + 1000)]
         changes = {"map": [{"op": "set", "path": f"/v/{name}", "value": 1} for name in names],
@@ -74,10 +81,10 @@ def wait_idle(core: Path) -> None:
 
 def measure(client: Any, core: Path, size: int) -> str:
     times = []
-    for _ in range(3):
+    for turn in range(3):
         wait_idle(core)
         before = thread_us(core)
-        response = client.call("POST", "/actions/worst", {"n": size})
+        response = client.call("POST", "/actions/worst", {"n": size, "first": turn * size})
         times.append((thread_us(core) - before) / 1000)
     return f"n = {size:5}: {statistics.median(times):4.1f} ms {response.json.get('detail', '')[:70]}"
 
@@ -86,7 +93,7 @@ def find_largest(client: Any) -> int:
     low, high = 0, SIZE_MAX
     while high - low > max(1, low // 20):
         middle = (low + high) // 2
-        is_accepted = client.call("POST", "/actions/worst?dryRun=true", {"n": middle}).status == 200
+        is_accepted = client.call("POST", "/actions/worst?dryRun=true", {"n": middle, "first": 0}).status == 200
         low, high = (middle, high) if is_accepted else (low, middle)
     return low
 
@@ -101,7 +108,7 @@ def main() -> None:
                 source = f"function run(ctx, args) local n = args.n {body} end"
                 assert client.call("PUT", "/actions/worst", {"source": source}).status < 300
                 largest = find_largest(client)
-                print(f"{name:32}", *(measure(client, core, size) for size in (largest, 2 * largest + 1) if size),
+                print(f"{name:32}", *(measure(client, core, size) for size in (2 * largest + 1, largest) if size),
                       flush=True)
         client.close()
 

@@ -18,11 +18,11 @@ enum {
     VALIDATION_FACTOR = 3, /* for a type with field rules */
     CHANGE_STEPS = 150,
     FIELD_STEPS = 25,
-    ELEMENT_STEPS = 8,
-    REPLACED_STEPS = 8,
-    SCANNED_STEPS = 3,
+    ELEMENT_STEPS = 16,
+    REPLACED_STEPS = 35,
+    SCANNED_STEPS = 12,
     GUARDED_BYTES_PER_STEP = 2,
-    BYTES_PER_STEP = 8,
+    BYTES_PER_STEP = 5,
     ENTRY_STEPS = 2,
     ROOT_ENTRY_STEPS = 5, /* the root has no cached count */
     PAGE_STEPS = 30,
@@ -103,7 +103,7 @@ static uint64_t price_change(const struct gs_action_run *run, const struct gs_ac
     const struct gs_rules *rules = gs_rules_find(run->core, target->key.aggregate_type);
     const uint64_t factor = rules != NULL && rules->schema.count > 0 ? VALIDATION_FACTOR : 1;
     const uint64_t op_steps = is_large(target->state) ? LARGE_OP_STEPS : 0;
-    return CHANGE_STEPS + factor * price_new_values(target->change) + op_steps * target->change->op_count;
+    return factor * (CHANGE_STEPS + price_new_values(target->change)) + op_steps * target->change->op_count;
 }
 
 static int add_workload(const struct gs_action_run *run, const struct gs_action_target *target,
