@@ -69,7 +69,7 @@ groups:
       - alert: GlobalStateProblem
         expr: >-
           gs_problem{code!~"peer_lost|behind|refused|untrusted|held|clock_wrong|fork|damaged|store_away|disk_low",
-          code!~"redis_unavailable|differs"} == 1
+          code!~"redis_unavailable|differs|timers_overdue"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -170,6 +170,24 @@ groups:
             {{ with $labels.shard }}Shard {{ . }}: {{ end }}Subscription {{ $labels.subscription }} in
             {{ $labels.instance }} lags by {{ $value }} s
           runbook: "runbook.md#a-subscription-falls-behind"
+      - alert: GlobalStateActionFails
+        expr: rate(gs_action_failures_total[10m]) / rate(gs_action_calls_total[10m]) > 0.01
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $value | humanizePercentage }} of the calls of the action
+            {{ $labels.action }} in {{ $labels.instance }} fail
+          runbook: "actions.md#monitoring"
+      - alert: GlobalStateTimersOverdue
+        expr: gs_timers_overdue > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ with $labels.shard }}Shard {{ . }}: {{ end }}{{ $labels.instance }} has {{ $value }} timers that are more
+            than a minute late
+          runbook: "runbook.md#timers-are-overdue"
       - alert: GlobalStateParked
         expr: gs_subscription_parked > 0
         for: 1m

@@ -1,5 +1,6 @@
 # The page and its parts, in the program. A new file is a line here.
 dashboard_page = files(
+  'page/actions.js',
   'page/aggregate.js',
   'page/aggregates.js',
   'page/analytics.js',

@@ -1,6 +1,7 @@
 // The scenarios of an operator on a live cluster, and the order in which all scenarios run.
 import assert from "node:assert/strict";
 import { MARKUP, axe, browser, confirm, eventually, fail, go, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit, withSlowNode } from "./harness.mjs";
+import { actions } from "./actions.mjs";
 import { players } from "./players.mjs";
 import { presentation } from "./presentation.mjs";
 import { support } from "./support.mjs";
@@ -367,6 +368,6 @@ async function run(...groups) {
 
 await run(support, players, presentation, operator);
 await tell("end writes"); // The other groups do not use the three regions.
-await run(large, longList, byTheStream, inTrouble, standby);
+await run(large, longList, byTheStream, actions, inTrouble, standby);
 await browser.close();
 process.exit(0);

@@ -14,7 +14,7 @@ import scenes
 from support import npm, standbys
 
 PROGRAM, PAGE, FOLDER = map(os.path.abspath, sys.argv[1:4])
-SCRIPTS = ("dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "support.mjs")
+SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "players.mjs", "presentation.mjs", "support.mjs")
 MARKUP = "<img src=x onerror=alert(1)>"
 
 

@@ -71,6 +71,11 @@ CASES = {
     "GlobalStateLag": ([gauge("gs_peer_lag_seconds", 0.1, 31, ',peer="us"')], "Replication from eu to us lags by 31 s"),
     "GlobalStateWorkers": ([gauge("gs_subscription_lag_seconds", 2, 301, ',subscription="mail"')],
                            "Subscription mail in eu lags by 301 s"),
+    "GlobalStateActionFails": ([counter("gs_action_failures_total", 3, ',action="buy"'),
+                                counter("gs_action_calls_total", 60, ',action="buy"')],
+                               "5% of the calls of the action buy in eu fail"),
+    "GlobalStateTimersOverdue": ([gauge("gs_timers_overdue", 0, 4)],
+                                 "eu has 4 timers that are more than a minute late"),
     "GlobalStateParked": ([gauge("gs_subscription_parked", 0, 3, ',subscription="mail"')],
                           "Subscription mail in eu has 3 dead-lettered events"),
     "GlobalStateEventsAtRisk": ([gauge("gs_subscription_retention_used_percent", 2, 51, ',subscription="mail"')],
@@ -124,6 +129,13 @@ FURTHER_CASES = [
     ("GlobalStateBackupOld", [gauge("process_start_time_seconds", 0, 0)], False),
     ("GlobalStateBackupOld", [LONG_RUNNING, gauge("gs_backup_age_seconds", 60, 60, B)], False),
     ("GlobalStateBackupOld", [LONG_RUNNING, STANDBY], False),
+]
+
+# Rejections and rare failures cause no alert, and overdue timers cause only one.
+FURTHER_CASES += [
+    ("GlobalStateActionFails", [counter("gs_action_calls_total", 600), counter("gs_action_rejections_total", 500),
+                                counter("gs_action_failures_total", 1)], False),
+    ("GlobalStateProblem", [problem("timers_overdue")], False),
 ]
 
 # Two shards of one region: the healthy shard must not hide the other one's condition.

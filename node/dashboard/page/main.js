@@ -5,6 +5,7 @@ import { h, show } from "./dom.js";
 import { remember, readCluster } from "./regions.js";
 import { world } from "./world.js";
 import { now, sampleAside } from "./now.js";
+import { actions } from "./actions.js";
 import { aggregates } from "./aggregates.js";
 import { rules } from "./rules.js";
 import { troubles } from "./troubles.js";
@@ -28,6 +29,7 @@ const PAGES = [
   { path: "events", name: "Events", scope: "events:read", view: events },
   { path: "troubles", name: "Conflicts", scope: null, view: troubles },
   { path: "rules", name: "Rules", scope: "audit:read", view: rules },
+  { path: "actions", name: "Actions", scope: "admin", view: actions },
   { path: "sync", name: "Sync", scope: "sync:read", view: sync },
   { path: "analytics", name: "Analytics", scope: "events:read", view: analytics },
   { path: "subscriptions", name: "Subscriptions", scope: "events:read", view: subscriptions },

@@ -32,6 +32,9 @@ class Watching(unittest.TestCase):
 
             cluster.wait_linked()
             self.assertEqual(cluster[EU].call("PUT", "/subscriptions/mail", {"eventTypes": ["battle.won"]}).status, 201)
+            wait_for("an action is stored",
+                     lambda: cluster[EU].call("PUT", "/actions/ping", {"source": "function run() end"}).status == 200)
+            self.assertEqual(cluster[EU].call("POST", "/actions/ping", {}).status, 200)
             self.write(cluster)
             backup = cluster.run("backup", cluster.directory + "/backup", **cluster[EU].environment())
             self.assertEqual(backup.returncode, 0, backup)

@@ -103,6 +103,20 @@ class OneRegion(Case):
         self.command("schema", "export", out)
         self.assertEqual(json.loads((out / "hero.json").read_text(encoding="utf-8")), GOLD)
 
+    def test_actions(self):
+        source = 'function run(ctx) ctx.change("page", ctx.player, {{op = "increment", path = "/n", by = 1}}) end'
+        game, out = self.folder / "game", self.folder / "exported"
+        game.mkdir()
+        self.file("game/actions/count.lua", source)
+        self.command("schema", "apply", game, "--shard", 1)
+        self.assertIn("action count in shard 1 is different or missing in shards 0, 2",
+                      self.command("schema", "export", out, status=1).stderr)
+        self.command("schema", "apply", game)
+        self.expect("/actions/count", 200, 200, 200)
+        for player in ("ada", "bob", "kim", "zoe"):
+            self.assertIn("eventId", self.lines("action", "run", "count", "--player", player)[0])
+        self.assertIn("add --shard", self.command("action", "run", "count", status=2).stderr)
+
     def test_migration_from_a_cluster_without_shards(self):
         """Each shard receives more than one batch and returns more than one page."""
         players = {f"realm{number % 500}::p{number}" if number % 2 else f"p{number}": number for number in range(3600)}

@@ -1,0 +1,94 @@
+// @ts-check
+/** The stored actions with this node's counts of their calls, and the pending timers. */
+import { at, call, every, get } from "./api.js";
+import { ask } from "./ask.js";
+import { h, show } from "./dom.js";
+import { ago, count, duration, number, time } from "./format.js";
+
+const PAGE = 50, OVERDUE_SECONDS = 60;
+const FIGURES = ["Calls", "Rejections", "Failures", "Steps per call", "Share of cost"];
+
+/** @typedef {{code: string, detail: string, time?: string}} Failure */
+/** @typedef {{calls: number, rejections: number, failures: number, steps: number, lastError?: Failure}} Stats */
+/** @typedef {{name: string, players?: boolean, stats: Stats}} Action */
+/** @typedef {{aggregateType: string, aggregateId: string, key: string, action: string, at: number, home: string | null, failures: number, lastError: Failure | null}} Timer */
+
+/** @param {string} label @param {string[]} columns @param {ReturnType<typeof h>[]} rows */
+const table = (label, columns, rows) => h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": label }, h("table", { class: "lines" },
+  h("thead", null, h("tr", null, columns.map((name) => h("th", { scope: "col", class: FIGURES.includes(name) ? "figure" : "" }, name)))),
+  h("tbody", null, rows)));
+
+/** @param {string} text */
+const figure = (text) => h("td", { class: "figure" }, text);
+
+/** @param {number} failures */
+const failureCount = (failures) => h("td", { class: failures > 0 ? "figure error" : "figure" }, number(failures));
+
+/** @param {Failure | null | undefined} error */
+const lastError = (error) => h("td", { class: "wrap" }, error && [h("bdi", null, error.detail || error.code), error.time && h("span", { class: "quiet" }, ` (${ago(error.time)})`)]);
+
+/** @param {Action[]} items */
+function actionTable(items) {
+  const steps = items.reduce((sum, one) => sum + one.stats.steps, 0);
+  return table("Actions", ["Name", "Callers", ...FIGURES, "Last error"], items.map(({ name, players, stats }) => h("tr", { "data-key": name },
+    h("th", { scope: "row" }, name), h("td", { class: "quiet" }, players ? "players and servers" : "servers"),
+    figure(number(stats.calls)), figure(number(stats.rejections)), failureCount(stats.failures),
+    figure(stats.calls > 0 ? number(Math.round(stats.steps / stats.calls)) : "–"), figure(stats.steps > 0 ? `${Math.round(100 * stats.steps / steps)}%` : "–"),
+    lastError(stats.lastError))));
+}
+
+/** @param {Timer} timer */
+function due(timer) {
+  const moment = Number(timer.at), late = (Date.now() - moment) / 1000;
+  return h("span", { class: `state ${late > OVERDUE_SECONDS ? "away" : timer.failures > 0 ? "late" : "ok"}`, title: time(moment) },
+    late < 0 ? `in ${duration(-late)}` : `${duration(late)} late`);
+}
+
+/** @param {Timer} timer @param {() => void} refresh */
+function timerRow(timer, refresh) {
+  const aggregate = at(timer.aggregateType, timer.aggregateId), name = `${timer.aggregateType}/${timer.aggregateId}`;
+  const remove = () => ask({
+    title: `Delete the timer ${timer.key}?`, button: "Delete", danger: true,
+    text: h("p", null, `The action ${timer.action} will not run for ${name}. The aggregate's home moves to this region. A rollback does not restore the timer.`),
+    act: ({ options }) => call("DELETE", `/timers/${aggregate}/${encodeURIComponent(timer.key)}`, undefined, options),
+  }).then((done) => { if (done) refresh(); });
+  return h("tr", { "data-key": `${name}/${timer.key}` },
+    h("th", { scope: "row" }, h("a", { href: `#/state/${aggregate}` }, name)), h("td", { class: "wrap" }, timer.key), h("td", { class: "wrap" }, timer.action),
+    h("td", null, due(timer)), h("td", null, timer.home ?? "–"), failureCount(timer.failures), lastError(timer.lastError),
+    h("td", null, h("button", { onclick: remove }, "Delete …")));
+}
+
+/** @param {HTMLElement} root @param {AbortSignal} signal */
+export async function actions(root, signal) {
+  /** The cursors that lead to the displayed page of timers. @type {string[]} */
+  let cursors = [];
+  let filter = "", asked = 0;
+  /** The periodic refresh reports any error that persists. */
+  const refresh = () => { load().catch(() => {}); };
+  /** @param {string[]} next */
+  const turn = (next) => () => { cursors = next; refresh(); };
+  /** @param {Event} event */
+  const search = (event) => {
+    const input = /** @type {HTMLInputElement} */ (event.target);
+    if (!input.reportValidity()) return;
+    [filter, cursors] = [input.value, []];
+    refresh();
+  };
+  async function load() {
+    const mine = ++asked, [type, id] = filter.split("/"), query = new URLSearchParams({ limit: String(PAGE) });
+    for (const [name, value] of Object.entries({ type, id, cursor: cursors.at(-1) })) if (value) query.set(name, value);
+    const [{ items }, timers] = await Promise.all([get("/actions", signal), get(`/timers?${query}`, signal)]);
+    if (mine !== asked || signal.aborted) return;
+    show(root, h("header", { class: "top" }, h("h1", null, "Actions"), h("p", { class: "quiet" }, "Calls and timer runs on this node since it started")),
+      items.length > 0 ? actionTable(items) : h("p", null, "There are no actions. Store some with ", h("code", null, "globalstate schema apply DIR"), "."),
+      h("section", { class: "panel", "data-key": "timers" }, h("h2", null, "Timers"),
+        h("p", { class: "quiet" }, `${count(timers.total, "pending timer")} in all regions. Only the dashboard of a timer's home shows its failures.`),
+        h("div", { class: "search" }, h("label", null, "Type or aggregate",
+          h("input", { type: "search", oninput: search, placeholder: "hero/ada", pattern: "[\\w.:\\-]{1,128}(/[\\w.:\\-]{0,128})?", autocomplete: "off" }))),
+        timers.items.length > 0 ? table("Timers", ["Aggregate", "Key", "Action", "Due", "Home", "Failures", "Last error", "Manage"],
+          timers.items.map((/** @type {Timer} */ timer) => timerRow(timer, refresh))) : timers.total > 0 && h("p", null, "No timers match."),
+        h("div", { class: "buttons" }, cursors.length > 0 && h("button", { "data-key": "previous", onclick: turn(cursors.slice(0, -1)) }, "Previous page"),
+          timers.next && h("button", { "data-key": "next", onclick: turn([...cursors, timers.next]) }, "Next page"))));
+  }
+  await every(2000, signal, load);
+}
