@@ -64,10 +64,15 @@ static bool is_absent(const struct gs_schema_client *client, enum gs_file_kind k
                                  : response_text(client, "code").length > 0);
 }
 
+/* Nothing is stored under an invalid name either. The PUT reports that error, with the file. */
+static bool is_not_stored(const struct gs_schema_client *client, enum gs_file_kind kind) {
+    return is_absent(client, kind) || client->answer.status == 400;
+}
+
 bool gs_schema_client_get(struct gs_schema_client *client, const struct gs_schema_file *file,
                           struct gs_schema_folder *stored) {
     if (!call(client, "GET", file, "", (struct gs_slice){0})) {
-        return is_absent(client, file->kind);
+        return is_not_stored(client, file->kind);
     }
     return gs_schema_folder_add(stored, file->kind, gs_characters_of(file->name), gs_contents_of(&client->response)) ==
                0 ||
@@ -155,5 +160,5 @@ bool gs_schema_client_put(struct gs_schema_client *client, const struct gs_schem
 }
 
 bool gs_schema_client_delete(struct gs_schema_client *client, const struct gs_schema_file *file) {
-    return call(client, "DELETE", file, "", (struct gs_slice){0}) || is_absent(client, file->kind);
+    return call(client, "DELETE", file, "", (struct gs_slice){0}) || is_not_stored(client, file->kind);
 }
