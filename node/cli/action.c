@@ -41,10 +41,11 @@ static int report_problem(const struct call *call, const struct gs_http_answer *
     if (reason[0] != '\0') {
         return gs_cli_fail("action", "%s was rejected: %s", call->name, reason);
     }
-    /* The line in any other error belongs to a type's check. */
-    const bool is_in_action = strcmp(field, "/source") == 0 || strncmp(field, "/lib/", strlen("/lib/")) == 0;
-    if (is_in_action && gs_schema_locate_lua("", &file, detail, &location)) {
+    if (gs_schema_locate_lua("", &file, detail, &location)) {
         return gs_cli_fail("action", "%s:%lu: %s", location.path, location.line, location.message);
+    }
+    if (answer->status == 422 && strcmp(field, "/source") == 0) {
+        return gs_cli_fail("action", "actions/%s.lua: %s", call->name, detail);
     }
     gs_http_answer_refusal(answer, detail, sizeof detail);
     return gs_cli_fail("action", "%s%s%s: %s", call->name, field[0] != '\0' ? ", " : "", field, detail);

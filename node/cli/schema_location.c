@@ -18,18 +18,19 @@ bool gs_schema_locate_lua(const char *directory, const struct gs_schema_file *fi
     struct gs_slice name = gs_characters_of(file->name);
     char *end = NULL;
     const bool is_library = skip_prefix(&detail, "library \"");
-    if (is_library) {
+    const bool is_check = !is_library && skip_prefix(&detail, "the check of \"");
+    const enum gs_file_kind kind = is_library ? GS_FILE_LIBRARY : is_check ? GS_FILE_TYPE : file->kind;
+    if (is_library || is_check) {
         name = gs_slice_make(detail, strcspn(detail, "\""));
         detail += name.length;
     }
-    if (!skip_prefix(&detail, is_library ? "\", line " : "line ")) {
+    if (!skip_prefix(&detail, is_library ? "\", line " : is_check ? "\" failed: line " : "line ")) {
         return false;
     }
     location.line = strtoul(detail, &end, 10);
     location.message = end;
     if (!skip_prefix(&location.message, ": ") ||
-        gs_schema_folder_path(directory, is_library ? GS_FILE_LIBRARY : file->kind, name, ".lua", location.path,
-                              NULL) != 0) {
+        gs_schema_folder_path(directory, kind, name, ".lua", location.path, NULL) != 0) {
         return false;
     }
     *ret_location = location;

@@ -10,8 +10,9 @@ struct gs_lua_location {
     const char *message; /* points into the detail */
 };
 
-/* Parses a problem's detail that begins with `line 3: ` or `library "NAME", line 3: `. `file` is the type or action
- * whose code failed, and `directory` may be "". Returns false if the detail names no line. */
+/* Parses a problem's detail that begins with `line 3: `, `library "NAME", line 3: ` or `the check of "TYPE" failed:
+ * line 3: `. `file` is the type or action whose code failed, and `directory` may be "". Returns false if the detail
+ * names no line. */
 bool gs_schema_locate_lua(const char *directory, const struct gs_schema_file *file, const char *detail,
                           struct gs_lua_location *ret_location);
 

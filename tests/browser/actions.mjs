@@ -19,7 +19,7 @@ async function play() {
   await send("PUT", "/actions/sow", { source: SOW });
   await send("PUT", "/actions/harvest", { source: "function run() error('no barn') end" });
   for (const args of [{}, {}, { tired: true }, { tired: true }, { broken: true }]) {
-    const call = async () => (await fetch(`${open}/actions/dig`, { method: "POST", body: JSON.stringify(args) })).status;
+    const call = async () => (await fetch(`${open}/actions/dig`, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(args) })).status;
     await eventually(call, args.tired || args.broken ? 422 : 200);
   }
   await send("POST", "/actions/sow", { id: "ada", count: 1, ms: 0 });

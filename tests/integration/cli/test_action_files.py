@@ -229,6 +229,11 @@ class Develop(Case):
                               ('{"hours":20}', "too rich"), ("{}", "earn, /hours: 400")]:
             self.assertIn(message, run("earn", args, "--player", ada, status=1))
         self.assertIn(": actions/earn.lua:5: ", run("earn", '{"hours":1}', status=1))
+        self.write({"hero.lua": "function check()\n  error('bug')\nend",
+                    "actions/leak.lua": "function run() return run end"})
+        self.logged("action leak: applied")
+        self.assertIn(": hero.lua:2: bug", run("earn", '{"hours":1}', "--player", ada, status=1))
+        self.assertIn(": actions/leak.lua: result", run("leak", status=1))
         self.assertIn("404", run("none", status=1))
         for words in (["earn", "[]"], ["earn", "{"], ["a/b"], [], ["ping", "--player", ""]):
             run(*words, status=2)

@@ -207,6 +207,21 @@ class Upgrade(unittest.TestCase):
         wait_for("the feature level", lambda: new.call(*request).status == 200)
         wait_for("the action", lambda: old.call("POST", "/actions/answer").json == {"result": 42})
 
+    def test_schema_directory_and_the_previous_release(self):
+        cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:1]))
+        copy = Path(cluster.directory, "schemas")
+
+        def schema(*words):
+            return subprocess.run([PROGRAM, "schema", *words, "--token-file", cluster.token_file, "--url",
+                                   f"http://127.0.0.1:{cluster[REGIONS[0]].http_port}"], capture_output=True, text=True)
+
+        self.assertIn("5 applied", schema("apply", ROOT / "examples/market/schemas").stdout)
+        self.assertIn("5 written", schema("export", copy).stdout)
+        self.assertIn("0 applied", schema("apply", copy).stdout)
+        (copy / "actions").mkdir()
+        (copy / "actions/ping.lua").write_text("function run() end")
+        self.assertIn("does not support actions", schema("apply", copy).stderr)
+
     def test_log_entries_between_versions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:2], node_type=UpgradableNode))
         new, old = cluster
