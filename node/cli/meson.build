@@ -7,6 +7,7 @@ commit_source = vcs_tag(
   output: 'commit.c',
   fallback: 'unknown',
 )
+subdir('generate')
 globalstate_exe = executable(
   'globalstate',
   files(
@@ -71,7 +72,7 @@ globalstate_exe = executable(
     'salvage.c',
     'salvage_rejected.c',
     'verify.c',
-  ) + [commit_source] + sanitizer_sources,
+  ) + generate_sources + [commit_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
   dependencies: [sheet, runtime, websocket, http, auth, script, backup, curl, zlib, sodium],

@@ -4,6 +4,7 @@
  * deletes a schema or an action. */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
+#include "node/cli/generate/generate.h"
 #include "node/cli/items.h"
 #include "node/cli/options.h"
 #include "node/cli/regions.h"
@@ -221,8 +222,19 @@ static int export_all(struct session *session) {
     return status;
 }
 
+static const char *first_given(const struct gs_option *options, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        if (options[i].count > 0) {
+            return options[i].name;
+        }
+    }
+    return NULL;
+}
+
 int gs_cli_schema(int argc, char **argv) {
+    enum { NODE_OPTIONS = 5, GENERATE_OPTIONS = 4 }; /* the two parts of `options` */
     struct session session = {.client = {.url = "http://127.0.0.1:8087"}, .shards = {.command = "schema"}};
+    struct gs_generate_options generate = {0};
     const char *token_file = NULL;
     const char *words[2] = {"", ""};
     uint32_t count = 0;
@@ -232,17 +244,32 @@ int gs_cli_schema(int argc, char **argv) {
         {"url", &session.client.url, 1, 0, "node URL (default http://127.0.0.1:8087)"},
         {"token-file", &token_file, 1, 0, "file containing a JWT; apply requires scope admin"},
         {"shard", &session.shards.option, 1, 0, GS_SHARD_HELP_ALL},
+        {"language", &generate.language, 1, 0, "generate: csharp or typescript"},
+        {"out", &generate.out, 1, 0, "generate: the folder for Schema.g.cs or schema.ts"},
+        {"namespace", &generate.name_space, 1, 0, "generate: the C# namespace (default GlobalState.Generated)"},
+        {"check", NULL, 1, 0, "generate: write nothing, and fail if the file is out of date"},
         {NULL, NULL, 0, 0, NULL},
     };
-    int parsed =
-        gs_options_parse("schema", "apply|export DIR [--dry-run] [--force] [--url URL] [--token-file FILE] [--shard I]",
-                         argc, argv, options, words, 2, &count);
+    int parsed = gs_options_parse(
+        "schema", "apply|export|generate DIR [--dry-run] [--url URL] [--language LANGUAGE --out FOLDER] …", argc, argv,
+        options, words, 2, &count);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
+    generate.only_checks = options[8].count > 0;
+    if (count == 2 && strcmp(words[0], "generate") == 0) {
+        const char *misplaced = first_given(options, NODE_OPTIONS);
+        return misplaced != NULL ? gs_cli_usage("schema", "--%s is not an option of generate", misplaced)
+                                 : gs_schema_generate(words[1], &generate);
+    }
     const bool applies = strcmp(words[0], "apply") == 0;
     if (count != 2 || (!applies && strcmp(words[0], "export") != 0)) {
-        return gs_cli_usage("schema", "specify apply or export, and a directory: globalstate schema apply schemas/");
+        return gs_cli_usage("schema",
+                            "specify apply, export or generate, and a directory: globalstate schema apply schemas/");
+    }
+    const char *misplaced = first_given(options + NODE_OPTIONS, GENERATE_OPTIONS);
+    if (misplaced != NULL) {
+        return gs_cli_usage("schema", "--%s is an option of generate", misplaced);
     }
     session.client.directory = words[1];
     session.is_dry_run = options[0].count > 0;

@@ -1,3 +1,4 @@
+subdir('typed')
 client_example = executable('client_example', '../../clients/c/example.c', dependencies: client)
 executable('client_game_loop', '../../clients/c/game_loop.c', dependencies: client)
 client_shell = executable('client_shell', 'shell.c', dependencies: client)
