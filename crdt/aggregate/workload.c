@@ -7,11 +7,13 @@
 
 enum {
     COPIES_MAX = 8,
+    UNSET_PASSES = 2, /* among other operations, an unset copies a collection and then empties the copy */
+    SET_PASSES = 3,   /* a set also removes each member with a change of its own */
     /* Each of these takes about as long as copying one field. */
     COPIED_BYTES = 4096,
     COMPARED_BYTES = 10,
     COPIED_LIST_ELEMENTS = 8,
-    DIFF_COMPARISONS = 16
+    DIFF_COMPARISONS = 8
 };
 
 /* Returns the value of a register, or an empty slice for any other field. */
@@ -123,13 +125,13 @@ void gs_workload_add_ops(struct gs_workload *workload, const struct gs_aggregate
         const bool has_field = op->path.depth > 0 && op->kind != GS_OP_INCREMENT;
         const struct gs_field *field = has_field ? find_holder(&aggregate->root, &op->path) : NULL;
         const bool replaces = op->kind == GS_OP_SET || op->kind == GS_OP_UNSET;
-        if (op->path.depth == 0 && replaces) {
-            workload->replaced += weigh_map(&aggregate->root, limit);
+        if (replaces && (field || op->path.depth == 0)) {
+            const uint64_t weight = field ? weigh_field(field, limit) : weigh_map(&aggregate->root, limit);
+            const uint64_t passes = op->kind == GS_OP_SET ? SET_PASSES : count - first > 1 ? UNSET_PASSES : 0;
+            workload->replaced += weight;
+            workload->scanned += (weight > 1 ? passes * weight : 0) + (field ? weigh_diff(op, field) : 0);
         } else if (op->path.depth == 0 && op->kind == GS_OP_REQUIRE) {
             workload->scanned += weigh_map_guard(op, &aggregate->root, i > first, limit);
-        } else if (field && replaces) {
-            workload->replaced += weigh_field(field, limit);
-            workload->scanned += weigh_diff(op, field);
         } else if (field && op->kind == GS_OP_REQUIRE) {
             workload->scanned += weigh_guard(op, field, i > first, limit);
         } else if (field && count - first > 1) {

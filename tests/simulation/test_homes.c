@@ -541,6 +541,33 @@ static void test_an_announced_round_ends_if_no_member_has_it(void **state) {
     assert_int_equal(gs_home_step_of(core, thing), GS_HOME_NONE);
 }
 
+/* The rights take longer to arrive than a home stays by itself. */
+static void test_a_write_keeps_its_home_while_it_waits_for_rights(void **state) {
+    struct sim_world *world = *state;
+    static const uint8_t minus_one = 0xff;
+    const struct gs_slice gold = gs_slice_make("gold", 4);
+    const struct gs_op grant = {
+        .kind = GS_OP_CREATE, .path = {1, &gold}, .type = GS_TYPE_BOUNDED_COUNTER, .initial = 1};
+    const struct gs_op spend = {.kind = GS_OP_INCREMENT, .path = {1, &gold}, .value = {&minus_one, 1}};
+    struct gs_write_change change = {
+        .aggregate_type = thing, .aggregate_id = gs_slice_make("0", 1), .ops = &grant, .op_count = 1};
+    const struct gs_write write = {.event_type = gold, .change_count = 1, .changes = &change};
+    write_at(world, 0);
+    sim_node_step(world, &world->nodes[0], &(struct gs_core_event){.type = GS_CORE_TICK});
+    assert_int_equal(gs_write_own(world->nodes[0].core, &write), 0);
+    write_at(world, 0);
+
+    const struct sim_home_call *older =
+        sim_homes_call(world, &world->nodes[1], &(struct sim_home_call){.kind = SIM_HOME_SET, .count = 1}, 1000);
+    older->command->progress.write.since_ms = 1; /* the simulated clocks differ */
+    change.ops = &spend;
+    older->command->request.write.writes = &write; /* so far, it has only requested the home */
+    sim_run(world, FAR_MS);
+    const struct sim_home_call *newer = begin(world, 2, SIM_HOME_SET, 0);
+    assert_in_range(finish(world, older, SIM_HOME_WRITTEN), 4 * FAR_MS, 4 * FAR_MS + 20);
+    assert_in_range(finish(world, newer, SIM_HOME_WRITTEN), 4 * FAR_MS, 5 * FAR_MS);
+}
+
 /* Node 0 creates the first aggregate, and lets it expire in 20 seconds. */
 static void create_expiring(struct sim_world *world) {
     static const char text[] = "[{\"op\":\"expire\",\"inSeconds\":20}]";
@@ -658,6 +685,7 @@ int main(void) {
         SCENE(test_the_newest_is_waited_for),
         SCENE(test_the_newest_after_a_way_round),
         SCENE(test_an_empty_disk_is_told),
+        SCENE(test_a_write_keeps_its_home_while_it_waits_for_rights),
         cmocka_unit_test_setup_teardown(test_an_announced_round_ends_if_no_member_has_it, open_plain, close_world),
         SCENE(test_a_thing_ends_in_time_wherever_it_is),
         cmocka_unit_test_setup_teardown(test_expiry_does_not_block_on_the_home, open_cold, close_world),

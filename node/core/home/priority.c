@@ -114,7 +114,8 @@ static bool has_priority(const struct gs_core *core, const struct gs_command *co
 bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_origin *asker, uint64_t since_ms) {
     bool first = false;
     for (uint32_t i = 0; i < gs_waits_count(core) && !first; i++) {
-        first = gs_waits_at(core, i)->homes && has_priority(core, gs_waits_at(core, i)->command, name, asker, since_ms);
+        first =
+            !gs_waits_at(core, i)->reads && has_priority(core, gs_waits_at(core, i)->command, name, asker, since_ms);
     }
     for (uint32_t i = 0; i < gs_cold_waiting_count(core) && !first; i++) {
         const struct gs_command *command = gs_cold_waiting_command(core, i);

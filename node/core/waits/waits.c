@@ -1,5 +1,6 @@
 #include "node/core/waits/waits.h"
 #include "node/core/exchange/update.h"
+#include "node/core/home/home.h"
 #include "node/core/replica.h"
 #include "node/core/timers/timers.h"
 #include "node/core/waits/private.h"
@@ -9,8 +10,12 @@
 
 bool gs_waits_may(const struct gs_core *core, const struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
+    /* The calls that queue for a home must not keep the one that has it from waiting for rights. */
+    const bool has_homes = command->request.write.call != NULL && command->result.write.items != NULL &&
+                           command->result.write.items[0].at_home;
+    const uint32_t most = command->waits_max * (has_homes ? GS_HOME_WAITS_SHARE : 1);
     return !core->waits->shut && core->mono_ms < command->progress.write.until_mono_ms &&
-           core->waits->count < GS_WAITS_MAX && core->waits->count < command->waits_max + gs_timers_waiting_count(core);
+           core->waits->count < GS_WAITS_MAX && core->waits->count < most + gs_timers_waiting_count(core);
 }
 
 int gs_waits_add(struct gs_core *core, const struct gs_wait *wait, struct gs_update *update) {

@@ -513,6 +513,13 @@ static int refuse(struct gs_command *command, int error, struct gs_update *updat
     return gs_update_answer(update, command);
 }
 
+static bool has_homes(const struct gs_command *command, uint32_t first, uint32_t end) {
+    while (first < end && !command->result.write.items[first].at_home) {
+        first++;
+    }
+    return first < end;
+}
+
 /* One of the writes from `first` to `end` lacks rights. The command waits for them, or a result has the final error. */
 static int await_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, bool *ret_waits,
                         struct gs_update *update) {
@@ -529,9 +536,15 @@ static int await_rights(struct gs_core *core, struct gs_command *command, uint32
         command->progress.write.before =
             gs_arena_alloc(&command->arena, (changes + 1) * sizeof *command->progress.write.before);
     }
+    if (command->request.write.call != NULL && has_homes(command, first, end) && command->wait_ms > 0) {
+        /* Older calls may take the homes and the rights first, so both waits have the longer deadline. */
+        command->progress.write.until_mono_ms = command->progress.write.home_until_mono_ms;
+    }
     int error = gs_rights_await(core, command, first, end, ret_waits, update);
     if (*ret_waits) {
         note_before(core, command);
+        /* Without priority, contending regions would take the homes away each time before the rights arrive. */
+        error = error != 0 || !has_homes(command, first, end) ? error : gs_homes_stand_in_line(core, command);
     }
     return error;
 }

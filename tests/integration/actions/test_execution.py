@@ -4,6 +4,7 @@ usage: test_execution.py GLOBALSTATE"""
 import concurrent.futures
 import itertools
 import sys
+import time
 import unittest
 import urllib.parse
 
@@ -253,17 +254,18 @@ class Regions(Case):
         self.cluster = self.enterContext(Cluster(PROGRAM, network=Network(), GS_ACK_INTERVAL="200"))
         self.cluster.wait_linked()
         self.node = self.cluster[EU]
-        put_schema(self.node, "hero", {"writes": "home"})
+        put_schema(self.node, "hero", {"writes": "home", "fields": {"/gold": {"type": "bounded_counter", "min": 0}}})
         put_schema(self.node, "bank", {"fields": {"/gold": {"type": "bounded_counter", "min": 0}}})
         wait_for("homes", lambda: all(
             node.call("GET", "/state/hero/x/home").json.get("agreed") for node in self.cluster), 60)
 
     def call(self, node, path, **headers):
-        """Repeats a call only if another region was silent, which a busy machine can cause."""
+        """Repeats a call that ended early because another region was silent, which a busy machine can cause."""
         def attempt():
+            began = time.monotonic()
             response = node.call("POST", path, {}, {"Wait": "10000", **headers})
-            is_silent = "has been unreachable" in response.json.get("detail", "") or response.json.get("unreachable")
-            return not is_silent and response
+            lacks_rights = response.json.get("reason") == "unreachable" and time.monotonic() - began < 10
+            return not lacks_rights and "has been unreachable" not in response.json.get("detail", "") and response
         return wait_for("a response", attempt, 120)
 
     def test_contending_calls_are_linearizable(self):
@@ -281,6 +283,26 @@ class Regions(Case):
         for name in ("p0", "p1", "p2"):
             assert_replicated("hero/" + name, {"n": 20}, *self.cluster)
         assert_equal_digests(*self.cluster)
+
+    def test_contending_calls_obtain_homes_and_rights(self):
+        """Each call moves all the gold, whose rights the region of the previous call holds."""
+        self.node.write("hero/a", increment("/gold", 9))
+        path = define(self.node, """local by = ctx.read('hero', 'a').gold > 0 and 9 or -9
+            ctx.change('hero', 'a', {add('/gold', -by)})
+            ctx.change('hero', 'b', {add('/gold', by), add('/trades', 1)})""")
+        self.cluster.wait_converged()
+        self.cluster.network.delay_all(0.03)
+        statuses = {node: [] for node in self.cluster}
+
+        def trade(node):
+            while min(map(len, statuses.values())) < 6:
+                statuses[node].append(self.call(node, path).status)
+
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            list(pool.map(trade, list(self.cluster) * 3))
+        trades = sum(statuses.values(), [])
+        self.assertEqual(set(trades), {200})
+        assert_replicated("hero/b", {"gold": len(trades) % 2 * 9, "trades": len(trades)}, *self.cluster)
 
     def test_rights_outages_and_drains(self):
         eu, us, ap = self.cluster
