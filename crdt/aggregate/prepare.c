@@ -556,7 +556,8 @@ static int resolve(struct gs_preparing *preparing, const struct gs_op *op) {
     if (op->path.depth == 0) {
         return resolve_root(preparing, op);
     }
-    if ((op->kind == GS_OP_SET || op->kind == GS_OP_UNSET) && op->path.depth <= 2 && gs_expiry_is_at(&op->path)) {
+    if ((op->kind == GS_OP_SET || op->kind == GS_OP_UNSET) && op->type != GS_TYPE_MAP && op->path.depth <= 2 &&
+        gs_expiry_is_at(&op->path)) {
         return resolve_hidden(preparing, op);
     }
     if (op->kind == GS_OP_SET) {

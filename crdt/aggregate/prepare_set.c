@@ -119,8 +119,10 @@ static int set_members(struct gs_preparing *preparing, const struct gs_path *pat
                                  "would contain maps nested deeper than the limit of 16 path segments");
     }
     int error = 0;
-    bool is_part = preparing->left < SIZE_MAX; /* which brings nothing back */
-    if (map && count == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX && !(is_part && has_hidden(path, map))) {
+    /* A part cannot set hidden fields again, and a base version may have timers that have fired since. */
+    bool cannot_restore = preparing->left < SIZE_MAX || (preparing->now && map && gs_root_timers(map));
+    if (map && count == 0 && gs_dot_map_count(map) > GS_OPS_PER_EVENT_MAX &&
+        !(cannot_restore && has_hidden(path, map))) {
         return empty_at_once(preparing, path, map);
     }
     if (!map || (count == 0 && map->presence.count == 0)) {

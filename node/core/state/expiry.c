@@ -87,8 +87,8 @@ static uint64_t patience(const struct gs_core *core, const gs_origin *by) {
     return slots * (slot_ms < GS_EXPIRY_SLOT_MS ? slot_ms : GS_EXPIRY_SLOT_MS);
 }
 
-/* Deletes in parts an aggregate that is too large for one event. The fields go first, so the expiry time remains until
- * the end. Returns 0 or a failure of the core. */
+/* Deletes in parts an aggregate that is too large for one event. The timers and fields go first, so the expiry time
+ * remains until the end. Returns 0 or a failure of the core. */
 static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const struct gs_write *whole) {
     struct gs_arena arena = {0};
     struct gs_buffer names = {0};
@@ -101,7 +101,11 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     struct gs_slice *paths = gs_arena_alloc(&arena, (count + (size_t)1) * sizeof *paths);
     struct gs_op *ops = gs_arena_alloc(&arena, (count + (size_t)1) * sizeof *ops);
     int error = names.failed != 0 || paths == NULL || ops == NULL ? GS_ENOMEM : 0;
-    for (uint32_t i = 0; i < count && error == 0; i++) {
+    if (error == 0) {
+        paths[0] = gs_slice_make(GS_EXPIRY_NAME, strlen(GS_EXPIRY_NAME));
+        ops[0] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = paths}, .type = GS_TYPE_MAP};
+    }
+    for (uint32_t i = 1; i <= count && error == 0; i++) {
         paths[i] = gs_read_str(&reader, SIZE_MAX);
         ops[i] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &paths[i]}, .leaves_rights = true};
     }
@@ -109,7 +113,7 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
                                            .aggregate_id = gs_cell_id(cell),
                                            .kind = GS_WRITE_BACK,
                                            .ops = ops,
-                                           .op_count = count,
+                                           .op_count = count + 1,
                                            .base = base};
     struct gs_write parts = *whole;
     parts.changes = &fields;

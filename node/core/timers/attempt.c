@@ -110,11 +110,15 @@ static struct gs_command *add_command(struct gs_timer_attempt *attempt, enum gs_
 }
 
 static int call_action(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
+    struct gs_timer timer;
+    if (!gs_aggregate_timer(attempt->entry->cell->aggregate, gs_timer_entry_key(attempt->entry), &timer)) {
+        return gs_timers_follow(core, attempt->entry->cell, NULL); /* a faulty peer has removed it in another way */
+    }
     if (attempt->calls++ == CALLS_MAX) {
         return fail(core, attempt, GS_ECHECK, "the action writes nothing, and reads different aggregates in every run");
     }
     struct gs_command *command = add_command(attempt, GS_COMMAND_WRITE);
-    if (command == NULL || gs_timer_call_fill(command) != 0) {
+    if (command == NULL || gs_timer_call_fill(command, &timer) != 0) {
         return GS_ENOMEM;
     }
     gs_write_begin(core, command);

@@ -101,12 +101,9 @@ static int add_removal(struct gs_action_run *run, int error, struct gs_problem *
     return error != 0 ? error : gs_action_run_add_ops(run, target, &removal, 1, problem);
 }
 
-int gs_timer_call_fill(struct gs_command *command) {
+int gs_timer_call_fill(struct gs_command *command, const struct gs_timer *stored) {
     static const struct gs_call_hooks hooks = {.before = check_timer, .after = add_removal};
-    const struct gs_timer_entry *entry = ((const struct gs_timer_attempt *)command->owner)->entry;
-    struct gs_timer timer;
-    const bool is_stored = gs_aggregate_timer(entry->cell->aggregate, gs_timer_entry_key(entry), &timer);
-    GS_ASSERT(is_stored);
+    struct gs_timer timer = *stored;
     struct gs_action_call *call = gs_command_add_call(command);
     if (call == NULL || !copy_slice(&command->arena, &timer.action) || !copy_slice(&command->arena, &timer.args) ||
         !copy_slice(&command->arena, &timer.player)) {

@@ -157,6 +157,21 @@ class OneRegion(unittest.TestCase):
             self.assertIn(node.call("DELETE", f"/timers/hero/{id}/secret1").status, (404, 410), id)
         wait_for_progress("the count", lambda: node.metric("gs_timers") == total)
 
+    def test_more_timers_than_one_event_can_remove(self):
+        node = self.node
+        define(node, "many", 'for i = 1, 200 do ctx.schedule("hero", a.id, a.key .. i, "tick", nil, ctx.now * 2) end')
+        total = node.call("GET", "/timers").json["total"]
+        for id in ("deleted", "expired"):
+            node.write("hero/" + id, assign("/name", id))
+            for batch in range(50):
+                succeed(node.call("POST", "/actions/many", {"id": id, "key": f"{batch:0120}."}))
+        succeed(node.call("DELETE", "/state/hero/deleted"))
+        node.write("hero/expired", {"op": "expire", "at": "2020-01-01T00:00:00Z"})
+        for id in ("deleted", "expired"):
+            wait_for_progress("a new aggregate", lambda: node.patch("hero/" + id, assign("/n", 1)).status == 200)
+            self.assertEqual(node.state("hero/" + id), {"n": 1})
+        self.assertEqual(node.call("GET", "/timers").json["total"], total)
+
     def test_a_timer_of_a_new_aggregate_deletes_it(self):
         define(self.node, "end", 'ctx.delete("hero", a.id)')
         define(self.node, "spawn", 'local id = ctx.create("hero", {}) ctx.schedule("hero", id, "k", "end", {id=id}, 1)'
