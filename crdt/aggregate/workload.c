@@ -13,6 +13,7 @@ enum {
     COPIED_BYTES = 4096,
     COMPARED_BYTES = 10,
     COPIED_LIST_ELEMENTS = 8,
+    DROPPED_SCORES = 6,
     DIFF_COMPARISONS = 8
 };
 
@@ -134,6 +135,8 @@ void gs_workload_add_ops(struct gs_workload *workload, const struct gs_aggregate
             workload->scanned += weigh_map_guard(op, &aggregate->root, i > first, limit);
         } else if (field && op->kind == GS_OP_REQUIRE) {
             workload->scanned += weigh_guard(op, field, i > first, limit);
+        } else if (field && op->kind == GS_OP_RESET) {
+            workload->scanned += weigh_field(field, limit) / DROPPED_SCORES;
         } else if (field && count - first > 1) {
             workload->scanned += weigh_copy(op, field, &copies, limit);
         }

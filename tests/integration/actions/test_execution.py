@@ -195,6 +195,15 @@ class OneNode(Case):
         self.assert_problem(self.run_body(WITNESS, {"list": [1] * 20000}), "rule_failed", "values")
         self.assert_problem(self.run_body("ctx.create('big', args)", {f"k{i}": 1 for i in range(6000)}), "rule_failed")
 
+    def test_only_a_large_leaderboard_cannot_be_reset(self):
+        for name, count in ("small", 2000), ("large", 52000):
+            for first in range(0, count, 1000):
+                scores = [op("score", "/board", member=f"m{i}", to=i) for i in range(first, first + 1000)]
+                response = self.node.patch(f"ladder/{name}", *scores, headers={"Prefer": "return=minimal"})
+                self.assertLess(response.status, 300, response)
+        self.result("ctx.change('ladder', 'small', {{op = 'reset', path = '/board', season = 1}})")
+        self.assert_fails("ctx.change('ladder', 'large', {{op = 'reset', path = '/board', season = 1}})", "too_large")
+
     def test_erasure_removes_the_arguments_and_the_result(self):
         put_schema(self.node, "diary", {"personal": True})
         path = define(self.node, "ctx.change('diary', 'd', {set('/n', 1)}) return string.upper(args.text)")
