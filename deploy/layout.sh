@@ -4,7 +4,8 @@
 set -euo pipefail
 
 : "${cluster:?the folder of the nodes}" "${regions[0]:?their names}" "${binary:?the program}"
-start_over="to delete it and start over: deploy/down.sh && rm -r var/cluster"
+cluster_name=var/${UP_NAME:-cluster}
+start_over="to delete it and start over: ${UP_NAME:+UP_NAME=$UP_NAME }deploy/down.sh && rm -r $cluster_name"
 token_days=30
 
 # write_file PATH: stdin becomes the file, whole or not at all, readable by its owner only.
@@ -20,7 +21,7 @@ choose_store() {
         chosen=sqlite
     fi
     if [[ -n $chosen && -n $store && $chosen != "$store" ]]; then
-        die "the data under var/cluster is in $chosen; $start_over"
+        die "the data under $cluster_name is in $chosen; $start_over"
     fi
     store=${chosen:-${store:-sqlite}}
     echo "$store" | write_file "$cluster/store"
@@ -31,7 +32,8 @@ choose_shards() {
     local chosen
     if [[ -n $(find "$cluster" -mindepth 2 -maxdepth 3 -name key -print -quit) ]]; then
         chosen=$(cat "$cluster/shards" 2>/dev/null || echo no)
-        [[ ${1:-$chosen} == "$chosen" ]] || die "the cluster under var/cluster has $chosen shards, not $1; $start_over"
+        [[ ${1:-$chosen} == "$chosen" ]] ||
+            die "the cluster under $cluster_name has $chosen shards, not $1; $start_over"
     elif [[ -n $1 ]]; then
         echo "$1" | write_file "$cluster/shards"
     else

@@ -6,8 +6,8 @@
 set -euo pipefail
 
 : "${root:?the folder of the repository}"
-cluster="$root/var/cluster"
-binary="$root/build/node/cli/globalstate"
+cluster="$root/var/${UP_NAME:-cluster}"
+binary=${UP_PROGRAM:-$root/build/node/cli/globalstate}
 regions=(eu-west us-east ap-south)
 first_port=${UP_FIRST_PORT:-8087}
 declare -A http_port=([eu-west]=$first_port [us-east]=$((first_port + 10)) [ap-south]=$((first_port + 20)))

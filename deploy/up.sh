@@ -16,6 +16,8 @@
 #                   Later runs keep the standbys. With --shards, each shard has both, counted from its own HTTP port.
 #   UP_FIRST_PORT   Environment variable: the first region's HTTP port (default 8087). The other regions use +10 and
 #                   +20. Each region serves WebSocket on its HTTP port + 1 and gossip on its HTTP port + 2.
+#   UP_NAME         Environment variable, also of down.sh: use var/NAME instead of var/cluster, for a second cluster.
+#   UP_PROGRAM      Environment variable: the path of a `globalstate` program to use instead of building one.
 # Settings in the environment, such as GS_RETENTION=30d, apply to the nodes that this run starts. The script chooses
 # their names, shards, addresses, keys and stores itself.
 # Data, logs and process ids are in var/cluster/REGION/, or in its folders shard-I/, a/ and b/. To stop the
@@ -263,7 +265,7 @@ replay() {
     esac
     mapfile -t each < <(urls)
     "$binary" replay "$trace" "${each[@]}" --token-file "$cluster/token" --batch 100 --run-id "$run_id" ||
-        die "the replay did not converge; run up.sh again to resume, or delete var/cluster to start over"
+        die "the replay did not converge; run up.sh again to resume, or delete $cluster_name to start over"
     echo "done" >"$marker"
 }
 
@@ -309,14 +311,14 @@ show_lines_to_try() {
 
 Dashboard: $(node_url eu-west)/#token=$(<"$cluster/token")
 
-Try (the token is in var/cluster/token):
+Try (the token is in $cluster_name/token):
     TOKEN=\$(cat $token)$battles
     curl -s -H "Authorization: Bearer \$TOKEN" -H 'Content-Type: application/json' $(node_url us-east)/events \\
         -d '{"aggregateType":"player","aggregateId":"me","eventType":"player.won",
              "ops":[{"op":"increment","path":"/wins","by":1}]}'
     curl -s -H "Authorization: Bearer \$TOKEN" $(node_url ap-south)/state/player/me
     curl -s $(node_url eu-west)/health
-Stop: $(printf '%q' "$root/deploy/down.sh")
+Stop: ${UP_NAME:+UP_NAME=$UP_NAME }$(printf '%q' "$root/deploy/down.sh")
 More: $more
 LINES
 }
@@ -327,14 +329,14 @@ main() {
     trap clean_up EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM HUP
-    packages_ensure run || { said=yes; exit 1; }
+    [[ -n ${UP_PROGRAM-} ]] || packages_ensure run || { said=yes; exit 1; }
     take_lock
     choose_shards "$shards"
     choose_store
     [[ $standby == no ]] || add_standbys
     find_down
     check_ports
-    build
+    [[ -n ${UP_PROGRAM-} ]] || build
     make_secrets
     start_store
     start_redis

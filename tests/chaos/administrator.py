@@ -64,9 +64,9 @@ class Administrator:
 
     def replicate(self, source: Region, targets: List[Region]) -> None:
         """Waits until `targets` have every event that `source` has now."""
-        token = self.mark(source).result["token"]
+        mark = self.mark(source)
         for target in targets:
-            self.request(target, "GET", "/state/account/0", token=token)
+            self.request(target, "GET", f"/state/receipt/{receipt_of(mark.write)}", token=mark.result["token"])
 
     def states(self, region: Region) -> Dict[str, Json]:
         """Returns every aggregate of the game, by `type/id`."""

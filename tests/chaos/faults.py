@@ -10,7 +10,7 @@ import shutil
 import signal
 import threading
 import time
-from typing import Callable, Dict, Iterator, List, NamedTuple, Optional, Sequence
+from typing import Callable, Dict, Iterator, List, NamedTuple, Optional, Protocol, Sequence
 
 from administrator import Administrator
 from databases import Patroni
@@ -18,8 +18,8 @@ from history import now
 from patience import until
 from support.sandbox import HOME, LOGS, ToolFailed, tool
 from services import Service
-from topology import PROGRAM, Gate, Region, erase_data_directory, set_clock
-from workloads import RUSH_SECONDS, Load
+from topology import PROGRAM, Gate, Region, Topology, erase_data_directory, set_clock
+from workloads import RUSH_SECONDS
 
 FAILOVER_SECONDS = 90  # the longest time that a failed primary stays down if Patroni promotes no standby
 RESTORE_IN_SERVICE = "restore-in-service"
@@ -29,6 +29,17 @@ ALTERATIONS = ("version = version + 1000000", "id = id || 'x'", "updated = 1",
 
 class StoreDamaged(Exception):
     """A backup has found damage, or `verify` has missed it. Unlike ToolFailed, this error is not retried."""
+
+
+class Clients(Protocol):
+    """What the injector needs from the clients of a game."""
+
+    cluster: Topology
+    seed: int
+    busy_type: str  # a type whose aggregates the clients keep reading and changing; faults damage its checkpoints
+
+    def rush(self, region: Region) -> None:
+        """Starts a burst of requests that lasts for RUSH_SECONDS."""
 
 
 class Injected(NamedTuple):
@@ -43,6 +54,7 @@ class Strike:
     def __init__(self, injector: "Injector", region: Region, active: Service, primary: Service, seed: str) -> None:
         self.injector, self.cluster, self.region = injector, injector.cluster, region
         self.active, self.primary, self.random = active, primary, random.Random(seed)
+        self.type = injector.load.busy_type
 
     def last(self, shortest: float, longest: float) -> None:
         self.injector.over.wait(self.random.uniform(shortest, longest))
@@ -129,13 +141,6 @@ class Strike:
         if not self.region.database.switch_over(self.primary):
             self.log("Patroni did not confirm the switchover")
 
-    @contextlib.contextmanager
-    def without_processes(self) -> Iterator[None]:
-        with contextlib.ExitStack() as stack:
-            for node in self.region.nodes.values():
-                stack.enter_context(node.killed())
-            yield
-
     def restore(self) -> None:
         """Other faults may make the peers unreachable, so the administrator ends the outage, and not the node."""
         administrator, is_dump = self.injector.administrator, self.make_old_backup()
@@ -182,7 +187,7 @@ class Strike:
         with region.proxy.killed():
             pass  # discards the requests that clients have abandoned
         self.injector.administrator.replicate(region, self.cluster.others(region))
-        with self.without_processes():
+        with self.region.without_processes():
             for node in region.nodes.values():
                 if erases or not is_dump:
                     erase_data_directory(node)
@@ -196,42 +201,41 @@ class Strike:
         return until(f"a result of {statements}", lambda: self.region.database.sql(
             f"SET search_path = global_state; BEGIN; {statements}; COMMIT;", "region").split(), every=2)
 
-    def checkpointed_account(self) -> str:
-        """Every audit reads all accounts, and the trades build on them."""
-        return self.random.choice(self.query("SELECT id FROM aggregate_states WHERE type = 'account' ORDER BY id"))
+    def checkpointed_id(self) -> str:
+        return self.random.choice(self.query(f"SELECT id FROM aggregate_states WHERE type = '{self.type}' ORDER BY id"))
 
     def checkpoint_missing(self) -> None:
-        self.damage(self.checkpointed_account(), "DELETE FROM aggregate_states WHERE {rows}")
+        self.damage(self.checkpointed_id(), "DELETE FROM aggregate_states WHERE {rows}")
 
     def checkpoint_altered(self) -> None:
-        self.damage(self.checkpointed_account(),
+        self.damage(self.checkpointed_id(),
                     f"UPDATE aggregate_states SET {self.random.choice(ALTERATIONS)} WHERE {{rows}}")
 
     def checkpoint_outdated(self) -> None:
         self.query("DROP TABLE IF EXISTS public.earlier; CREATE TABLE public.earlier AS "
-                   "SELECT * FROM aggregate_states WHERE type = 'account'; SELECT id FROM public.earlier")
+                   f"SELECT * FROM aggregate_states WHERE type = '{self.type}'; SELECT id FROM public.earlier")
         changed = self.query("SELECT id FROM aggregate_states s JOIN public.earlier e USING (type, id) "
                              "GROUP BY id HAVING max(s.version) > max(e.version) ORDER BY id")
         self.damage(self.random.choice(changed), "DELETE FROM aggregate_states WHERE {rows}; "
                     "INSERT INTO aggregate_states SELECT * FROM public.earlier WHERE {rows}")
         self.query("DROP TABLE IF EXISTS public.earlier; SELECT 1")
 
-    def damage(self, account: str, statements: str) -> None:
-        """Changes the checkpoint rows of an account while no process runs. The region must repair its store."""
-        statements = statements.format(rows=f"type = 'account' AND id = '{account}'")
-        with self.without_processes():
+    def damage(self, name: str, statements: str) -> None:
+        """Changes the checkpoint rows of an aggregate while no process runs. The region must repair its store."""
+        statements = statements.format(rows=f"type = '{self.type}' AND id = '{name}'")
+        with self.region.without_processes():
             self.log(f"{statements}: {len(self.query(statements + ' RETURNING id'))} rows")
-            until(f"globalstate verify reports account/{account}", lambda: self.is_reported(account), every=2)
+            until(f"globalstate verify reports {self.type}/{name}", lambda: self.is_reported(name), every=2)
         until(f"{self.region.name} recovers", self.region.active)
         until(f"a backup of {self.region.name} finds no damage", self.can_back_up, every=5)
 
-    def is_reported(self, account: str) -> bool:
+    def is_reported(self, name: str) -> bool:
         try:
             tool(PROGRAM, "verify", "--store", self.region.database.url())
         except ToolFailed as error:
             self.log(str(error).split("\nverifying:")[0])
             return "FINDING" in str(error)
-        raise StoreDamaged(f"globalstate verify has missed the damage to account/{account} in {self.region.name}")
+        raise StoreDamaged(f"globalstate verify has missed the damage to {self.type}/{name} in {self.region.name}")
 
     def can_back_up(self) -> bool:
         self.back_up(is_dump=False)
@@ -293,7 +297,7 @@ def draw(seed: int, region: str, has_patroni: bool, wanted: Sequence[str]) -> It
 
 
 class Injector:
-    def __init__(self, load: Load, administrator: Administrator, wanted: Sequence[str]) -> None:
+    def __init__(self, load: Clients, administrator: Administrator, wanted: Sequence[str]) -> None:
         self.load, self.cluster, self.seed = load, load.cluster, load.seed
         self.administrator, self.wanted = administrator, wanted
         self.over = threading.Event()

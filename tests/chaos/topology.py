@@ -97,6 +97,13 @@ class Region:
         has_standby = all(responds(node, "/health/ready?standby=true") for node in self.nodes.values())
         return ready[0] if len(ready) == 1 and has_standby else None
 
+    @contextlib.contextmanager
+    def without_processes(self) -> Iterator[None]:
+        with contextlib.ExitStack() as stack:
+            for node in self.nodes.values():
+                stack.enter_context(node.killed())
+            yield
+
     def has_started(self) -> bool:
         """Whether a process has opened the store. It need not be ready."""
         return any(probe(machine.address, HTTP_PORT, "/health").body.get("role") == "active"

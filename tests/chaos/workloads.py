@@ -108,6 +108,8 @@ WORKLOADS: List[Tuple[str, Callable[[Player], bool], float]] = [
 
 
 class Load:
+    busy_type = "account"  # every audit reads all accounts, and the trades build on them
+
     def __init__(self, cluster: Topology, history: History, seed: int, rate: float) -> None:
         self.cluster, self.history, self.seed, self.rate, self.began = cluster, history, seed, rate, now()
         self.stopping = threading.Event()

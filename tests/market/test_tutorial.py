@@ -8,7 +8,13 @@ BLOCK = re.compile(r"^(?:<!-- from: (\S+) -->\n)?```(\w*)\n(.*?)\n```$", re.S | 
 
 class Tutorial(unittest.TestCase):
     def test_excerpts_equal_the_source(self):
-        blocks = BLOCK.findall((ROOT / "docs/tutorial.md").read_text())
+        self.check_excerpts("docs/tutorial.md")
+
+    def test_excerpts_of_the_modeling_guide_equal_the_source(self):
+        self.check_excerpts("docs/modeling.md")
+
+    def check_excerpts(self, page):
+        blocks = BLOCK.findall((ROOT / page).read_text())
         excerpts = [(path, text) for path, language, text in blocks if language]
         self.assertTrue(excerpts)
         for path, text in excerpts:

@@ -43,7 +43,7 @@ FILES_PER_PROCESS = 40  # Without the analyzer, starting clang-tidy takes as lon
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)', re.MULTILINE)
 # The tests of these packages run ESLint with the package's own configuration.
 OWN_ESLINT = ("clients/typescript/", "node/dashboard/page/", "examples/market/local/", "examples/market/page/",
-              "examples/market/server/")
+              "examples/market/server/", "examples/rpg/")
 # Tests need no types; the tools that run them have some.
 TYPED = re.compile(r"(?!tests/)|tests/run\.py|tests/(runner|chaos)/(?!test_)|tests/tidy/lint\.py|tests/economy/|"
                    r"tests/support/(builders|failures|sandbox)\.py")
@@ -183,10 +183,10 @@ def eslint_jobs(files: Sequence[str], build: str) -> Iterable[Job]:
 
 
 def lua_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:
-    """A schema's script defines the global function `check`. Its handlers share one list of parameters."""
+    """A check defines the global function `check`, and an action `run`. Handlers share one list of parameters."""
     if files:
         yield Job(["luacheck", *files, "--formatter=plain", "--std=lua54", "--no-unused-args", "--no-max-line-length",
-                   "--globals", "check"], list(files))
+                   "--globals", "check", "run", "--read-globals", "json", "table.copy"], list(files))
 
 
 def shell_jobs(files: Sequence[str], _build: str) -> Iterable[Job]:

@@ -1,0 +1,12 @@
+-- Adds a line to the guild's chat. The node supplies the author and the time, and the pause holds across regions.
+local durations = require("durations")
+local guilds = require("guilds")
+local heroes = require("heroes")
+
+function run(ctx, args)
+  local hero = heroes.lock(ctx)
+  guilds.authorize(ctx, hero, guilds.MEMBER)
+  if ctx.now < (hero.spokeAt or 0) + durations.chat_pause then ctx.reject("too_fast") end
+  heroes.set(ctx, hero, "spokeAt", ctx.now)
+  ctx.change("guild", hero.guild, {{op = "append", path = "/chat", value = {from = ctx.player, text = args.text}}})
+end

@@ -1,0 +1,12 @@
+-- Takes the attachments of a letter, and deletes the letter.
+local heroes = require("heroes")
+local inventory = require("inventory")
+local mail = require("mail")
+
+function run(ctx, args)
+  local hero = heroes.lock(ctx)
+  local letter = mail.take(ctx, hero, args.from, args.letter)
+  if letter.price then ctx.reject("payment_required") end
+  inventory.give(ctx, hero, letter)
+  return letter
+end

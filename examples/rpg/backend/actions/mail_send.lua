@@ -1,0 +1,8 @@
+-- Sends a letter with attachments to a friend.
+local heroes = require("heroes")
+local mail = require("mail")
+
+function run(ctx, args)
+  local letter = {text = args.text, gold = args.gold, stack = args.stack, count = args.count, item = args.item}
+  return {letter = mail.send(ctx, heroes.lock(ctx), args.to, letter)}
+end

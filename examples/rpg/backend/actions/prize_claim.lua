@@ -1,0 +1,12 @@
+-- Pays the caller's prize for a season that has ended.
+local heroes = require("heroes")
+local inventory = require("inventory")
+
+function run(ctx, args)
+  local hero, season = heroes.lock(ctx), tostring(args.season)
+  local gold = (ctx.read("mailbox", hero.id).prizes or {})[season]
+  if not gold then ctx.reject("no_prize") end
+  ctx.change("mailbox", hero.id, {{op = "unset", path = {"prizes", season}}})
+  inventory.give(ctx, hero, {gold = gold})
+  return {gold = gold}
+end

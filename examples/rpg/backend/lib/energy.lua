@@ -1,0 +1,18 @@
+-- Energy refills without a timer or a write: a hero stores only the time at which its energy is full again.
+local catalog = require("catalog")
+local durations = require("durations")
+local heroes = require("heroes")
+
+local energy = {}
+
+function energy.left(ctx, hero)
+  local missing = math.max(0, (hero.restedAt or 0) - ctx.now)
+  return math.max(0, catalog.max.energy - math.ceil(missing / durations.energy_point))
+end
+
+function energy.spend(ctx, hero)
+  if energy.left(ctx, hero) < 1 then ctx.reject("no_energy") end
+  heroes.set(ctx, hero, "restedAt", math.max(hero.restedAt or 0, ctx.now) + durations.energy_point)
+end
+
+return energy

@@ -1,0 +1,43 @@
+-- Finds and changes heroes. An action changes only its caller's hero, so that a hero's home stays with its player.
+local heroes = {}
+
+-- Returns the read-only hero of any player, and its id, which is also the id of the mailbox. Returns nil if the
+-- player has not signed up or was erased.
+function heroes.find(ctx, player)
+  local account = player:match("^pl_%x+$") and ctx.read("account", player)
+  local hero = account and ctx.read("hero", account.hero)
+  return hero, hero and account.hero
+end
+
+-- Like find, but rejects the call if there is no hero.
+function heroes.get(ctx, player)
+  local hero, id = heroes.find(ctx, player)
+  if not hero then ctx.reject(player == ctx.player and "not_signed_up" or "no_such_player") end
+  return hero, id
+end
+
+function heroes.change(ctx, hero, op)
+  ctx.change("hero", hero.id, {op})
+end
+
+function heroes.set(ctx, hero, field, value)
+  hero[field] = value
+  heroes.change(ctx, hero, {op = "set", path = {field}, value = value})
+end
+
+-- Returns a working copy of the caller's hero, and makes the hero part of the event. The call then runs at the hero's
+-- home, and sees everything that the player's earlier calls wrote to any aggregate, in any region.
+function heroes.lock(ctx)
+  local state, id = heroes.get(ctx, ctx.player)
+  local hero = table.copy(state)
+  hero.id = id
+  heroes.set(ctx, hero, "activeAt", ctx.now)
+  return hero
+end
+
+-- The names of heroes and guilds are shown to other players. They need not be unique.
+function heroes.check_name(ctx, name)
+  if not name:match("^%a[%w ]*%w$") then ctx.reject("invalid_name") end
+end
+
+return heroes

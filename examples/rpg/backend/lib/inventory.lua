@@ -1,0 +1,66 @@
+-- Moves goods into and out of a locked hero. Goods have any of `gold`, `stack` with `count`, and a unique `item`.
+local catalog = require("catalog")
+local heroes = require("heroes")
+
+local inventory = {}
+
+function inventory.check_room(ctx, hero)
+  if #(hero.gear or {}) >= catalog.max.gear then ctx.reject("gear_full") end
+end
+
+-- Returns the position of an item in the hero's gear.
+function inventory.check_owns(ctx, hero, item)
+  for position, owned in ipairs(hero.gear or {}) do
+    if owned == item then return position end
+  end
+  ctx.reject("not_your_item")
+end
+
+local function add_gold(ctx, hero, amount)
+  hero.gold = hero.gold + amount
+  if hero.gold < 0 then ctx.reject("not_enough_gold") end
+  heroes.change(ctx, hero, {op = "increment", path = "/gold", by = amount})
+end
+
+local function add_to_stack(ctx, hero, stack, count)
+  hero.bag = hero.bag or {}
+  local left = (hero.bag[stack] or 0) + count
+  if left < 0 then ctx.reject("not_enough_in_bag") end
+  hero.bag[stack] = left
+  if left == 0 then
+    heroes.change(ctx, hero, {op = "unset", path = {"bag", stack}})
+  else
+    heroes.change(ctx, hero, {op = "increment", path = {"bag", stack}, by = count})
+  end
+end
+
+function inventory.give(ctx, hero, goods)
+  if goods.gold then add_gold(ctx, hero, goods.gold) end
+  if goods.stack then add_to_stack(ctx, hero, goods.stack, goods.count) end
+  if goods.item then
+    inventory.check_room(ctx, hero)
+    hero.gear = hero.gear or {}
+    table.insert(hero.gear, goods.item)
+    heroes.change(ctx, hero, {op = "add", path = "/gear", value = goods.item})
+  end
+end
+
+-- Rejects the call unless the hero has the goods.
+function inventory.take(ctx, hero, goods)
+  assert((goods.gold or 1) > 0 and (goods.count or 1) > 0, "declare a minimum for each amount in the action's args")
+  if goods.gold then add_gold(ctx, hero, -goods.gold) end
+  if goods.stack then add_to_stack(ctx, hero, goods.stack, -goods.count) end
+  if goods.item then
+    table.remove(hero.gear, inventory.check_owns(ctx, hero, goods.item))
+    heroes.change(ctx, hero, {op = "remove", path = "/gear", value = goods.item})
+  end
+end
+
+-- Gives the hero a new unique item with random power, and returns its id. Call check_room before the first draw.
+function inventory.forge(ctx, hero, kind)
+  local item = ctx.create("item", {kind = kind, power = catalog.items[kind].power + ctx.random(5)})
+  inventory.give(ctx, hero, {item = item})
+  return item
+end
+
+return inventory

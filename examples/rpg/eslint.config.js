@@ -1,0 +1,8 @@
+import eslint from "@eslint/js";
+import typescript from "typescript-eslint";
+
+export default [
+    eslint.configs.recommended,
+    ...typescript.configs.recommended,
+    { rules: { "curly": "error", "eqeqeq": "error", "max-len": ["error", 120] } },
+];

@@ -1,0 +1,10 @@
+// The files of the cluster that start.sh runs on this machine.
+import { readFileSync } from "node:fs";
+
+export const FOLDER = new URL("../../../../var/rpg/", import.meta.url);
+export const REGIONS = new URL("regions.json", FOLDER);
+
+/** Returns the URL of each region, by name. */
+export function readRegions(): Map<string, string> {
+    return new Map(JSON.parse(readFileSync(REGIONS, "utf8")));
+}

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# usage: examples/rpg/start.sh
+# Installs missing packages, builds the program and the client, starts three regions, and stores the game's schemas and
+# actions in them. A later run starts the regions that have stopped, and applies your changes. The data is in var/rpg/.
+#   UP_FIRST_PORT   Environment variable: the first region's port (default 8300). The others use +10 and +20.
+#   UP_PROGRAM      Environment variable: the path of a `globalstate` program to use instead of building one.
+set -euo pipefail
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd -P)
+root=$(cd "$here/../.." && pwd -P)
+if (($# > 0)); then
+    sed -n '2,/^set/s/^# \{0,1\}//p' "$0"
+    [[ $1 == -h || $1 == --help ]] || exit 2
+    exit 0
+fi
+export UP_NAME=rpg UP_FIRST_PORT=${UP_FIRST_PORT:-8300}
+# shellcheck source=deploy/nodes.sh
+source "$root/deploy/nodes.sh"
+
+if [[ -z ${UP_PROGRAM-} ]]; then
+    # shellcheck source=deploy/packages.sh
+    source "$root/deploy/packages.sh"
+    packages_ensure market
+    [[ -f $root/build/build.ninja ]] || meson setup --buildtype=debugoptimized "$root/build" "$root"
+    meson compile -C "$root/build" globalstate
+fi
+"$here/build.sh" "$binary"
+
+addresses=()
+for region in "${regions[@]}"; do addresses+=("$region=$(node_url "$region")"); done
+node "$here/dist/local/setup.js" prepare "${addresses[@]}"
+# For a real identity provider, set JWT_JWKS_URL instead of the file, and that provider's issuer and audience.
+JWT_JWKS_FILE=$cluster/provider.jwks GS_JWKS_ISSUER=https://login.example/ GS_JWKS_AUDIENCE=rpg UP_PROGRAM=$binary \
+    "$root/deploy/up.sh" --no-demo | sed '/^Try/,$d'
+
+node "$here/dist/local/setup.js" await-members
+"$binary" schema apply "$here/backend" --url "$(node_url eu-west)" --token-file "$cluster/token" | tail -n 1
+node "$here/dist/local/setup.js" open-world
+echo "Play: examples/rpg/play.sh    Stop: examples/rpg/stop.sh"

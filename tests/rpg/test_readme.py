@@ -1,0 +1,51 @@
+"""Runs the commands of the example's README in a copy of the repository, on free ports, and then ESLint.
+
+usage: test_readme.py GLOBALSTATE FOLDER
+"""
+import os, shutil, signal, subprocess, sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "docs"))
+import example
+from answers import fits_text
+from pages import steps
+from support import npm, ports
+from support.cluster import clean_environment
+
+PROGRAM, FOLDER = (Path(word).resolve() for word in sys.argv[1:3])
+PORT = ports.free_port(23)
+
+
+def run(commands):
+    done = subprocess.run(["bash", "-ec", commands], cwd=FOLDER, text=True, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          env={**clean_environment(), "UP_PROGRAM": str(PROGRAM), "UP_FIRST_PORT": str(PORT)})
+    assert done.returncode == 0, f"{commands}\nended with {done.returncode}:\n{done.stdout}"
+    return done.stdout
+
+
+def clean_up():
+    run("examples/rpg/stop.sh")
+    shutil.rmtree(FOLDER / "var", ignore_errors=True)
+
+
+def main():
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    game = example.build(PROGRAM, FOLDER)
+    assert not os.path.islink(game / "node_modules/globalstate"), "the client library is not installed as a package"
+    blocks = list(steps((game / "README.md").read_text()))
+    assert blocks
+    clean_up()
+    try:
+        for line, _, commands, promised in blocks:
+            output = run(commands)
+            assert "Error:" not in output and (promised is None or fits_text(promised[2], output)), \
+                f"README.md:{line} prints:\n{output}"
+        assert run("examples/rpg/stop.sh") == "nothing was running\n"
+    finally:
+        clean_up()
+    npm.run(str(game), "npm", "run", "lint")
+
+
+if __name__ == "__main__":
+    main()
