@@ -108,7 +108,9 @@ class Command(unittest.TestCase):
 
         self.generate({})
         before = self.files()
-        self.assertIn("cannot write", self.generate(GAME, status=1, preexec_fn=limit_file_size))
+        # ThreadSanitizer maps a file in TMPDIR if it can, and the limit would truncate that file.
+        environment = {**os.environ, "TMPDIR": str(self.work / "absent")}
+        self.assertIn("cannot write", self.generate(GAME, status=1, preexec_fn=limit_file_size, env=environment))
         self.assertEqual(self.files(), before)
 
     def test_check(self):
