@@ -20,6 +20,23 @@ target_link_libraries(gs_client PRIVATE CURL::libcurl wslay OpenSSL::Crypto Thre
 
 set(package "${CMAKE_INSTALL_LIBDIR}/cmake/globalstate-client")
 install(TARGETS gs_client EXPORT targets ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}")
+
+# The shared library reuses the objects of the static one. It has another name, so that -lgs_client stays static.
+option(GLOBALSTATE_CLIENT_SHARED "Also build the shared library" "${BUILD_SHARED_LIBS}")
+if(GLOBALSTATE_CLIENT_SHARED)
+  set(exports "${CMAKE_CURRENT_SOURCE_DIR}/src/exports.map")
+  add_library(gs_client_shared SHARED $<TARGET_OBJECTS:gs_client>)
+  add_library(globalstate::client_shared ALIAS gs_client_shared)
+  add_dependencies(gs_client_shared gs_client)
+  set_target_properties(gs_client_shared PROPERTIES EXPORT_NAME client_shared OUTPUT_NAME globalstate-client
+                        SOVERSION 0 LINKER_LANGUAGE C LINK_DEPENDS "${exports}")
+  target_include_directories(gs_client_shared INTERFACE "$<BUILD_INTERFACE:${headers}>"
+                                                        "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
+  target_link_options(gs_client_shared PRIVATE "LINKER:--version-script=${exports}")
+  target_link_libraries(gs_client_shared PRIVATE CURL::libcurl wslay OpenSSL::Crypto Threads::Threads)
+  install(TARGETS gs_client_shared EXPORT targets LIBRARY DESTINATION "${CMAKE_INSTALL_LIBDIR}")
+endif()
+
 install(EXPORT targets NAMESPACE globalstate:: DESTINATION "${package}")
 foreach(header client.h client_async.h client_patch.h error.h)
   install(FILES "${headers}/globalstate/${header}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/globalstate")

@@ -145,6 +145,9 @@ func (c *Client) exchange(
 			region.http.CloseIdleConnections() // They are probably dead too, and each would cost an attempt.
 		}
 	}
+	if a.err == nil && r.isAction && a.response.Status < 400 && !bytes.HasPrefix(a.response.Body, []byte("{")) {
+		a.err = errors.New("the response of " + region.url + " is not the result of an action")
+	}
 	if a.err != nil {
 		if a.class = notApplied; sent {
 			a.class = uncertain

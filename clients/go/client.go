@@ -53,6 +53,8 @@ type Client struct {
 	lifetime context.Context // ends with Close
 	cancel   context.CancelFunc
 
+	keyLocks sync.Map // by idempotency key, a channel that closes when the call with that key ends
+
 	mutex     sync.Mutex
 	uncertain recent[string, *region] // by idempotency key, the region that may have applied the write
 	volatile  recent[string, bool]    // the aggregate types that reject idempotency keys

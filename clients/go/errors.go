@@ -23,6 +23,7 @@ const (
 	TypeMismatch       Code = "type_mismatch"
 	InsufficientRights Code = "insufficient_rights"
 	GuardFailed        Code = "guard_failed"
+	RuleFailed         Code = "rule_failed"
 	PreconditionFailed Code = "precondition_failed"
 	VersionConflict    Code = "version_conflict"
 	NotYetStored       Code = "not_yet_stored"
@@ -42,7 +43,8 @@ type Problem struct {
 	Detail string `json:"detail"`
 	// Field names the invalid member, parameter or header.
 	Field string `json:"field"`
-	// Reason is the reason of a failed op.Require. For InsufficientRights, it is "insufficient" or "unreachable".
+	// Reason is the reason of ctx.reject or of a failed op.Require. For InsufficientRights, it is
+	// "insufficient" or "unreachable".
 	Reason    string `json:"reason"`
 	RequestID string `json:"requestId"`
 	// Document is the whole problem document, whose other members depend on the code. It is empty if the

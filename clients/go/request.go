@@ -25,6 +25,7 @@ type request struct {
 	needsKey      bool // the client generates an idempotency key unless the application supplies one
 	polls         bool // take or done, which are retried without a key
 	overSocket    bool
+	isAction      bool
 }
 
 // Option adds a header or query parameter to a call.
@@ -105,6 +106,10 @@ func (r *request) classify(names []string) {
 	r.overSocket = r.method != "HEAD" && (r.polls || isEvents || isState && (len(names) <= 3 || last == "entries"))
 	if isState {
 		r.aggregateType = names[1]
+	}
+	if r.isAction = post && len(names) == 2 && first == "actions"; r.isAction {
+		r.reads = r.query.Get("dryRun") == "true"
+		r.needsKey, r.overSocket = !r.reads, true
 	}
 }
 

@@ -20,7 +20,7 @@ func (c *Client) send(ctx context.Context, r *request) (*Response, error) {
 			return nil, &NotSentError{fmt.Errorf("cannot generate an idempotency key: %w", err)}
 		}
 	}
-	shard, err := c.shardForRequest(r, key)
+	shard, err := c.shardForRequest(ctx, r, key)
 	if err != nil {
 		return nil, err
 	}
@@ -39,6 +39,13 @@ func (c *Client) sendWithKey(ctx context.Context, r *request, key string, genera
 	if end, ok := ctx.Deadline(); ok && end.Before(deadline) {
 		deadline = end
 	}
+	if !generated && key != "" && !r.reads && !r.isRepeatable() {
+		unlock, err := c.lockKey(ctx, key, deadline)
+		if err != nil {
+			return nil, err
+		}
+		defer unlock()
+	}
 	c.mutex.Lock()
 	earlier, isVolatile := c.uncertain.values[key], c.volatile.values[r.aggregateType]
 	c.mutex.Unlock()
@@ -51,7 +58,8 @@ func (c *Client) sendWithKey(ctx context.Context, r *request, key string, genera
 
 	r.headers[keyHeader] = key
 	response, err := c.retry(ctx, r, deadline, nil)
-	if problem, ok := err.(*Problem); !ok || problem.Code != "volatile_type" || problem.Field != keyHeader {
+	problem, ok := err.(*Problem)
+	if !ok || r.isAction || problem.Code != "volatile_type" || problem.Field != keyHeader {
 		return response, err
 	}
 	if r.aggregateType != "" {
@@ -101,7 +109,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			if renewals++; renewals > 1 { // The token function may return a new, invalid token every time.
 				delay = backoff(count)
 			}
-		case a.class == final && problem != nil && p.isSettledBy(problem, region):
+		case a.class == final && problem != nil && p.isSettledBy(problem, region, r):
 			return nil, problem
 		case a.class == final:
 			p.problem = nil
@@ -138,9 +146,20 @@ func (p *progress) addUncertain(r *region, request *request) {
 
 // isSettledBy reports whether a final error response proves that no attempt was applied. The node checks the token
 // before it looks up the idempotency key, and another region may not have received the key yet.
-func (p *progress) isSettledBy(problem *Problem, r *region) bool {
-	return p.uncertain == nil || p.uncertain == r && !p.several && problem.Code != "" &&
-		problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden
+func (p *progress) isSettledBy(problem *Problem, r *region, request *request) bool {
+	return p.uncertain == nil || p.uncertain == r && !p.several && problem.Code != "" && followsLookup(problem, request)
+}
+
+// followsLookup reports whether the region looked up the idempotency key before it rejected the request.
+func followsLookup(problem *Problem, r *request) bool {
+	if !r.isAction {
+		return problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden
+	}
+	switch problem.Code {
+	case InsufficientRights, "wrong_season", "erased", "home_unreachable":
+		return true
+	}
+	return problem.Status == http.StatusUnprocessableEntity && problem.Code != "too_large"
 }
 
 // unanswered returns the outcome of a call that no response has settled.

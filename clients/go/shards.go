@@ -1,6 +1,7 @@
 package globalstate
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,7 +38,7 @@ func (c *Client) hash(text string) int {
 }
 
 // shardForRequest returns the client that sends the request. key is the request's idempotency key, or "".
-func (c *Client) shardForRequest(r *request, key string) (*Client, error) {
+func (c *Client) shardForRequest(ctx context.Context, r *request, key string) (*Client, error) {
 	if !c.routes() {
 		return c, nil
 	}
@@ -47,6 +48,8 @@ func (c *Client) shardForRequest(r *request, key string) (*Client, error) {
 	case len(names) >= 3 && (names[0] == "state" || names[0] == "events" || names[0] == "public"):
 		id, _ := url.PathUnescape(names[2]) // newRequest has validated the path.
 		return c.shards[c.ShardOf(id)], nil
+	case r.isAction:
+		return c.shardForAction(ctx, r, key)
 	case route == "/me":
 		return c.shards[0], nil
 	case post && (route == "/events" || route == "/state/read"):

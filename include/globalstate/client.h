@@ -1,5 +1,6 @@
 /* The blocking client, which reads, writes and follows the state of a game over HTTP. A game loop should use
- * client_async.h instead. The library is libgs_client.a (pkg-config: globalstate-client).
+ * client_async.h instead. The library is libgs_client.a (pkg-config: globalstate-client) or
+ * libglobalstate-client.so (globalstate-client-shared).
  *
  *     const char *regions[] = {"https://eu.example", "https://us.example", NULL};
  *     struct gs_client_options options = {regions, token, 0};
@@ -109,12 +110,28 @@ struct gs_request {
     const char *method; /* The HTTP method, such as "GET". */
     const char *path;   /* The percent-encoded path and query, such as "/state/player?limit=100". */
     const char *body;   /* The JSON body, or NULL for none. */
-    /* The Idempotency-Key. If it is NULL, the client generates one for PUT, PATCH, DELETE, POST /events and POST
-     * /state/TYPE. If it is "", the client sends none, and does not retry a PATCH or POST whose response is lost. */
+    /* The Idempotency-Key. If it is NULL, the client generates one for PUT, PATCH, DELETE, POST /events, POST
+     * /state/TYPE and actions. If it is "", the client sends none, and does not retry a PATCH or POST whose response is
+     * lost. */
     const char *key;
     const char *const *headers; /* Additional headers such as "Stored-In: 2", ending with NULL. May be NULL. */
 };
 int gs_client_send(struct gs_client *client, const struct gs_request *request, struct gs_reply *ret_reply);
+
+/* Describes a call of an action. Zero-initialize it. The members are borrowed, as those of gs_request are. */
+struct gs_client_action {
+    const char *name;
+    const char *args;           /* A JSON object, or NULL for no arguments. */
+    const char *player;         /* The player id for which a server makes the call, or NULL. */
+    const char *key;            /* The Idempotency-Key. If it is NULL, the client generates one. */
+    const char *const *headers; /* As in gs_request. */
+    bool dry_run;               /* A server gets the event at "/event", and nothing is written. */
+};
+/* Calls an action, which takes effect at most once. The reply's JSON has "/result", and "/eventId" if the call wrote.
+ * "/resultGone" is true if an earlier attempt was applied, but the region no longer has its result. After ctx.reject,
+ * the reply has the code "guard_failed", and its JSON has "/reason". After GS_EUNCERTAIN, repeat the call on the same
+ * client with the reply's key. With shards, the call goes to the shard of `player`, or else of the token's player. */
+int gs_client_call_action(struct gs_client *client, const struct gs_client_action *action, struct gs_reply *ret_reply);
 
 /* Returns the causal token that covers this client's reads and writes, initially "". Pass it to a client in another
  * thread or program to make that client see them. The text is valid until this client's next call. With shards, it
@@ -159,6 +176,8 @@ const char *gs_live_cursor(const struct gs_live *live);
 const char *gs_json_find(const char *json, const char *pointer, size_t *ret_length);
 /* Returns the integer at `pointer`, or `otherwise` if there is none. */
 int64_t gs_json_find_integer(const char *json, const char *pointer, int64_t otherwise);
+/* Returns the boolean at `pointer`, or `otherwise` if there is none. */
+bool gs_json_find_boolean(const char *json, const char *pointer, bool otherwise);
 /* Decodes the string at `pointer` into `ret_text`, with a terminating NUL. If there is no string or it does not fit,
  * returns false and sets `ret_text` to "". */
 bool gs_json_find_text(const char *json, const char *pointer, char *ret_text, size_t size);

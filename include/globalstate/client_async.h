@@ -103,6 +103,9 @@ int64_t gs_async_create_state(struct gs_async *client, const char *type, const c
 int64_t gs_async_delete_state(struct gs_async *client, const char *type, const char *id, gs_done_callback *done,
                               void *context);
 int64_t gs_async_post_events(struct gs_async *client, const char *events, gs_done_callback *done, void *context);
+/* Calls an action, as gs_client_call_action does. */
+int64_t gs_async_call_action(struct gs_async *client, const struct gs_client_action *action, gs_done_callback *done,
+                             void *context);
 /* Sends GET /me. The response has the bearer token's `subject`, and its `playerId` if it is a player token. See also
  * gs_client_player_id. */
 int64_t gs_async_get_me(struct gs_async *client, gs_done_callback *done, void *context);

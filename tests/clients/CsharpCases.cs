@@ -42,7 +42,7 @@ static class Cases
             ["json"] = JsonValues, ["operations"] = Operations, ["context"] = Context, ["renewal"] = Renewal,
             ["routes"] = () => Routes(true), ["http_routes"] = () => Routes(false), ["unreachable"] = Unreachable,
             ["tls"] = Tls, ["untrusted"] = Untrusted, ["shards"] = Shards, ["slow"] = SlowQuery,
-            ["many"] = ManyQueries, ["dispose"] = DisposeEndsTheWaitForAToken,
+            ["many"] = ManyQueries, ["dispose"] = DisposeEndsTheWaitForAToken, ["builders"] = Builders,
         };
         new GameLoop().Run(cases[args[0]]);
         Console.WriteLine("passed");
@@ -101,8 +101,39 @@ static class Cases
         await Throws<InvalidCastException>(() => Json.Null.With("a", 1));
         await Throws<OverflowException>(() => (Json)ulong.MaxValue);
         await Throws<ArgumentOutOfRangeException>(() => (Json)double.NaN);
+        Equal("[0.1,-2.5,123456792,0.33333334,-7]", GsJson.List(0.1f, -2.5f, 123456792f, 1f / 3, (short)-7));
+        var random = new Random(1);
+        for (int i = 0; i < 5000; i++)
+        {
+            float number = BitConverter.Int32BitsToSingle(random.Next(0x7f800000));
+            Equal(number, GsJson.Parse(((Json)number).ToString()).AsSingle());
+        }
+        await Throws<ArgumentOutOfRangeException>(() => (Json)float.NaN);
+        Json absent = GsJson.Map()["potions"];
+        Equal("[3,0.5,0.1,true,\"x\",4]", Json.List(absent.AsInt64(3), absent.AsDouble(0.5), absent.AsSingle(0.1f),
+            absent.AsBoolean(true), absent.AsString("x"), Json.Parse("4").AsInt64(3)));
+        await Throws<InvalidCastException>(() => Json.Parse("[]").AsInt64(0));
         Json cycle = Json.Map();
         await Throws<InvalidOperationException>(() => cycle.With("self", cycle).ToString());
+    }
+
+    static async Task Builders()
+    {
+        using (GlobalStateClient gs = Connect())
+        {
+            Json written = await gs.PostEventsAsync(new AtomicEvent("joined") { Data = Json.Map().With("fee", 5) }
+                .Change("clan", "red", Op.Set(Op.Path("members", "a/b~1"), 0.1f))
+                .Change("clan", "blue", 0, Op.Increment("/n", 1)).Create("badge", "red::", Op.Enable("/new")));
+            Equal("{\"fee\":5}", written["data"]);
+            var conflict = await Fails<ProblemException>(() => gs.PostEventsAsync(new AtomicEvent("left")
+                .Change("clan", "red", Op.Unset("/members")).Change("clan", "blue", 7, Op.Increment("/n", 1))));
+            Equal("version_conflict", conflict.Code);
+            await Fails<ArgumentException>(() => gs.DeleteStateAsync("clan", "red", new CallOptions { DryRun = true }));
+            string badge = written["changes"][2]["aggregateId"].AsString();
+            var states = await gs.ReadStatesAsync(new[] { ("clan", "red"), ("clan", "none"), ("badge", badge) });
+            Equal("[{\"members\":{\"a/b~1\":0.1}},null,{\"new\":true}]", Json.List(states.Select(each => each?.Value)));
+            Equal(true, states[1] == null && badge.StartsWith("red::"));
+        }
     }
 
     static async Task Operations()

@@ -28,3 +28,6 @@ if get_option('b_sanitize') == 'none' and find_program('mcs', required: false).f
 elif get_option('b_sanitize') == 'none'
   test('client_csharp', unavailable, args: 'mono-mcs', suite: 'integration')
 endif
+if get_option('b_sanitize') == 'none'
+  test('client_dotnet', python3, suite: 'integration', timeout: 900, args: [files('test_dotnet.py'), globalstate_exe])
+endif

@@ -1,6 +1,7 @@
 /* The C client, moved by a test: it reads a command a line, and answers with a line.
  *
  *     METHOD PATH [BODY]     → ERROR STATUS CODE KEY JSON, with tabs between
+ *     ACTION NAME [KEY]      → the same, for a call of an action without arguments
  *     CAUSAL [TOKEN]         → ERROR and the causal token, after setting it if one is given
  *     LISTEN [TYPE [SINCE]]  → each event as it comes, until stdin ends; then the cursor
  *     FOLLOW [ID]            → the result of one poll for the changes of a player, or of all players
@@ -64,7 +65,9 @@ static void take(struct gs_client *client, unsigned long count, const char *sinc
 static void send_request(struct gs_client *client, const char *method, const char *path, const char *body) {
     const struct gs_request request = {.method = method, .path = path, .body = body};
     struct gs_reply reply;
-    int error = gs_client_send(client, &request, &reply);
+    const struct gs_client_action action = {.name = path, .key = body};
+    int error = strcmp(method, "ACTION") == 0 ? gs_client_call_action(client, &action, &reply)
+                                              : gs_client_send(client, &request, &reply);
     printf("%d\t%ld\t%s\t%s\t%s\n", error, reply.status, reply.code, reply.key, reply.json);
     fflush(stdout);
 }

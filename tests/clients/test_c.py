@@ -8,6 +8,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 from support.cluster import REGIONS, Cluster
 from support.http_client import token
 from support.listener import events_of
+from support.players import player, player_id
 from mocks import LOST, Region, refusal
 
 PROGRAM, SHELL, EXAMPLE, BUILD = map(os.path.abspath, sys.argv[1:5])
@@ -73,6 +74,17 @@ class Sharded(unittest.TestCase):
         region = Region(self, (200, {"subject": "game"}, {}))
         self.assertEqual(json.loads(self.ask(self.open(region), "ME")), {"subject": "game"})
         self.assertEqual((region.heard[0][:2], region.sent("Shard")[0]), (("GET", "/me"), "0"))
+
+    def test_an_action_stays_in_the_players_shard_and_region(self):
+        near = Region(self, refusal(503, "starting"))
+        far = Region(self, LOST, refusal(404, "not_found"), refusal(503, "starting"), (200, {"result": 7}, {}))
+        client = Client(self, near, far, SHARDS="64", TOKEN=player("ada"))
+        error, _, _, key, _ = client.send("ACTION", "open_box")
+        self.assertEqual(error, UNCERTAIN)
+        self.assertEqual(client.send("ACTION", "open_box", key), (0, 200, "", key, {"result": 7}))
+        self.assertEqual((len(near.heard), far.sent("Idempotency-Key")), (1, [key] * 4))
+        self.assertEqual(far.sent("Shard"), [self.shard(player_id("ada"))] * 4)
+        self.assertEqual(self.open(near).send("ACTION", "open_box")[2], "shard_required")
 
     def test_requests_name_their_shard(self):
         region = Region(self)

@@ -19,6 +19,8 @@ find_package(globalstate-client 0.2 REQUIRED)
 add_executable(game game.cpp)
 target_compile_features(game PRIVATE cxx_std_17)
 target_link_libraries(game globalstate::client)
+add_executable(dynamic game.cpp)
+target_link_libraries(dynamic globalstate::client_shared)
 """
 
 
@@ -113,16 +115,31 @@ class Projects(WithNode):
             with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
 
-    def play(self, program):
-        self.run_command(os.path.join(self.folder, program), self.urls[0])
+    def play(self, program, **settings):
+        self.run_command(os.path.join(self.folder, program), self.urls[0], **settings)
         self.assertEqual(self.node.state("player/ada"), {"gold": 30, "wins": 3})
 
+    def check_shared_library(self, static, dynamic):
+        library, = glob.glob(self.prefix + "/**/libglobalstate-client.so", recursive=True)
+        self.assertNotIn("libglobalstate", self.run_command("objdump", "-p", static))
+        self.assertRegex(self.run_command("objdump", "-p", dynamic), r"NEEDED +libglobalstate-client\.so\.0\n")
+        declared = []
+        for header in glob.glob(self.prefix + "/include/globalstate/client*.h"):
+            with open(header, encoding="utf-8") as file:
+                declared += re.findall(r"^(?!typedef)\w[^(\n]*\b(gs_\w+)\(", file.read(), re.MULTILINE)
+        self.assertCountEqual(self.run_command("nm", "-D", "--defined-only", library).split()[2::3], declared)
+        self.assertEqual(len(glob.glob(self.folder + "/library/**/policy.c.o", recursive=True)), 1)
+        self.assertLess(self.node.call("DELETE", "/state/player/ada").status, 300)
+        self.play(dynamic, LD_LIBRARY_PATH=os.path.dirname(library), LD_BIND_NOW="1")
+
     def test_cmake(self):
-        self.run_command("cmake", "-GNinja", "-S", CLIENT, "-B", "library", f"-DCMAKE_INSTALL_PREFIX={self.prefix}")
+        self.run_command("cmake", "-GNinja", "-S", CLIENT, "-B", "library", f"-DCMAKE_INSTALL_PREFIX={self.prefix}",
+                         "-DGLOBALSTATE_CLIENT_SHARED=ON")
         self.run_command("cmake", "--build", "library", "--target", "install")
         self.run_command("cmake", "-GNinja", "-S", ".", "-B", "game", f"-DCMAKE_PREFIX_PATH={self.prefix}")
         self.run_command("cmake", "--build", "game")
         self.play("game/game")
+        self.check_shared_library("game/game", "game/dynamic")
 
     def test_meson(self):
         self.run_command("meson", "setup", "--buildtype=plain", f"--prefix={self.prefix}", "library", CLIENT)
@@ -137,6 +154,10 @@ class Projects(WithNode):
         self.run_command("cc", blocking, *folders, "-lgs_client", "-lcurl", "-o", "example")
         self.run_command("cc", "-std=c11", *STRICT, "game.c", *flags, "-o", "game")
         self.play("game")
+        flags = self.run_command("pkg-config", "--cflags", "--libs", "globalstate-client-shared",
+                                 PKG_CONFIG_PATH=packages).split()
+        self.run_command("cc", "game.c", *flags, "-o", "dynamic")
+        self.check_shared_library("game", "dynamic")
         # For a compiler other than GCC or Clang, the headers use no extensions and include only standard headers.
         for header in glob.glob(self.prefix + "/include/globalstate/*.h"):
             with open(header, encoding="utf-8") as file:

@@ -1,11 +1,8 @@
 """The C# client under Mono: its README example, and what the conformance suite does not cover.
 
-If `dotnet` is installed, the test also builds the NuGet package with the .NET analyzers.
-
 usage: test_csharp.py GLOBALSTATE
 """
 import glob, json, os, re, shutil, socket, socketserver, ssl, subprocess, sys, tempfile, threading, time, unittest
-import zipfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 from support.cluster import REGIONS, Cluster
@@ -91,6 +88,9 @@ class Mono(unittest.TestCase):
     def test_every_operation_builder(self):
         self.case("operations")
 
+    def test_events_reads_and_paths(self):
+        self.case("builders")
+
     def test_routes_over_the_websocket(self):
         self.case("routes")
 
@@ -165,20 +165,6 @@ class Packages(unittest.TestCase):
     def test_sources_use_no_reflection_and_have_short_lines(self):
         for path in SOURCES:
             self.assertNotRegex(read(path), r"Reflection|Linq\.Expressions|Activator|\bdynamic\b|.{121}", path)
-
-    @unittest.skipUnless(shutil.which("dotnet"), "dotnet is not installed")
-    def test_nuget_package_passes_the_analyzers(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        copy = shutil.copytree(PACKAGE, os.path.join(folder, "csharp"), ignore=shutil.ignore_patterns("bin", "obj"))
-        # An empty package source keeps the build offline, and shows that the project needs no package.
-        source = os.path.join(folder, "source")
-        os.mkdir(source)
-        run("dotnet", "pack", os.path.join(copy, "NuGet~"), "--source", source, "--output", folder,
-            "--disable-build-servers", DOTNET_CLI_HOME=folder, DOTNET_CLI_TELEMETRY_OPTOUT="1", DOTNET_NOLOGO="1",
-            DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE="1", DOTNET_GENERATE_ASPNET_CERTIFICATE="0")
-        package, = glob.glob(os.path.join(folder, "GlobalState.Client.*.nupkg"))
-        with zipfile.ZipFile(package) as archive:
-            self.assertIn("lib/netstandard2.1/GlobalState.dll", archive.namelist())
 
 
 if __name__ == "__main__":

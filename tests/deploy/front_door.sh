@@ -156,7 +156,7 @@ check_install() {
     expect 0 meson configure -Dtests=false "$copy/build"
     expect 0 meson install -C "$copy/build" --destdir "$installed"
     [[ -z $(find "$copy/build/tests" -name '*.o' -print -quit) ]] || fail "an install builds tests"
-    said=$(find "$installed" -type f ! -name '*.h' ! -name '*.a' ! -name '*.pc')
+    said=$(find "$installed" -type f ! -name '*.h' ! -name '*.a' ! -name '*.pc' ! -name libglobalstate-client.so.0)
     program=$said
     [[ $program == */bin/globalstate ]] || fail "meson install installed $said"
     mkdir "$home/elsewhere"

@@ -13,7 +13,7 @@ enum {
     HELPERS_MAX = 32
 };
 
-enum state { DELAYED, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT };
+enum state { DELAYED, AWAITS_KEY, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT };
 
 struct call {
     struct gs_task task;
@@ -24,6 +24,8 @@ struct call {
     uint64_t causal_serial, carried;
     uint64_t helps_with; /* if not 0, the call only carries the causal token with this serial, in one attempt */
     bool fits_websocket;
+    bool needs_turn;  /* an earlier call with the same idempotency key may be in progress */
+    int64_t follower; /* the id of the call that waits for this one to end, or 0 */
     struct gs_retry retry;
     struct gs_request request;
     const char *headers[HEADERS_MAX + 1];
@@ -43,7 +45,30 @@ static void close_call(struct gs_task *task) {
 
 static const struct gs_task_kind call_kind = {step, close_call};
 
+/* Writes with the same key take turns, because they could otherwise choose different regions. Returns false if the call
+ * has to wait. */
+static bool take_turn(struct gs_async *client, struct call *call) {
+    if (!call->needs_turn) {
+        return true;
+    }
+    for (struct gs_task *task = call->task.previous; task != NULL; task = task->previous) {
+        struct call *other = (struct call *)task;
+        if (task->kind == &call_kind && task->client == client && other->retry.key_hash == call->retry.key_hash &&
+            !other->retry.reads && !other->retry.repeatable) {
+            other->follower = call->task.id;
+            return false;
+        }
+    }
+    call->needs_turn = false;
+    gs_retry_recall(&client->policy, &call->retry);
+    return true;
+}
+
 static void end(struct call *call, int error) {
+    struct gs_task *follower = gs_task_find(call->task.client, call->follower, &call_kind);
+    if (follower != NULL) {
+        gs_task_schedule(follower, 0);
+    }
     gs_task_end_with(&call->task, error, &call->response, gs_text_or_empty(&call->key));
 }
 
@@ -130,8 +155,13 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
     return text;
 }
 
-/* Starts an attempt, or waits for the region's WebSocket. Runs no callback. Error: GS_ENOMEM. */
+/* Starts an attempt, or waits for its turn or the region's WebSocket. Runs no callback. Error: GS_ENOMEM. */
 static int attempt(struct gs_async *client, struct call *call) {
+    if (!take_turn(client, call)) {
+        call->state = AWAITS_KEY;
+        gs_task_schedule(&call->task, call->retry.end_ms);
+        return 0;
+    }
     uint32_t timeout_ms = gs_retry_choose(&client->policy, &call->retry);
     struct gs_link *link = &client->links[call->retry.region - client->policy.regions];
     uint64_t ready_ms = call->fits_websocket ? gs_link_prepare(client, link) : GS_NEVER;
@@ -291,6 +321,8 @@ static void step(struct gs_async *client, struct gs_task *task) {
         end(call, GS_ECANCELED);
     } else if (in_flight) {
         fail_attempt(client, call);
+    } else if (expired && (call->state == AWAITS_KEY || !take_turn(client, call))) {
+        end(call, GS_EUNCERTAIN);
     } else if (expired && call->response.status >= 400) {
         call->retry.region_handled = true;
         evaluate(client, call, GS_SENT_RESPONDED);
@@ -318,6 +350,7 @@ static bool fits_websocket(const struct gs_request *request) {
                  : slashes == 3 ? gets || changes
                                 : gets && slashes == 4 && gs_text_starts_with(path + length - 8, "/entries");
     }
+    served = served || gs_request_is_action(request);
     return served && (request->body == NULL || (strlen(request->body) <= WEBSOCKET_BODY_MAX &&
                                                 gs_json_is_valid(request->body, WEBSOCKET_DEPTH_MAX)));
 }
@@ -369,6 +402,8 @@ static int64_t create(struct gs_async *client, const struct gs_request *request,
             gs_retry_begin(&client->policy, &call->retry, request, gs_request_wait_ms(request), timeout_ms, &call->key);
     }
     call->retry.pinned = region != NULL ? region : call->retry.pinned;
+    call->needs_turn =
+        request->key != NULL && call->retry.key_hash != 0 && !call->retry.reads && !call->retry.repeatable;
     call->fits_websocket = !client->loop->http_only && fits_websocket(request);
     return gs_task_start(client, &call->task, &call_kind, error, done, context);
 }

@@ -129,7 +129,7 @@ static int note_causal_token(struct gs_client *client, const struct gs_region *r
     return gs_text_set(&client->causal_token, client->response.causal_token.bytes);
 }
 
-/* Makes one attempt. Returns GS_ENOMEM or the result of gs_retry_evaluate. */
+/* Makes one attempt. Returns GS_ENOMEM, GS_EUNCERTAIN or the result of gs_retry_evaluate. */
 static int try_once(struct gs_client *client, const struct gs_request *request, uint32_t *ret_delay_ms) {
     uint32_t timeout_ms = gs_retry_choose(&client->policy, &client->retry);
     const struct gs_region *region = client->retry.region;
@@ -150,8 +150,11 @@ static int try_once(struct gs_client *client, const struct gs_request *request, 
     if (error == 0 && sent == GS_SENT_RESPONDED) {
         error = note_causal_token(client, region);
     }
-    return error != 0 ? error
-                      : gs_retry_evaluate(&client->policy, &client->retry, sent, &client->response, ret_delay_ms);
+    if (error != 0) {
+        bool is_uncertain = gs_retry_abandon(&client->policy, &client->retry, sent != GS_SENT_NOT) == GS_EUNCERTAIN;
+        return is_uncertain ? GS_EUNCERTAIN : error;
+    }
+    return gs_retry_evaluate(&client->policy, &client->retry, sent, &client->response, ret_delay_ms);
 }
 
 /* Fills in the caller's reply. */

@@ -250,3 +250,9 @@ bool gs_json_find_text(const char *json, const char *pointer, char *ret_text, si
     ret_text[length] = '\0';
     return true;
 }
+
+bool gs_json_find_boolean(const char *json, const char *pointer, bool otherwise) {
+    size_t length = 0;
+    const char *value = gs_json_find(json, pointer, &length);
+    return value != NULL && (*value == 't' || *value == 'f') ? *value == 't' : otherwise;
+}

@@ -131,6 +131,28 @@ bool gs_request_is_take_or_done(const struct gs_request *request) {
            (strcmp(last, "/take") == 0 || strcmp(last, "/done") == 0);
 }
 
+static struct gs_region *find_uncertain(const struct gs_policy *policy, uint64_t key_hash) {
+    for (uint32_t i = 0; i < policy->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
+        if (policy->uncertain[i].key == key_hash) {
+            return policy->uncertain[i].region;
+        }
+    }
+    return NULL;
+}
+
+bool gs_policy_is_uncertain(const struct gs_policy *policy, const char *key) {
+    return key != NULL && find_uncertain(policy, gs_text_hash(key, strlen(key))) != NULL;
+}
+
+void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry) {
+    bool may_be_resent = !retry->generated_key && !retry->reads && retry->key_hash != 0;
+    struct gs_region *region = may_be_resent ? find_uncertain(policy, retry->key_hash) : NULL;
+    if (region != NULL) {
+        retry->uncertain = true;
+        retry->pinned = retry->uncertain_in = region;
+    }
+}
+
 int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request, uint32_t wait_ms,
                    uint32_t timeout_ms, struct gs_text *key) {
     const char *method = request->method, *path = request->path;
@@ -141,15 +163,16 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
         .end_ms = gs_system_ms() + timeout_ms + wait_ms,
         .type_hash = type_length > 0 ? gs_text_hash(type, type_length) : 0,
         .wait_ms = wait_ms,
-        .reads = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||
+        .is_action = gs_request_is_action(request),
+        .reads = gs_request_is_dry_run(request) || strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0 ||
                  (posts && (strcmp(path, "/state/read") == 0 || gs_text_starts_with(path, "/state/read?") ||
                             strcmp(path, "/stream/ticket") == 0)),
         .repeatable =
             request->body != NULL && (patches || strcmp(path, "/events") == 0) && gs_is_repeatable(request->body),
     };
     bool creates = type_length > 0 && type[type_length] != '/';
-    retry->generated_key =
-        request->key == NULL && !retry->reads && (!posts || creates || gs_text_starts_with(path, "/events"));
+    retry->generated_key = request->key == NULL && !retry->reads &&
+                           (!posts || creates || retry->is_action || gs_text_starts_with(path, "/events"));
     for (uint32_t i = 0; i < policy->volatile_count && i < GS_VOLATILE_TYPES; i++) {
         retry->generated_key = retry->generated_key && policy->volatile_types[i] != retry->type_hash;
     }
@@ -164,13 +187,7 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
     }
     retry->key_hash = key->length > 0 ? gs_text_hash(key->bytes, key->length) : 0;
     retry->may_repeat = key->length > 0 || !(posts || patches) || gs_request_is_take_or_done(request);
-    bool may_be_resent = !retry->generated_key && !retry->reads && key->length > 0;
-    for (uint32_t i = 0; may_be_resent && i < policy->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
-        if (policy->uncertain[i].key == retry->key_hash) {
-            retry->uncertain = true;
-            retry->pinned = retry->uncertain_in = policy->uncertain[i].region;
-        }
-    }
+    gs_retry_recall(policy, retry);
     return 0;
 }
 
@@ -203,7 +220,8 @@ int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_f
     if (in_flight) {
         mark_uncertain(retry);
     }
-    if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0) {
+    if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0 &&
+        (retry->generated_key || find_uncertain(policy, retry->key_hash) == NULL)) {
         uint32_t slot = policy->uncertain_count++ % GS_UNCERTAIN_KEYS;
         policy->uncertain[slot].key = retry->key_hash;
         policy->uncertain[slot].region = retry->pinned;
@@ -211,9 +229,18 @@ int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_f
     return retry->uncertain ? GS_EUNCERTAIN : GS_ENOANSWER;
 }
 
+static bool follows_key_lookup(const struct gs_retry *retry, long status) {
+    const char *code = retry->code;
+    if (!retry->is_action) {
+        return status != 401 && status != 403;
+    }
+    return (status == 422 && strcmp(code, "too_large") != 0) || strcmp(code, "insufficient_rights") == 0 ||
+           strcmp(code, "wrong_season") == 0 || strcmp(code, "erased") == 0 || strcmp(code, "home_unreachable") == 0;
+}
+
 /* Only a region that looked up the idempotency key can establish that an earlier attempt was not applied. */
 static bool settles(const struct gs_retry *retry, long status) {
-    return status < 400 || (status != 401 && status != 403 && retry->code[0] != '\0' && !retry->preparing &&
+    return status < 400 || (follows_key_lookup(retry, status) && retry->code[0] != '\0' && !retry->preparing &&
                             retry->uncertain_in == retry->region);
 }
 
@@ -223,6 +250,10 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
     retry->code[0] = '\0';
     if (sent == GS_SENT_RESPONDED && response->status >= 400) {
         gs_json_find_text(gs_text_or_empty(&response->body), "/code", retry->code, sizeof retry->code);
+    }
+    if (sent == GS_SENT_RESPONDED && retry->is_action && response->status < 400 &&
+        gs_text_or_empty(&response->body)[0] != '{') {
+        sent = GS_SENT_MAYBE; /* The response is from a proxy. */
     }
     int flags = sent == GS_SENT_RESPONDED ? classify(response->status, retry->code)
                                           : SUSPENDS | (sent == GS_SENT_NOT ? NOT_APPLIED : UNCERTAIN);
@@ -254,7 +285,7 @@ int gs_retry_evaluate(struct gs_policy *policy, struct gs_retry *retry, enum gs_
 bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry,
                         const struct gs_client_response *response) {
     char field[32] = "";
-    if (!retry->generated_key || strcmp(retry->code, "volatile_type") != 0 ||
+    if (!retry->generated_key || retry->is_action || strcmp(retry->code, "volatile_type") != 0 ||
         !gs_json_find_text(gs_text_or_empty(&response->body), "/field", field, sizeof field) ||
         strcmp(field, "Idempotency-Key") != 0) {
         return false;

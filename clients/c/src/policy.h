@@ -5,7 +5,7 @@
 
 #include "routing.h"
 
-enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 256, GS_RETRY = 1 };
+enum { GS_VOLATILE_TYPES = 16, GS_UNCERTAIN_KEYS = 10000, GS_RETRY = 1 };
 
 struct gs_region {
     struct gs_text url;
@@ -38,7 +38,7 @@ struct gs_retry {
      * or no type. */
     uint64_t end_ms, key_hash, type_hash;
     uint32_t wait_ms, attempts;
-    bool reads, repeatable, may_repeat, generated_key;
+    bool reads, repeatable, may_repeat, generated_key, is_action;
     bool preparing;                 /* the current attempt only sends a causal token, not the request */
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
@@ -64,6 +64,8 @@ void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);
 uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts);
 /* Returns a random delay between half of `longest_ms` and `longest_ms`. `longest_ms` must be at least 2. */
 uint32_t gs_policy_jitter_ms(struct gs_policy *policy, uint32_t longest_ms);
+/* Returns true if a write with this key, which may be NULL, has ended with an uncertain outcome. */
+bool gs_policy_is_uncertain(const struct gs_policy *policy, const char *key);
 /* Returns true if a later request may succeed after this error of a call. */
 bool gs_policy_is_transient(int error, const struct gs_reply *reply);
 
@@ -78,6 +80,8 @@ bool gs_is_repeatable(const char *body);
  * delay its response. Stores the call's idempotency key in `key`. Returns 0 or GS_ENOMEM. */
 int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struct gs_request *request, uint32_t wait_ms,
                    uint32_t timeout_ms, struct gs_text *key);
+/* Pins the call to the region in which an earlier call with its key was uncertain. gs_retry_begin does this too. */
+void gs_retry_recall(const struct gs_policy *policy, struct gs_retry *retry);
 /* Selects retry->region for the next attempt, and returns that attempt's timeout. */
 uint32_t gs_retry_choose(struct gs_policy *policy, struct gs_retry *retry);
 /* Decides whether to retry after an attempt. Returns GS_RETRY to retry after `*ret_delay_ms`, or 0 if `response` is the

@@ -95,15 +95,32 @@ static const char *header_of(const struct gs_request *request, const char *name)
     return NULL;
 }
 
+/* Decodes the last value of a query parameter, and returns false if there is none. `name` includes the "=". */
+static bool read_parameter(const struct gs_request *request, const char *name, char ret_value[ID_MAX]) {
+    bool found = false;
+    for (const char *at = strchr(request->path, '?'); at != NULL; at = strchr(at + 1, '&')) {
+        if (gs_text_starts_with(at + 1, name)) {
+            decode(at + 1 + strlen(name), "&", ret_value);
+            found = true;
+        }
+    }
+    return found;
+}
+
+bool gs_request_is_action(const struct gs_request *request) {
+    return strcmp(request->method, "POST") == 0 && gs_text_starts_with(request->path, "/actions/");
+}
+
+bool gs_request_is_dry_run(const struct gs_request *request) {
+    char value[ID_MAX];
+    return gs_request_is_action(request) && read_parameter(request, "dryRun=", value) && strcmp(value, "true") == 0;
+}
+
 /* A resent request must reach the shard that has its idempotency key. Without a key of the application, any shard
  * will do, because gs_retry_begin then generates a key that belongs to that shard. */
 static int shard_of_creation(struct gs_routing *routing, const struct gs_request *request) {
     char prefix[ID_MAX] = "";
-    for (const char *at = strchr(request->path, '?'); at != NULL; at = strchr(at + 1, '&')) {
-        if (gs_text_starts_with(at + 1, "prefix=")) {
-            decode(at + 8, "&", prefix);
-        }
-    }
+    read_parameter(request, "prefix=", prefix);
     int shard = gs_route_selector(NULL, prefix, routing->count);
     bool has_key = request->key != NULL && request->key[0] != '\0';
     const char *key = has_key ? request->key : header_of(request, "Idempotency-Key:");
@@ -126,6 +143,10 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     if (has_path(request, "/me")) {
         return 0;
     }
+    char id[ID_MAX];
+    if (gs_request_is_action(request) && read_parameter(request, "player=", id)) {
+        return (int)gs_route_id(id, routing->count);
+    }
     const char *path = request->path;
     bool posts = strcmp(request->method, "POST") == 0, is_state = gs_text_starts_with(path, "/state/");
     if (posts && (has_path(request, "/events") || has_path(request, "/state/read"))) {
@@ -139,7 +160,6 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     if (*after != '/') {
         return posts && is_state ? shard_of_creation(routing, request) : GS_ROUTING_NO_SHARD;
     }
-    char id[ID_MAX];
     decode(after + 1, "/?", id);
     return (int)gs_route_id(id, routing->count);
 }
@@ -164,7 +184,7 @@ int gs_routing_reject(enum gs_routing_problem problem, struct gs_client_response
                        problem == GS_ROUTING_OWN_HEADER
                            ? "the client sets the Shard header: use gs_async_shard(client, 0) or "
                              "gs_client_shard(client, 0) instead"
-                           : "no aggregate id determines the shard of this call: make the call with a shard client, "
+                           : "no aggregate or player determines the shard of this call: use a shard client, "
                              "such as gs_async_shard(client, 0) or gs_client_shard(client, 0)");
 }
 

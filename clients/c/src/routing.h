@@ -21,6 +21,10 @@ enum gs_routing_problem { GS_ROUTING_NO_SHARD = -1, GS_ROUTING_SEVERAL_SHARDS = 
 uint32_t gs_route_id(const char *id, uint32_t count);
 uint32_t gs_route_key(const char *key, uint32_t count);
 
+/* Return true for POST /actions/NAME, and for such a request with dryRun=true. */
+bool gs_request_is_action(const struct gs_request *request);
+bool gs_request_is_dry_run(const struct gs_request *request);
+
 /* Returns the shard that gets the request, or a gs_routing_problem. */
 int gs_route_request(struct gs_routing *routing, const struct gs_request *request);
 /* Returns the shard of the aggregates that a live query selects by `id` or, without one, by the id prefix `prefix`.

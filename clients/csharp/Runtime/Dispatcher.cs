@@ -256,6 +256,8 @@ namespace GlobalState
             Attempt attempt = await (socket != null ? socket.SendAsync(call, causal?.Token, deadline, cancel)
                 : http.SendAsync(link.Region, call, progress.Credential.Token, causal?.Token, deadline, cancel))
                 .ConfigureAwait(false);
+            if (call.IsAction && attempt.Error == null && attempt.Response.Body.Kind != JsonKind.Map) // From a proxy.
+                return new Attempt(Outcome.Uncertain, new FormatException($"{link.Region} sent no result."), true);
             Causal.Record(link, mark, causal, attempt.Response);
             return attempt;
         }

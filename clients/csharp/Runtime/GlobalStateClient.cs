@@ -114,8 +114,8 @@ namespace GlobalState
             }
         }
 
-        /// <summary>Reads aggregates from one consistent snapshot, in the given order. A missing one is null.</summary>
-        public async Task<IReadOnlyList<State>> ReadStatesAsync(IEnumerable<(string Type, string Id)> aggregates,
+        /// <summary>Reads each (type, id) from one consistent snapshot, in order. A missing one is null.</summary>
+        public async Task<IReadOnlyList<State>> ReadStatesAsync(IEnumerable<(string, string)> aggregates,
             CallOptions options = null, CancellationToken cancel = default)
         {
             Json body = Json.Map().With("aggregates",

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Linq;
 
@@ -172,6 +173,7 @@ namespace GlobalState
         public Json For(string type, string id) => ToJson().With("aggregateType", type).With("aggregateId", id);
 
         /// <summary>Like For, but for a new aggregate. The node chooses an id that begins with the prefix.</summary>
+        [SuppressMessage("Naming", "CA1711", Justification = "The aggregate is new, not the method.")]
         public Json ForNew(string type, string prefix = "") =>
             ToJson().With("aggregateType", type).With("prefix", prefix);
     }

@@ -102,13 +102,6 @@ export class Calls {
         }
     }
 
-    callAction(args: object): Promise<Reply> {
-        const route: Route =
-            ["POST", "/actions/{name}", ["player", "dryRun"], ["Idempotency-Key", "Wait", "Stored-In"], true];
-        const { path, options } = bind("postEvents", args as Record<string, unknown>, route);
-        return this.#sendAction(this.#prepare("POST", path, options), options, args);
-    }
-
     request(method: string, path: string, options: RequestOptions): Promise<Reply> {
         const call = this.#prepare(method, path, options);
         if (call.isAction) {
@@ -169,9 +162,8 @@ export function hasOption(id: OperationId, name: string): boolean {
 }
 
 /** Assigns each argument to the path, the query, a header or the body. */
-function bind(id: OperationId, args: Record<string, unknown>, route: Route = ROUTES[id]):
-{ path: string; options: RequestOptions } {
-    const [, template, parameters, headerNames, hasBody] = route;
+function bind(id: OperationId, args: Record<string, unknown>): { path: string; options: RequestOptions } {
+    const [, template, parameters, headerNames, hasBody]: Route = ROUTES[id];
     const query: Record<string, unknown> = {};
     const headers: Record<string, string> = {};
     const options: Record<string, unknown> = { query, headers };

@@ -224,7 +224,7 @@ export class GlobalState {
     /** Calls an action, which takes effect at most once. `ctx.reject` causes a `Problem` with its `reason`. */
     async callAction<Result = unknown>(name: string, args: object = {}, options: ActionOptions = {}):
     Promise<ActionReply<Result>> {
-        const { headers, body } = await this.#calls.callAction({ ...options, name, body: args });
+        const { headers, body } = await this.#calls.invoke("callAction", { ...options, action: name, body: args });
         const replayed = headers["idempotency-replayed"] === "true";
         return { result: null as Result, resultGone: false, replayed, ...body as object };
     }

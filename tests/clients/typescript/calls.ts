@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { GlobalState, NoAnswer, type Op, op, type Options, parseJson, Problem, stringifyJson } from "globalstate";
+import { GlobalState, NoAnswer, type Op, op, type Options, parseJson, pointer, Problem, stringifyJson } from "globalstate";
 
 type Sent = { method: string; url: string; headers: Record<string, string>; body: string | undefined };
 type Reply = [number, object?] | Error;
@@ -199,4 +199,24 @@ test("a client without shards is its own shard 0, and names no shard", async () 
     await gs.listStates("player");
     assert.deepEqual([gs.shard(0) === gs, gs.shardOf("ada"), gs.shardCount], [true, 0, 1]);
     assert.equal(sent[0]?.headers["Shard"], undefined);
+});
+
+test("a pointer escapes its names", () => {
+    assert.equal(pointer("members", "a/b~1", ""), "/members/a~1b~01/");
+});
+
+test("a misspelled option does not turn a dry run into a call", async () => {
+    const [gs, sent] = mock();
+    await assert.rejects(gs.callAction("buy", {}, { dryrun: true } as object), /callAction has no option "dryrun"/);
+    assert.deepEqual(sent, []);
+});
+
+test("a resent action stays uncertain if no token selects its shard", async () => {
+    const [gs, sent] = mock([lost, problem(404, "not_found")], {
+        shards: 4, token: () => sent.length < 2 ? "a.eyJzdWIiOiJhZGEifQ.c" : Promise.reject(new Error("offline")),
+    });
+    for (let call = 0; call < 2; call++) {
+        await assert.rejects(gs.callAction("buy", {}, { idempotencyKey: "k" }), { mayHaveCounted: true });
+    }
+    assert.equal(hosts(sent), "eu,eu");
 });

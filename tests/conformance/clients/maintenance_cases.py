@@ -6,6 +6,7 @@ import contextlib
 import threading
 import unittest
 
+from action_cases import define_add
 from driver import WAIT_SECONDS, Driver
 from support.cluster import Cluster, assert_replicated
 from support.http_client import token
@@ -29,6 +30,8 @@ class MaintenanceCase:
         cluster.start()
         wait_active(self.active)
         cluster.wait_linked()
+        define_add(self.active)
+        cluster.wait_converged(WAIT_SECONDS)
         self.standby = start_standby(add_process(self.active, "b"))
         self.proxies = [self.enterContext(self.kind([addresses_of(*nodes)], is_patient=True))
                         for nodes in ((self.active, self.standby), (self.far,))]
@@ -47,6 +50,7 @@ class MaintenanceCase:
 
     def write(self, drivers):
         calls = [driver.start("increment", type="player", aggregate="ada", by="1") for driver in drivers]
+        calls.append(drivers[0].start("action", name="add", type="player", aggregate="ada", by="1", shard=0))
         self.writes += [call.ok() for call in calls]
 
     @contextlib.contextmanager
@@ -89,7 +93,13 @@ class MaintenanceCase:
 
         # A new client has not suspended the drained region, so its first attempt gets the proxy's response.
         with self.writing(drivers):
+            request = ("POST", "/actions/add", {"type": "player", "id": "bob", "by": 1})
+            applied = far.call(*request, {"Shard": "0", "Idempotency-Key": "old"}).json
             self.drain(far)
+            wait_for("the result of the applied call", lambda: applied == far.call(
+                *request, {"Shard": "0", "Idempotency-Key": "old"}).json, WAIT_SECONDS)
+            self.assertEqual(applied["result"], {"n": 1})
+            self.assertEqual(far.call(*request, {"Shard": "0", "Idempotency-Key": "new"}).json["code"], "starting")
             self.write(self.clients([far, near]))
             self.assertEqual(far.call("DELETE", "/cluster/drain", None, {"Shard": "0"}).status, 200)
             far.wait_serves(0)

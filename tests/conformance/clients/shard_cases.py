@@ -8,10 +8,12 @@ import types
 import unittest
 import zlib
 
+from action_cases import define_add
 from defects import NoDefect
 from driver import WAIT_SECONDS, Driver
 from support.http_client import token
 from proxy import Proxy, Rules, lose_response, problem, reply
+from support.players import player, player_id
 from support.shard_cluster import ShardCluster, id_in, shard_of
 from support.waits import wait_for
 
@@ -106,6 +108,24 @@ class ShardCalls:
         unnamed = [each for each in self.sent() if each.transport == "http" and "shard" not in each.headers]
         self.assertEqual(unnamed, [], "the client must name the shard itself")
         self.assert_rejected(self.increment(driver, IDS[1], shard=2), 421, "wrong_shard")
+
+    def test_actions_use_the_shard_of_the_player(self):
+        def add(driver, **members):
+            return self.call(driver, "action", name="add", aggregate=IDS[2], by="1", **members)
+        server, game = self.client(), self.client()
+        for shard in range(SHARDS):
+            define_add(self.node(shard))
+            # In base64url, these subjects need both "-" and "_".
+            subject = next(each for each in (f"auth0|Å???>>>{'x' * number}" for number in itertools.count())
+                           if shard_of(player_id(each), SHARDS) == shard)
+            self.assertEqual(add(server, player=player_id(subject)).value(), 1)
+            game.start("token", token=player(subject)).ok()
+            self.assertEqual((add(game).value(), self.stored(player_id(subject))), (2, 2))
+        self.assert_rejected(add(server, shard=1), 422, "cross_shard")
+        self.assertEqual(add(server, shard=2).value(), 1)
+        for other in (token(), token(scope="state:read events:write"), "opaque", "a.b.c", "a.bnVsbA.c"):
+            server.start("token", token=other).ok()
+            self.assert_rejected(add(server), 400, "shard_required")
 
     def test_me_needs_no_shard(self):
         self.assertTrue(self.client().start("me").ok()["me"]["subject"])

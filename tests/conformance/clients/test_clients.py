@@ -14,6 +14,7 @@ import time
 import unittest
 
 import defects
+from action_cases import ActionCalls, ActionRetries
 from support.builders import increment
 from support.cluster import REGIONS, Cluster
 from dead_connection_cases import DeadConnections
@@ -453,6 +454,14 @@ class WebSocketCalls(Calls, Case):
         self.assertEqual({take.transport for take in self.sent(is_take) if take.body.get("waitMs")}, {"http"})
 
 
+class HttpActions(ActionRetries, Case):
+    web_socket = False
+
+
+class WebSocketActions(ActionCalls, Case):
+    pass
+
+
 class LiveCase(Case):
     def listen(self, driver, content="changes"):
         listener = driver.start("listen", type=self.type, content=content)
@@ -760,7 +769,7 @@ def main(program, name, *cases):
             for node in Case.cluster:
                 haproxy = stack.enter_context(RegionProxy([addresses_of(node)], is_patient=True))
                 haproxy.wait_serves(0)
-                node.haproxy_port = haproxy.port
+                node.haproxy, node.haproxy_port = haproxy, haproxy.port
             loader, module = unittest.defaultTestLoader, sys.modules[__name__]
             tests = flattened(loader.loadTestsFromNames(cases, module) if cases else loader.loadTestsFromModule(module))
             if waiting := [test for test in tests if isinstance(test, DeadConnections)]:

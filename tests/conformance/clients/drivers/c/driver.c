@@ -43,13 +43,25 @@ static int64_t decimal_of(const char *json, const char *pointer) {
     return text != NULL ? strtoll(text, NULL, 10) : 0;
 }
 
-static void print_value(const char *json) {
+static void print_integer(const char *json, const char *pointer) {
     size_t length = 0;
-    if (gs_json_find(json, "/state/n", &length) != NULL) {
-        printf("\"%" PRId64 "\"", gs_json_find_integer(json, "/state/n", 0));
+    if (gs_json_find(json, pointer, &length) != NULL) {
+        printf("\"%" PRId64 "\"", gs_json_find_integer(json, pointer, 0));
     } else {
         printf("null");
     }
+}
+
+static void print_value(const char *json) {
+    print_integer(json, "/state/n");
+}
+
+static void print_action_reply(const char *json) {
+    const char *id = text_of(json, "/eventId");
+    printf("\"ok\",\"eventId\":\"%s\",\"resultGone\":%s,\"hasEvent\":%s,\"value\":", id != NULL ? id : "",
+           gs_json_find_boolean(json, "/resultGone", false) ? "true" : "false",
+           text_of(json, "/event/eventType") != NULL ? "true" : "false");
+    print_integer(json, "/result/n");
 }
 
 /* Returns the client, or the shard client that the command names. */
@@ -83,7 +95,9 @@ static void print_values(const char *json) {
 
 static void print_result(const struct command *command, int error, const struct gs_reply *reply) {
     printf("{\"id\":%" PRId64 ",\"outcome\":", command->id);
-    if (error == 0 || (error == GS_ENOTFOUND && is(command->line, "/do", "get"))) {
+    if (error == 0 && is(command->line, "/do", "action")) {
+        print_action_reply(reply->json);
+    } else if (error == 0 || (error == GS_ENOTFOUND && is(command->line, "/do", "get"))) {
         printf("\"ok\",\"value\":");
         print_value(reply->json);
         if (is(command->line, "/do", "create")) {
@@ -99,6 +113,8 @@ static void print_result(const struct command *command, int error, const struct 
         printf(error == GS_ENOANSWER ? "\"not_sent\"" : "\"canceled\"");
     } else {
         printf("\"rejected\",\"status\":%ld,\"code\":\"%s\"", reply->status, reply->code);
+        const char *reason = text_of(reply->json, "/reason");
+        printf(",\"reason\":\"%s\"", reason != NULL ? reason : "");
     }
     printf("}\n");
 }
@@ -174,6 +190,21 @@ static int64_t create(struct command *command) {
     snprintf(state, sizeof state, "{\"n\":%" PRId64 "}", decimal_of(line, "/value"));
     const struct gs_request request = {"POST", path, state, text_of(line, "/key"), NULL};
     return gs_async_send(client_of(line), &request, on_done, command);
+}
+
+static int64_t call_action(struct command *command) {
+    const char *line = command->line, *type = text_of(line, "/type");
+    char args[2 * TEXT_MAX + 64];
+    if (type != NULL) {
+        snprintf(args, sizeof args, "{\"type\":\"%s\",\"id\":\"%s\",\"by\":%" PRId64 "}", type,
+                 text_of(line, "/aggregate"), decimal_of(line, "/by"));
+    }
+    const struct gs_client_action action = {.name = text_of(line, "/name"),
+                                            .args = type != NULL ? args : NULL,
+                                            .player = text_of(line, "/player"),
+                                            .key = text_of(line, "/key"),
+                                            .dry_run = gs_json_find_boolean(line, "/dryRun", false)};
+    return gs_async_call_action(client_of(line), &action, on_done, command);
 }
 
 /* Runs `read` or `event`. */
@@ -371,6 +402,8 @@ static void start(const char *line) {
             gs_async_get_state(client_of(line), text_of(line, "/type"), text_of(line, "/aggregate"), done, command));
     } else if (is(line, "/do", "me")) {
         command->task = check(gs_async_get_me(client, on_done, command));
+    } else if (is(line, "/do", "action")) {
+        command->task = check(call_action(command));
     } else if (is(line, "/do", "listen")) {
         command->task = check(watch(command));
     } else if (is(line, "/do", "create")) {

@@ -30,7 +30,8 @@ static class Driver
         }
         catch (ProblemException problem)
         {
-            result.With("outcome", "rejected").With("status", problem.Status).With("code", problem.Code);
+            result.With("outcome", "rejected").With("status", problem.Status).With("code", problem.Code)
+                .With("reason", problem.Reason);
         }
         catch (UncertainException uncertain)
         {
@@ -81,13 +82,22 @@ static class Driver
                 result["aggregate"] = (await target.CreateStateAsync(type, state, creation)).Id;
                 break;
             case "read":
-                Json keys = Json.List(command["aggregates"].Items.Select(
-                    aggregate => Json.Map().With("type", type).With("id", aggregate)));
-                Response read = await target.SendAsync("POST", "/state/read", Json.Map().With("aggregates", keys));
-                result["values"] = Json.List(read.Body["items"].Items.Select(item => (Json)ValueOf(item["state"])));
+                var read = await target.ReadStatesAsync(command["aggregates"].Items.Select(key => (type, Text(key))));
+                result["values"] = Json.List(read.Select(item => (Json)ValueOf(item)));
                 break;
             case "event":
                 await target.PostEventsAsync(EventBody(command));
+                break;
+            case "action":
+                Json args = type == null ? null
+                    : Json.Map().With("type", type).With("id", id).With("by", long.Parse(command["by"].AsString()));
+                ActionReply reply = await target.CallActionAsync(command["name"].AsString(), args, new CallOptions
+                {
+                    IdempotencyKey = Text(command["key"]), Player = Text(command["player"]),
+                    DryRun = command["dryRun"].AsBoolean(false),
+                }, cancel);
+                result.With("value", ValueOf(reply.Result)).With("eventId", reply.EventId ?? "")
+                    .With("resultGone", reply.ResultGone).With("hasEvent", !reply.Event.IsNull);
                 break;
             case "playerId":
                 result["playerId"] = GlobalStateClient.PlayerIdOf(command["subject"].AsString());

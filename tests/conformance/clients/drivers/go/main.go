@@ -32,7 +32,8 @@ type command struct {
 	Aggregates                     gs.JSON // a number for load, and otherwise ids
 	Shard                          *int
 	Prefix, Subject                string
-	Batch                          bool
+	Name, Player                   string
+	Batch, DryRun                  bool
 }
 
 func (c command) client() *gs.Client {
@@ -48,6 +49,12 @@ func (c command) options() (options []gs.Option) {
 	}
 	if c.Prefix != "" {
 		options = append(options, gs.Param("prefix", c.Prefix))
+	}
+	if c.Player != "" {
+		options = append(options, gs.ForPlayer(c.Player))
+	}
+	if c.DryRun {
+		options = append(options, gs.DryRun())
 	}
 	return options
 }
@@ -121,7 +128,7 @@ func outcome(result members, err error) members {
 	case errors.Is(err, context.Canceled):
 		return members{"outcome": "canceled"}
 	case errors.As(err, &problem):
-		return members{"outcome": "rejected", "status": problem.Status, "code": problem.Code}
+		return members{"outcome": "rejected", "status": problem.Status, "code": problem.Code, "reason": problem.Reason}
 	case errors.As(err, &uncertain):
 		return members{"outcome": "uncertain", "key": uncertain.Key, "error": err.Error()}
 	case errors.As(err, &notSent):
@@ -165,6 +172,8 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		return read(ctx, c)
 	case "event":
 		return nil, writeEvent(ctx, c)
+	case "action":
+		return callAction(ctx, c)
 	case "playerId":
 		return members{"playerId": gs.PlayerID(c.Subject)}, nil
 	case "me":
@@ -234,6 +243,19 @@ func read(ctx context.Context, c command) (members, error) {
 		}
 	}
 	return members{"values": values}, err
+}
+
+func callAction(ctx context.Context, c command) (members, error) {
+	var args members
+	if c.Type != "" {
+		args = members{"type": c.Type, "id": c.Aggregate, "by": c.By}
+	}
+	reply, err := c.client().CallAction(ctx, c.Name, args, c.options()...)
+	if err != nil {
+		return nil, err
+	}
+	return members{"value": valueOf(gs.State{Value: reply.Result}), "eventId": reply.EventID,
+		"resultGone": reply.ResultGone, "hasEvent": len(reply.Event) > 0}, nil
 }
 
 func writeEvent(ctx context.Context, c command) (err error) {

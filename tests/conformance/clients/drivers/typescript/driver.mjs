@@ -44,6 +44,12 @@ const commands = {
         const events = changes.map((change) => ({ eventType: "test", ...change }));
         await gs.postEvents(batch ? { events } : { eventType: "test", changes });
     },
+    async action({ name, type, aggregate, by, key, player, dryRun, shard }, signal) {
+        const args = by === undefined ? undefined : { type, id: aggregate, by: BigInt(by) };
+        const { result, eventId = "", resultGone, event } =
+            await clientOf(shard).callAction(name, args, { idempotencyKey: key, player, dryRun, signal });
+        return { value: valueOf({ state: result }), eventId, resultGone, hasEvent: event !== undefined };
+    },
     shardOf: ({ aggregate }) => ({ shard: gs.shardOf(aggregate) }),
     playerId: ({ subject }) => ({ playerId: playerId(subject) }),
     me: async () => ({ me: await gs.getMe() }),
@@ -111,7 +117,8 @@ function outcomeOf(error, signal) {
     if (error.status === undefined) {
         throw error;
     }
-    return { outcome: "rejected", status: error.status, code: error instanceof Problem ? error.code : "" };
+    const { status, code, reason } = error;
+    return { outcome: "rejected", status, code: error instanceof Problem ? code : "", reason };
 }
 
 createInterface({ input: process.stdin }).on("close", () => process.exit(0)).on("line", async (line) => {
