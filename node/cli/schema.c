@@ -110,8 +110,8 @@ static void read_lists(struct session *session) {
 
 /* An action whose file was removed stays callable, which is easy to overlook. */
 static void warn_of_leftovers(const struct gs_schema_folder *folder, const struct gs_schema_folder *stored) {
-    for (uint32_t i = 0; i < folder->unused_count; i++) {
-        gs_print("warning: lib/%s.lua is not stored, because no action requires it\n", folder->unused[i]);
+    for (uint32_t i = 0; i < folder->warning_count; i++) {
+        gs_print("warning: %s\n", folder->warnings[i]);
     }
     for (uint32_t i = 0; i < stored->count; i++) {
         const struct gs_schema_file *file = &stored->files[i];

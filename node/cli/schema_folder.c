@@ -222,18 +222,35 @@ static int add_libraries(struct reader *reader, const char *action_path, struct 
     return error != 0 ? error : definition->failed;
 }
 
-/* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
-static int read_type(struct reader *reader, const char *json, const char *lua, struct gs_buffer *definition) {
-    struct gs_problem *problem = &reader->problem;
-    if (json == NULL) {
-        return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "%s has no schema; add a .json file of the same name, or move it to actions/ or lib/",
-                              lua);
+/* Records that the entry's Lua file is not stored, and why. */
+static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
+                       const char *reason) {
+    char text[PATH_MAX];
+    (void)snprintf(text, sizeof text, "%s%s.lua is not stored, because %s", kinds[kind].subdirectory,
+                   (const char *)entry->name.bytes, reason);
+    const char *copy = copy_text(&folder->arena, gs_characters_of(text));
+    if (copy == NULL || gs_arena_grow(&folder->arena, (void *)&folder->warnings, folder->warning_count,
+                                      &folder->warning_capacity, 4, sizeof copy) != 0) {
+        return GS_ENOMEM;
     }
-    int error = read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, problem);
-    return error != 0 || lua == NULL ? error : add_source(lua, definition, gs_characters_of("check"), problem);
+    folder->warnings[folder->warning_count++] = copy;
+    return 0;
 }
 
+/* `json` and `lua` are the paths of the entry's files. Release 0.3 ignores Lua files, so an inline check wins. */
+static int read_type(struct reader *reader, const struct entry *entry, const char *json, const char *lua,
+                     struct gs_schema_folder *folder, struct gs_buffer *definition) {
+    struct gs_problem *problem = &reader->problem;
+    const int error = read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, problem);
+    if (error != 0 || !entry->has_lua) {
+        return error;
+    }
+    return gs_map_get(gs_contents_of(definition), "check").length > 0
+               ? warn_unused(folder, GS_FILE_TYPE, entry, "the JSON file has the member \"check\"")
+               : add_source(lua, definition, gs_characters_of("check"), problem);
+}
+
+/* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
 static int read_action(struct reader *reader, const char *json, const char *lua, struct gs_buffer *definition) {
     struct gs_problem *problem = &reader->problem;
     if (lua == NULL) {
@@ -251,8 +268,8 @@ static int read_action(struct reader *reader, const char *json, const char *lua,
 static int read_entry(struct reader *reader, enum gs_file_kind kind, const struct entry *entry,
                       struct gs_schema_folder *folder) {
     struct gs_buffer definition = {0};
-    char json[PATH_MAX];
-    char lua[PATH_MAX];
+    char json[PATH_MAX] = "";
+    char lua[PATH_MAX] = "";
     int error = 0;
     if (entry->has_json) {
         error = gs_schema_folder_path(reader->directory, kind, entry->name, ".json", json, &reader->problem);
@@ -260,9 +277,10 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
     if (error == 0 && entry->has_lua) {
         error = gs_schema_folder_path(reader->directory, kind, entry->name, ".lua", lua, &reader->problem);
     }
-    if (error == 0) {
-        error = (kind == GS_FILE_TYPE ? read_type : read_action)(reader, entry->has_json ? json : NULL,
-                                                                 entry->has_lua ? lua : NULL, &definition);
+    if (error == 0 && kind == GS_FILE_TYPE) {
+        error = read_type(reader, entry, json, lua, folder, &definition);
+    } else if (error == 0) {
+        error = read_action(reader, entry->has_json ? json : NULL, entry->has_lua ? lua : NULL, &definition);
     }
     const char *message = error != 0 ? copy_text(&folder->arena, gs_characters_of(reader->problem.detail)) : NULL;
     definition.length = error == 0 ? definition.length : 0;
@@ -277,13 +295,12 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
 }
 
 static int list_unused(const struct listing *libraries, struct gs_schema_folder *folder) {
-    folder->unused = (const char **)gs_arena_alloc(&folder->arena, (libraries->count + 1) * sizeof *folder->unused);
-    for (uint32_t i = 0; i < libraries->count && folder->unused != NULL; i++) {
-        if (!libraries->entries[i].is_used) {
-            folder->unused[folder->unused_count++] = (const char *)libraries->entries[i].name.bytes;
-        }
+    int error = 0;
+    for (uint32_t i = 0; i < libraries->count && error == 0; i++) {
+        const struct entry *library = &libraries->entries[i];
+        error = library->is_used ? 0 : warn_unused(folder, GS_FILE_LIBRARY, library, "no action requires it");
     }
-    return folder->unused == NULL ? GS_ENOMEM : 0;
+    return error;
 }
 
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
@@ -295,8 +312,11 @@ int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder
     for (enum gs_file_kind kind = GS_FILE_TYPE; kind <= GS_FILE_ACTION; kind++) {
         for (uint32_t i = 0; i < reader.listings[kind].count && error == 0; i++) {
             const struct entry *entry = &reader.listings[kind].entries[i];
-            const bool is_hidden = !entry->has_json && entry->name.bytes[0] == '.';
-            error = is_hidden ? 0 : read_entry(&reader, kind, entry, folder);
+            if (entry->has_json || kind == GS_FILE_ACTION) {
+                error = read_entry(&reader, kind, entry, folder);
+            } else if (entry->name.bytes[0] != '.') {
+                error = warn_unused(folder, kind, entry, "it has no .json file, and is not in actions/ or lib/");
+            }
         }
     }
     error = error != 0 ? error : list_unused(&reader.listings[GS_FILE_LIBRARY], folder);

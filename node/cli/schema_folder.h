@@ -35,8 +35,8 @@ struct gs_schema_folder {
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
     uint32_t count, capacity;
-    const char **unused; /* the names of the libraries that no action needs */
-    uint32_t unused_count;
+    const char **warnings; /* a sentence for each Lua file that is part of no definition */
+    uint32_t warning_count, warning_capacity;
 };
 
 /* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,

@@ -126,6 +126,9 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
     } else if ((client.http = connect_to_node(watch)) == NULL) {
         (void)report("out of memory");
     } else {
+        for (uint32_t i = 0; i < folder.warning_count; i++) {
+            gs_log(GS_LOG_WARNING, "schema_warning", "%s", folder.warnings[i]);
+        }
         result = apply(watch, &client, loaded, &folder) ? GS_SCHEMAS_LOADED : GS_SCHEMAS_FAILED;
         gs_schema_folder_close(loaded);
         *loaded = folder;

@@ -132,15 +132,19 @@ class Apply(Case):
             ("actions/pong.json", "{}", " has no source"),
             ("actions/gs.ping.lua", "function run() end", ", name: 400"),
             ("actions/my ping.lua", "function run() end", ": an action's name"),
-            ("villain.lua", CHECK, " has no schema"),
         ]:
             with self.subTest(name=name, text=text):
                 shutil.rmtree(self.game)
                 self.write(GAME | {name: text})
                 self.assertRegex(self.schema("apply", "game/", status=1), f"schema: game/{name}{message}")
-        self.write({"hero.json": '{"check": "function check() end"}'})
-        self.assertIn("hero.lua conflicts", self.schema("apply", "game", status=1))
         self.assertEqual(self.count_stored(), [0, 0])
+
+    def test_lua_files_beside_inline_checks_only_get_warnings(self):
+        self.write(GAME | {"hero.json": '{"check": "function check() end"}', "my notes.lua": CHECK})
+        output = self.schema("apply", "game")
+        self.assertIn("warning: hero.lua is not stored", output)
+        self.assertIn("warning: my notes.lua is not stored", output)
+        self.assertEqual(self.call("GET", "/schema/hero").json["check"], "function check() end")
 
     def test_export(self):
         def parsed(files):
