@@ -305,8 +305,51 @@ static int compare_places(const void *a, const void *b) {
     return x < y ? -1 : x > y;
 }
 
+/* Like find_member, this also accepts a name as a JSON string. The field is NULL if the map has no such member. */
+static int find_map_member(const struct gs_dot_map *map, struct gs_slice text, const struct gs_field **ret_field) {
+    struct gs_buffer value = {0};
+    struct gs_slice name;
+    *ret_field = gs_dot_map_shown(map, text);
+    if (!*ret_field && gs_json_parse((const char *)text.bytes, text.length, 1, &value, NULL) == 0 &&
+        gs_text_read(gs_slice_make(value.bytes, value.length), &name)) {
+        *ret_field = gs_dot_map_shown(map, name);
+    }
+    const int error = value.failed == GS_ENOMEM ? GS_ENOMEM : 0;
+    gs_buffer_close(&value);
+    return error;
+}
+
+/* A map is ordered by name, so its members need no positions, each of which would take a scan. */
+static int write_map_members(const struct gs_dot_map *map, const struct gs_entries_wanted *wanted,
+                             struct gs_arena *arena, struct gs_buffer *out) {
+    struct gs_shown_name *found = gs_arena_alloc(arena, (wanted->member_count + 1) * sizeof(*found));
+    uint32_t count = 0;
+    if (!found) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < wanted->member_count; i++) {
+        const struct gs_field *field = NULL;
+        if (find_map_member(map, wanted->members[i], &field) != 0) {
+            return GS_ENOMEM;
+        }
+        if (field) {
+            found[count++] = (struct gs_shown_name){.name = gs_field_name(field), .field = field};
+        }
+    }
+    qsort(found, count, sizeof(*found), gs_shown_name_compare);
+    for (uint32_t i = 0; i < count; i++) {
+        if (i == 0 || found[i].field != found[i - 1].field) {
+            gs_map_write_entry(found[i].name, found[i].field, out);
+        }
+    }
+    return 0;
+}
+
 static int write_members(const struct collection *collection, const struct gs_entries_wanted *wanted, struct range all,
                          struct gs_arena *arena, struct gs_buffer *out) {
+    if (collection->type == GS_TYPE_MAP && collection->store) {
+        return write_map_members(collection->store->map, wanted, arena, out);
+    }
     uint32_t *places = gs_arena_alloc(arena, (wanted->member_count + 1) * sizeof(*places));
     uint32_t count = 0;
     for (uint32_t i = 0; places && collection->total > 0 && i < wanted->member_count; i++) {

@@ -52,6 +52,12 @@ uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct
     return field ? weigh_field(field, limit) + find_value(field).length / GS_WORKLOAD_VALUE_BYTES : 0;
 }
 
+uint64_t gs_workload_of_map_scan(const struct gs_aggregate *aggregate, const struct gs_path *path) {
+    const struct gs_field *field = gs_dot_map_shown_at(&aggregate->root, path);
+    const struct gs_dot_map *map = field && field->type == GS_TYPE_MAP ? field->store.map : NULL;
+    return map ? gs_ordered_count(&map->fields) + (map->pages ? map->pages->count : 0) : 0;
+}
+
 /* Returns the field at a nonempty path, or the one into whose value the path leads, or NULL. */
 static const struct gs_field *find_holder(const struct gs_dot_map *root, const struct gs_path *path) {
     const struct gs_field *field = gs_dot_map_shown(root, path->names[0]);

@@ -20,6 +20,9 @@ struct gs_map_members {
 
 /* Returns an iterator that is positioned before the first member. */
 struct gs_map_members gs_map_members_begin(const struct gs_dot_map *map, bool is_root);
+/* Advances a new iterator past whole pages, but past at most `limit` members, and only past those before `name` unless
+ * that is NULL. Returns the number of members that it passed. The iterator then has no current member. */
+uint32_t gs_map_members_skip_pages(struct gs_map_members *members, uint32_t limit, const struct gs_slice *name);
 /* Advances to the map's next member. Returns false at the end. */
 bool gs_map_members_next(struct gs_map_members *members);
 /* Returns the current member's field, and first decodes it if it is packed (stored as bytes). If decoding fails,

@@ -45,11 +45,11 @@ static uint32_t count_entries(const union gs_store *store) {
 
 static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
     struct gs_slice name;
-    uint32_t place = 0;
     if (!gs_text_read(value, &name) || !gs_dot_map_shown(store->map, name)) {
         return false;
     }
     struct gs_map_members members = gs_map_members_begin(store->map, false);
+    uint32_t place = gs_map_members_skip_pages(&members, UINT32_MAX, &name);
     while (gs_map_members_next(&members) && gs_slice_compare(members.name, name) != 0) {
         place++;
     }
@@ -67,7 +67,8 @@ void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, stru
 
 static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
     struct gs_map_members members = gs_map_members_begin(store->map, false);
-    for (uint32_t i = 0; i < from + count && gs_map_members_next(&members); i++) {
+    const uint32_t skipped = gs_map_members_skip_pages(&members, from, NULL);
+    for (uint32_t i = skipped; i < from + count && gs_map_members_next(&members); i++) {
         if (i >= from && members.field) {
             gs_map_write_entry(members.name, members.field, out);
         } else if (i >= from) {
@@ -82,7 +83,7 @@ static void write_entries(const union gs_store *store, uint32_t from, uint32_t c
 /* The key is the name before the gap. */
 static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
     struct gs_map_members members = gs_map_members_begin(store->map, false);
-    for (uint32_t i = 0; i < place; i++) {
+    for (uint32_t i = gs_map_members_skip_pages(&members, place - 1, NULL); i < place; i++) {
         gs_map_members_next(&members);
     }
     gs_buffer_append(out, members.name.bytes, members.name.length);
@@ -90,7 +91,7 @@ static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *
 
 static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
     struct gs_map_members members = gs_map_members_begin(store->map, false);
-    uint32_t place = 0;
+    uint32_t place = gs_map_members_skip_pages(&members, UINT32_MAX, &key);
     while (gs_map_members_next(&members) && gs_slice_compare(members.name, key) <= 0) {
         place++;
     }

@@ -11,7 +11,7 @@
  * cursor in descending order. Every page of a log has a token `since`.
  *
  * For leaderboards, sets, lists and logs, the cost is proportional to the page. For maps, remove-wins sets and arrays
- * in registers, the preceding entries are scanned too. */
+ * in registers, the preceding entries are scanned too, except for the `members` of a map. */
 #ifndef GLOBALSTATE_ENTRIES_H
 #define GLOBALSTATE_ENTRIES_H
 

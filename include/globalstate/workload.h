@@ -18,6 +18,10 @@ struct gs_workload {
  * one value for every GS_WORKLOAD_VALUE_BYTES. */
 uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct gs_path *path, uint64_t limit);
 
+/* Returns the most items that the search for a position visits in the map at a nonempty path. A block of packed members
+ * (packer.h) is one item. */
+uint64_t gs_workload_of_map_scan(const struct gs_aggregate *aggregate, const struct gs_path *path);
+
 /* Adds the existing values that preparing and applying `ops` processes. The reset of a leaderboard is not counted. */
 void gs_workload_add_ops(struct gs_workload *workload, const struct gs_aggregate *aggregate, const struct gs_op *ops,
                          uint32_t count, uint64_t limit);

@@ -24,6 +24,7 @@ enum {
     GUARDED_BYTES_PER_STEP = 2,
     BYTES_PER_STEP = 5,
     ENTRY_STEPS = 2,
+    COUNTED_PER_STEP = 4,
     ROOT_ENTRY_STEPS = 5, /* the root has no cached count */
     PAGE_STEPS = 30,
     MEMBER_STEPS = 15
@@ -37,6 +38,17 @@ uint32_t gs_action_price_lookup(const struct gs_aggregate *state) {
     return is_large(state) ? LARGE_LOOKUP_STEPS : LOOKUP_STEPS;
 }
 
+/* Every page counts the map's members. Only a page that is selected by position also scans up to that position. */
+static uint64_t price_map_search(const struct gs_aggregate *state, const struct gs_path *path,
+                                 const struct gs_entries_wanted *wanted) {
+    const uint64_t items = gs_workload_of_map_scan(state, path);
+    if (wanted->members != NULL) {
+        return items / COUNTED_PER_STEP + (uint64_t)wanted->member_count * gs_action_price_lookup(state);
+    }
+    const bool may_scan_all = wanted->cursor.bytes != NULL || wanted->around != NULL || wanted->from > items;
+    return may_scan_all ? items * ENTRY_STEPS : items / COUNTED_PER_STEP + wanted->from * ENTRY_STEPS;
+}
+
 int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate *state, const struct gs_schema *schema,
                             struct gs_path path, const struct gs_entries_wanted *wanted, struct gs_problem *problem) {
     if (gs_schema_resolve_path(schema, state, run->arena, &path) != 0) {
@@ -44,11 +56,12 @@ int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate
     }
     const int type = path.depth > 0 ? gs_aggregate_field(state, &path, NULL) : GS_TYPE_MAP;
     uint64_t steps = PAGE_STEPS + (uint64_t)wanted->member_count * MEMBER_STEPS;
-    if (type == GS_TYPE_MAP || type == GS_TYPE_SET_RW) { /* these are scanned (globalstate/entries.h) */
-        const uint64_t entries = path.depth > 0
-                                     ? gs_aggregate_count_entries(state, &path)
-                                     : gs_aggregate_count_names(state, SEARCH_STEPS_MAX / ROOT_ENTRY_STEPS + 1);
-        steps += entries * ((path.depth > 0 ? ENTRY_STEPS : ROOT_ENTRY_STEPS) + wanted->member_count);
+    if (path.depth == 0) {
+        steps += (uint64_t)gs_aggregate_count_names(state, SEARCH_STEPS_MAX / ROOT_ENTRY_STEPS + 1) * ROOT_ENTRY_STEPS;
+    } else if (type == GS_TYPE_MAP) {
+        steps += price_map_search(state, &path, wanted);
+    } else if (type == GS_TYPE_SET_RW) { /* it is scanned for each member (globalstate/entries.h) */
+        steps += (uint64_t)gs_aggregate_count_entries(state, &path) * (ENTRY_STEPS + wanted->member_count);
     } else if (type == GS_TYPE_REGISTER || type == GS_TYPE_MVREGISTER) {
         steps += gs_workload_of_field(state, &path, SEARCH_STEPS_MAX / REPLACED_STEPS + 1) * REPLACED_STEPS;
     }

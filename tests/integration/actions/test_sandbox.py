@@ -69,6 +69,32 @@ class Sandbox(unittest.TestCase):
         self.assert_fails("return ctx.read('large', 'set').v[1]", "too large to read at once")
         self.assert_fails("for i = 1, 4 do ctx.entries('large', 'root', '', {limit = 1}) end", "steps")
 
+    def test_parts_of_a_large_map_stay_readable(self):
+        def assign(keys):
+            self.request("POST", "/events", {"aggregateType": "large", "aggregateId": "map", "eventType": "filled",
+                                             "ops": [{"op": "set", "path": "/m/" + key, "value": 1} for key in keys]})
+
+        def read(**query):
+            """The node packs the map in the background, and a stalled run can exceed the time limit."""
+            return wait_for("a page", lambda: self.node.call("POST", "/actions/page", query).json.get("result"))
+
+        def keys_of(page):
+            return [entry["key"] for entry in page["entries"]]
+
+        keys = [f"k{n:05}" for n in range(26000)]
+        for first in range(0, len(keys), 1000):
+            assign(keys[first:first + 1000])
+        self.request("PUT", "/actions/page",
+                     {"source": "function run(ctx, args) return ctx.entries('large', 'map', '/m', args) end"})
+        unpacked = ["a", *keys[:400:16], *(key + "x" for key in keys[:400:31])]
+        assign(unpacked)
+        keys = sorted({*keys, *unpacked})
+        self.assertEqual(keys_of(read(members=["absent", *keys[::500][::-1], keys[0]])), keys[::500])
+        for place in (*range(1, 70), 25990):
+            page = read(around=keys[place], n=3)
+            self.assertEqual((keys_of(page), page["next"]), (keys[place - 1:place + 2], place + 3))
+            self.assertEqual(keys_of(read(cursor=page["cursor"], limit=2)), keys[place + 2:place + 4])
+
     def test_the_function_and_its_event_share_a_budget(self):
         loop, write = "for i = 1, 75000 do end ", "for i = 1, 200 do ctx.create('thing', {n = i}) end"
         self.result(loop)
