@@ -538,11 +538,6 @@ static int resolve_hidden(struct gs_preparing *preparing, const struct gs_op *op
         return resolve_unset(preparing, &(struct gs_op){.kind = op->kind, .path = op->path, .type = GS_TYPE_REGISTER},
                              &place);
     }
-    if (is_timer && !op->again && !gs_root_is_alive(preparing->view) &&
-        !(preparing->rest && gs_root_is_alive(preparing->rest))) {
-        return gs_preparing_fail(preparing, GS_ECHECK, "", &(struct gs_path){0},
-                                 "does not exist: only an existing aggregate can have timers");
-    }
     return gs_preparing_resolve_field(preparing, op, GS_OP_SET, place.shown);
 }
 
@@ -698,6 +693,41 @@ static int forget_old_end(struct gs_preparing *preparing) {
                       : resolve_unset(preparing, &(struct gs_op){.kind = GS_OP_UNSET, .path = gs_expiry_path}, &place);
 }
 
+static bool changes_root_name(const struct gs_preparing *preparing, struct gs_slice name) {
+    for (uint32_t i = 0; i < preparing->count; i++) {
+        const struct gs_path *path = &preparing->changes[i].path;
+        if (path->depth > 0 && gs_slice_compare(path->names[0], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The view has the fields that were changed, and `rest` has all others. */
+static bool exists_after(const struct gs_preparing *preparing) {
+    const struct gs_dot_map *rest = preparing->rest;
+    bool exists = gs_root_is_alive(preparing->view) || (rest && rest->presence.count > 0);
+    for (const struct gs_field *f = NULL; !exists && rest && (f = gs_root_next_shown(rest, f));) {
+        exists = !changes_root_name(preparing, gs_field_name(f));
+    }
+    return exists;
+}
+
+/* Rejects a new timer that would be void, unless a later op deletes the aggregate explicitly. */
+static int check_new_timers(struct gs_preparing *preparing, const struct gs_op *ops, uint32_t count) {
+    for (uint32_t i = count; i-- > 0 && (ops[i].kind != GS_OP_UNSET || ops[i].path.depth > 0);) {
+        if (ops[i].kind == GS_OP_SET && ops[i].path.depth == 2 && !ops[i].again && gs_expiry_is_at(&ops[i].path)) {
+            return exists_after(preparing)
+                       ? 0
+                       : gs_problem_set(preparing->problem, GS_ECHECK, preparing->prefix,
+                                        "cannot set the timer \"%.*s\", because its aggregate does not exist after "
+                                        "the event: create the aggregate, or keep one of its fields",
+                                        (int)ops[i].path.names[1].length, (const char *)ops[i].path.names[1].bytes);
+        }
+    }
+    return 0;
+}
+
 int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_op *ops, uint32_t count,
                          const struct gs_stamp *stamp, const char *prefix, struct gs_arena *arena,
                          struct gs_delta *ret_delta, struct gs_problem *problem) {
@@ -758,6 +788,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     if (error == 0 && begins && gs_root_is_alive(&scratch)) {
         error = give_fields(&preparing);
     }
+    error = error != 0 ? error : check_new_timers(&preparing, ops, count);
     if (error == 0 && stamp->base) {
         gs_preparing_omit_ended_seasons(&preparing);
     }

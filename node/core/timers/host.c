@@ -28,19 +28,6 @@ static int find_target(struct gs_action_run *run, const struct gs_script_target 
     return 0;
 }
 
-/* Only the home knows that an aggregate does not exist. Any other region obtains the home and runs the call again. */
-static int check_exists(struct gs_action_run *run, struct gs_action_target *target, struct gs_problem *problem) {
-    const struct gs_slice type = target->key.aggregate_type;
-    const struct gs_slice id = target->key.aggregate_id;
-    const int error = target->is_changed ? 0 : gs_action_run_load(run, target);
-    if (error == 0 &&
-        (target->is_changed ? target->is_deleted : target->state == NULL && gs_home_is_here(run->core, type, id))) {
-        return gs_problem_set(problem, GS_ECHECK, "", "cannot set a timer, because %.*s/%.*s does not exist",
-                              (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes);
-    }
-    return error;
-}
-
 static int make_op(const struct gs_timer *timer, struct gs_arena *arena, struct gs_op *ret_op,
                    struct gs_problem *problem) {
     if (gs_action_check_name(timer->action, problem) != 0) {
@@ -66,7 +53,11 @@ int gs_timers_schedule(void *context, const struct gs_script_target *name, struc
     struct gs_op op;
     int error = find_target(run, name, key, &target, problem);
     error = error != 0 ? error : make_op(&timer, run->arena, &op, problem);
-    error = error != 0 ? error : check_exists(run, target, problem);
+    if (error == 0 && target->is_deleted) {
+        return gs_problem_set(problem, GS_ECHECK, "", "cannot set a timer, because the call has deleted %.*s/%.*s",
+                              (int)name->type.length, (const char *)name->type.bytes, (int)name->id.length,
+                              (const char *)name->id.bytes);
+    }
     run->call->write.feature_level = GS_FORM_ACTIONS; /* an older region could become the home, and would not fire it */
     return error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
 }

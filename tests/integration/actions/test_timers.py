@@ -181,6 +181,25 @@ class OneRegion(unittest.TestCase):
         self.assertEqual([event["eventType"] for event in events(self.node, id)], ["spawn", "end"])
         self.assertEqual(self.node.call("GET", "/state/hero/" + id).status, 404)
 
+    def test_the_aggregate_of_a_new_timer_must_exist_after_the_event(self):
+        node = self.node
+        steps = {"T": f'ctx.schedule("hero", a.id, "k", "tick", {{}}, ctx.now + {DAY})',
+                 "S": 'ctx.change("hero", a.id, {{op = "set", path = "/n", value = 1}})',
+                 "U": 'ctx.change("hero", a.id, {{op = "unset", path = "/m/a"}})', "D": 'ctx.delete("hero", a.id)'}
+        for number, (paths, order, status, count) in enumerate((
+                ("", "T", 422, 0), ("", "TS", 200, 1), ("/m/a", "UT", 422, 0), ("/m/a", "TU", 422, 0),
+                ("/m/a", "UTS", 200, 1), ("/m/a /m/b", "UT", 200, 1), ("/m/a /z", "UT", 200, 1),
+                ("/m/a", "TD", 200, 0), ("/m/a", "DT", 422, 0), ("/m/a", "DST", 200, 1))):
+            id = f"order{number}"
+            for path in paths.split():
+                node.write("hero/" + id, assign(path, 1))
+            define(node, "order", " ".join(steps[letter] for letter in order))
+            response = node.call("POST", "/actions/order", {"id": id})
+            self.assertEqual((response.status, len(timers(node, id))), (status, count), (paths, order, response))
+            if status == 422:
+                self.assertEqual(response.json["code"], "rule_failed")
+                self.assertRegex(response.json["detail"], "cannot set (a|the) timer")
+
     def test_a_run_that_writes_nothing_uses_the_timer_up(self):
         for name, body in {"rejects": 'ctx.reject("no")', "idles": "return 1",
                            "requires": 'ctx.change("hero", a.id, {{op="require", path="/name", equals="x"}})'}.items():
@@ -219,7 +238,7 @@ class OneRegion(unittest.TestCase):
         for words, more in (('"writes":"home"', {"type": "plain"}), ("key", {"key": "a/b"}), ("key", {"key": ""}),
                             ("key", {"key": ".."}), ("key", {"key": "k" * 129}), ("action", {"action": "gs.x"}),
                             ("1970", {"at": 2 ** 62}), ("schedule", {"at": -1}), ("schedule", {"at": "soon"}),
-                            ("16384 bytes", {"args": {"a": "x" * 17000}}), ("does not exist", {"id": "nobody"})):
+                            ("16384 bytes", {"args": {"a": "x" * 17000}})):
             response = try_schedule(self.node, **{"id": "bad", **more})
             self.assertEqual((response.status, response.json.get("code")), (422, "rule_failed"), response)
             self.assertRegex(response.json["detail"], "^line [34]: .*" + words)
