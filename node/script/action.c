@@ -113,6 +113,7 @@ int gs_script_run_action(const struct gs_script *script, const struct gs_script_
     const int status = lua_pcall(scripts->lua, 2, 0, 1);
     scripts->context = NULL;
     outcome->steps = count_steps(scripts);
+    outcome->has_drawn = context.draws > 0;
     if (status == LUA_OK) {
         return 0;
     }

@@ -87,6 +87,7 @@ struct gs_script_outcome {
     struct gs_script_location location; /* after any failure */
     /* The cost of the run. If it used a larger share of the time limit than of the step limit, that share counts. */
     uint32_t steps;
+    bool has_drawn; /* the function has called ctx.random */
 };
 
 /* Compiles `source` and runs its top-level code once. `libraries` is a canonical map from names to sources, or empty; a

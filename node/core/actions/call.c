@@ -21,6 +21,7 @@ enum {
     CHECK_STEPS_MAX = GS_SCRIPT_STEPS_MAX / 2, /* no check of a call begins after its checks have cost this much */
     RUN_COST = 50,                             /* the steps that a run costs beyond its function and its write */
     SLOW_COMPILE_US = 1000,                    /* after a slower compilation, the run begins in a later step */
+    ROLL_WAIT_MS = 1000,                       /* the default of the header Wait */
     /* More loads mean that the aggregates are evicted as fast as they arrive. */
     LOADS_MAX = 4 * GS_SCRIPT_READS_MAX
 };
@@ -86,6 +87,14 @@ static int find_action(const struct gs_action_run *run, const struct gs_stored_a
     return error;
 }
 
+/* With a short Wait, a player could make only those outcomes fail that need rights, and then roll again. */
+static void extend_wait_after_roll(struct gs_command *command) {
+    const uint64_t until_ms = command->progress.write.began_mono_ms + ROLL_WAIT_MS;
+    if (command->player.length > 0 && command->progress.write.until_mono_ms < until_ms) {
+        command->progress.write.until_mono_ms = until_ms;
+    }
+}
+
 static int run_function(struct gs_action_run *run, struct gs_slice *args, struct gs_problem *problem) {
     struct gs_action_call *call = run->call;
     const struct gs_stored_action *action = NULL;
@@ -106,6 +115,9 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     struct gs_script_outcome outcome;
     memcpy(input.seed, call->progress.seed, sizeof input.seed);
     error = run->core->config.scripts->run_action(action->script, &input, &outcome, problem);
+    if (outcome.has_drawn) {
+        extend_wait_after_roll(run->command);
+    }
     call->steps += outcome.steps;
     run->function_steps = error == 0 ? outcome.steps : 0;
     if (error == 0) {

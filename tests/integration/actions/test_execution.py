@@ -313,6 +313,19 @@ class Regions(Case):
         self.assertEqual(set(trades), {200})
         assert_replicated("hero/b", {"gold": len(trades) % 2 * 9, "trades": len(trades)}, *self.cluster)
 
+    def test_a_player_cannot_refuse_a_roll_by_not_waiting_for_rights(self):
+        eu, us, _ = self.cluster
+        fine = define(eu, "ctx.change('bank', args.id, {add('/gold', -9 * ctx.random(1))})", players=True)
+
+        def pays():
+            """A stalled machine can miss the deadline, so each attempt has rights of its own."""
+            id = f"fined{next(NUMBERS)}"
+            eu.write("bank/" + id, increment("/gold", 9))
+            self.cluster.wait_converged()
+            return us.call("POST", fine, {"id": id}, {"Wait": "0"}, player("ada")).status == 200
+
+        self.assertTrue(any(pays() for _ in range(10)))
+
     def test_rights_outages_and_drains(self):
         eu, us, ap = self.cluster
         eu.write("bank/b", increment("/gold", 10))
