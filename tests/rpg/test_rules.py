@@ -265,6 +265,30 @@ class Cheats(Game):
         self.assertEqual(Player(self.node, ada.sub).mail_send(to=bob, text="new"), {"letter": 2})
         self.assertEqual(bob.mail_claim(sender=ada, letter=1)["gold"], 7)
 
+    def test_an_erased_mailbox_stops_no_trade_or_season(self):
+        ada, bob, _ = self.players
+        self.end_season(self.node)
+        ada.fight()
+        offer = ada.trade_offer(to=bob, item=ada.bow(), price=5)
+        succeed(self.node.call("POST", f"/state/mailbox/{ada.hero_id}/erase", {"reason": "request"}))
+        self.assertEqual(bob.trade_accept(sender=ada, **offer), {})
+        bob.fails("not_a_friend", "mail_send", to=ada, text="")
+        Player(self.node).fails("no_such_player", "friend_add", player=ada)
+        self.assertEqual(self.end_season(self.node) + 1, bob.ladder()["season"])
+
+    def test_an_erased_leader_can_be_replaced(self):
+        for returns in (False, True):
+            ada, bob = self.friends(self.node, self.node)
+            self.found_guild(ada, bob)
+            bob.fails("rank_too_low", "guild_kick", player=ada)
+            bob.fails("that_is_you", "guild_kick", player=bob)
+            succeed(self.node.call("POST", f"/state/hero/{ada.hero_id}/erase", {"reason": "request"}))
+            succeed(self.node.call("DELETE", "/state/account/" + ada.id))
+            if returns:
+                Player(self.node, ada.sub)
+            bob.guild_kick(player=ada)
+            self.assertEqual(bob.profile(player=bob)["role"], "leader")
+
 
 class Outages(Game):
     def setUp(self):

@@ -17,7 +17,7 @@ async function itemOf(game: Session, name: string): Promise<string> {
     const items = ids.length > 0 ? await game.states.item.getMany(ids) : [];
     const found = items.find((item) => [item?.state.kind, `${item?.state.kind}+${item?.state.power}`].includes(name));
     if (!found) {
-        throw new Error(`you have no ${name}`);
+        throw new Error(`your gear has no ${name}; gold and stacks need an amount, as in 2iron`);
     }
     return found.aggregateId;
 }

@@ -10,12 +10,13 @@ interface LadderRow { rank: number; name?: string; score: number }
 const ERASED = "(erased)";
 const list = (texts: string[]): string => texts.join(", ") || "nothing";
 
+/** An erased player has no name, so commands such as `claim` and `kick` need the id. */
 async function nameOf(game: Session, player: string): Promise<string> {
     try {
         return (await game.actions.profile({ player })).result.name;
     } catch (error) {
         if (error instanceof Problem && error.reason === "no_such_player") {
-            return ERASED;
+            return `${ERASED} ${player}`;
         }
         throw error;
     }
@@ -73,7 +74,8 @@ export async function guild(game: Session): Promise<string[]> {
     const { name, members, chat = [] } = stateOf(await game.states.guild.get(id));
     const roster = await each(members, async (member) => {
         const hero = await nameOf(game, member);
-        return hero === ERASED ? hero : `${hero} (${(await game.actions.profile({ player: member })).result.role})`;
+        const role = !hero.startsWith(ERASED) && (await game.actions.profile({ player: member })).result.role;
+        return role ? `${hero} (${role})` : `${ERASED} ${member}`;
     });
     const lines = await each(chat.slice(-10) as ChatLine[], async ({ from, text }) =>
         `<${await nameOf(game, from)}> ${text}`);

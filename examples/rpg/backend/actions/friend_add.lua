@@ -7,7 +7,8 @@ local sets = require("sets")
 function run(ctx, args)
   if args.player == ctx.player then ctx.reject("that_is_you") end
   local hero = heroes.lock(ctx)
-  local other, mailbox = heroes.get(ctx, args.player)
+  local other, id, mailbox = heroes.find_recipient(ctx, args.player)
+  if not other then ctx.reject("no_such_player") end
   if sets.has(hero.friends, args.player) then ctx.reject("already_a_friend") end
   if #(hero.friends or {}) >= catalog.max.friends then ctx.reject("too_many_friends") end
   heroes.change(ctx, hero, {op = "add", path = "/friends", value = args.player})
@@ -16,8 +17,8 @@ function run(ctx, args)
 
   -- Energy limits the rate of requests. A request is only a notice, so a full list prevents no friendship.
   energy.spend(ctx, hero)
-  if #(ctx.read("mailbox", mailbox).friendRequests or {}) < catalog.max.friend_requests then
-    ctx.change("mailbox", mailbox, {{op = "add", path = "/friendRequests", value = ctx.player}})
+  if #(mailbox.friendRequests or {}) < catalog.max.friend_requests then
+    ctx.change("mailbox", id, {{op = "add", path = "/friendRequests", value = ctx.player}})
   end
   return {mutual = false}
 end

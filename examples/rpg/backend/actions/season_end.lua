@@ -8,7 +8,7 @@ function run(ctx, args)
   local id, winners = tostring(args.season), {}
   for rank, entry in ipairs(seasons.standings(ctx, args.season, {top = #catalog.prizes})) do
     winners[tostring(rank)] = entry.member
-    local _, mailbox = heroes.find(ctx, entry.member)
+    local _, mailbox = heroes.find_recipient(ctx, entry.member)
     if mailbox then
       ctx.change("mailbox", mailbox, {{op = "set", path = {"prizes", id}, value = catalog.prizes[rank]}})
     end

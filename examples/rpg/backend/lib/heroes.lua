@@ -9,6 +9,13 @@ function heroes.find(ctx, player)
   return hero, hero and account.hero
 end
 
+-- Like find, but also returns the mailbox. An operator erases the two separately, so it returns nil unless both exist.
+function heroes.find_recipient(ctx, player)
+  local hero, id = heroes.find(ctx, player)
+  local mailbox = hero and ctx.read("mailbox", id)
+  if mailbox then return hero, id, mailbox end
+end
+
 -- Like find, but rejects the call if there is no hero.
 function heroes.get(ctx, player)
   local hero, id = heroes.find(ctx, player)

@@ -16,7 +16,7 @@ end
 
 -- Returns a player's hero, the id of the mailbox, and the caller's letters that are waiting in it; or nil.
 function mail.address(ctx, player)
-  local hero, id = heroes.find(ctx, player)
+  local hero, id = heroes.find_recipient(ctx, player)
   return hero and {hero = hero, id = id, waiting = letters_from(ctx, id, ctx.player)}
 end
 
