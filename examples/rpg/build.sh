@@ -4,8 +4,11 @@
 # It skips the steps whose inputs have not changed.
 set -euo pipefail
 program=$(realpath "${1:?the path of the globalstate program}")
-cd "$(dirname "${BASH_SOURCE[0]}")"
-library=../../clients/typescript
+here=$(dirname "${BASH_SOURCE[0]}")
+# shellcheck source=examples/rpg/local/repository.sh
+source "$here/local/repository.sh"
+cd "$here"
+library=$GLOBALSTATE_REPO/clients/typescript
 PATH=$PWD/node_modules/.bin:$PATH
 
 checksum() { # PATH…
@@ -13,7 +16,8 @@ checksum() { # PATH…
 }
 
 packages=$(checksum package-lock.json "$library/package.json" "$library/src")
-if [[ $packages != "$(cat node_modules/.inputs 2>/dev/null)" ]]; then
+# The library is not in package.json, so `npm install` removes it.
+if [[ ! -d node_modules/globalstate || $packages != "$(cat node_modules/.inputs 2>/dev/null)" ]]; then
     npm ci --ignore-scripts --loglevel=error
     rm -rf dist && mkdir dist
     npm pack "$library" --pack-destination dist --loglevel=error

@@ -4,14 +4,17 @@
 # actions in them. A later run starts the regions that have stopped, and applies your changes. The data is in var/rpg/.
 #   UP_FIRST_PORT   Environment variable: the first region's port (default 8300). The others use +10 and +20.
 #   UP_PROGRAM      Environment variable: the path of a `globalstate` program to use instead of building one.
+# In a copy of this folder, set GLOBALSTATE_REPO to the path of a checkout of Global State.
 set -euo pipefail
-here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd -P)
-root=$(cd "$here/../.." && pwd -P)
+here=$(dirname "${BASH_SOURCE[0]}")
 if (($# > 0)); then
     sed -n '2,/^set/s/^# \{0,1\}//p' "$0"
     [[ $1 == -h || $1 == --help ]] || exit 2
     exit 0
 fi
+# shellcheck source=examples/rpg/local/repository.sh
+source "$here/local/repository.sh"
+root=$GLOBALSTATE_REPO
 export UP_NAME=rpg UP_FIRST_PORT=${UP_FIRST_PORT:-8300}
 # shellcheck source=deploy/nodes.sh
 source "$root/deploy/nodes.sh"
@@ -35,4 +38,4 @@ JWT_JWKS_FILE=$cluster/provider.jwks GS_JWKS_ISSUER=https://login.example/ GS_JW
 node "$here/dist/local/setup.js" await-members
 "$binary" schema apply "$here/backend" --url "$(node_url eu-west)" --token-file "$cluster/token" | tail -n 1
 node "$here/dist/local/setup.js" open-world
-echo "Play: examples/rpg/play.sh    Stop: examples/rpg/stop.sh"
+echo "Play: $here/play.sh    Stop: $here/stop.sh"

@@ -18,6 +18,7 @@ def sources():
 
 def build(program, folder):
     """`folder` stands for the root of the repository. Returns the example's folder in it."""
+    os.environ.pop("GLOBALSTATE_REPO", None)
     if os.path.exists(npm.CERTIFICATES):
         os.environ.setdefault("NODE_EXTRA_CA_CERTS", npm.CERTIFICATES)
     folder.mkdir(parents=True, exist_ok=True)

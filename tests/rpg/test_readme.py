@@ -2,7 +2,7 @@
 
 usage: test_readme.py GLOBALSTATE FOLDER
 """
-import os, shutil, signal, subprocess, sys
+import os, shutil, signal, subprocess, sys, tempfile
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "docs"))
@@ -29,6 +29,19 @@ def clean_up():
     shutil.rmtree(FOLDER / "var", ignore_errors=True)
 
 
+def check_a_copy(game):
+    """A copy outside the repository applies its own backend. It includes the build, which is slow to repeat."""
+    with tempfile.TemporaryDirectory() as temporary:
+        copy = shutil.copytree(game, Path(temporary, "my game"), ignore=shutil.ignore_patterns("node_modules"))
+        (copy / "node_modules").symlink_to(game / "node_modules")
+        catalog = copy / "backend/lib/catalog.lua"
+        catalog.write_text(catalog.read_text().replace("wood = {price = 5,", "wood = {price = 6,"))
+        assert "set GLOBALSTATE_REPO" in run(f"cd '{copy}'; ! ./start.sh")
+        output = run(f"export GLOBALSTATE_REPO=$PWD; cd '{copy}'; ./start.sh\n"
+                     "printf 'login Ada\\nshop\\n' | ./play.sh; ./stop.sh")
+        assert "wood: 6 gold" in output, output
+
+
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     game = example.build(PROGRAM, FOLDER)
@@ -42,6 +55,7 @@ def main():
             assert "Error:" not in output and (promised is None or fits_text(promised[2], output)), \
                 f"README.md:{line} prints:\n{output}"
         assert run("examples/rpg/stop.sh") == "nothing was running\n"
+        check_a_copy(game)
     finally:
         clean_up()
     npm.run(str(game), "npm", "run", "lint")

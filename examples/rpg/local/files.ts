@@ -1,7 +1,8 @@
 // The files of the cluster that start.sh runs on this machine.
 import { readFileSync } from "node:fs";
+import { pathToFileURL } from "node:url";
 
-export const FOLDER = new URL("../../../../var/rpg/", import.meta.url);
+export const FOLDER = pathToFileURL(`${process.env["GLOBALSTATE_REPO"] ?? "."}/var/rpg/`);
 export const REGIONS = new URL("regions.json", FOLDER);
 
 /** Returns the URL of each region, by name. */
