@@ -64,7 +64,7 @@
     X(GS_EOLDREGION, -53, "region_too_old", "another region runs a version that does not support this feature")       \
     X(GS_EGUARD, -54, "guard_failed", "a condition of the request is not met")                                        \
     X(GS_ERULE, -55, "rule_violated", "the write violates a rule of the aggregate's type")                            \
-    X(GS_ECHECK, -56, "rule_failed", "the type's check function failed with an error")                                \
+    X(GS_ECHECK, -56, "rule_failed", "a check function or an action failed with an error")                            \
     X(GS_EACCESS, -58, "access_denied", "the access rules of the type do not permit this request")                    \
     X(GS_EVOLATILE, -60, "volatile_type", "the request is not supported for a volatile type")                         \
     X(GS_EHOME, -61, "home_unreachable", "the aggregate's home region is unreachable")                                \

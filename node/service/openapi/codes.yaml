@@ -48,7 +48,7 @@ counter_overflow: [422, "Use a smaller amount. The counter must fit in a 64-bit 
 unknown_op: [422, "Use one of the operations listed in `detail`."]
 guard_failed: [422, "Read the aggregate again. A `require` condition was not met, no entry has the `id`, or `expire` found no aggregate; `detail` gives the actual value."]
 rule_violated: [422, "Do not retry unchanged. `violations` lists each schema rule that the write would violate."]
-rule_failed: [422, "Fix the Lua `check` in the type's schema. `detail` gives the line and the error."]
+rule_failed: [422, "Fix the Lua code of the action or of the type's `check`. `detail` gives the line and the error."]
 volatile_type: [422, "Volatile aggregates exist only in memory. Omit the feature named in `detail`, and write volatile and durable aggregates in separate events."]
 not_indexed: [422, "Query an indexed field, or set `\"index\":true` for `field` in the type's schema."]
 cross_shard: [422, "Send one request for each shard, or give the ids a common tag, as in `realm7::ada`. The request was not applied."]
