@@ -22,7 +22,7 @@ uint64_t gs_workload_of_field(const struct gs_aggregate *aggregate, const struct
  * (packer.h) is one item. */
 uint64_t gs_workload_of_map_scan(const struct gs_aggregate *aggregate, const struct gs_path *path);
 
-/* Adds the existing values that preparing and applying `ops` processes. The reset of a leaderboard is not counted. */
+/* Adds the existing values that preparing and applying `ops` processes. */
 void gs_workload_add_ops(struct gs_workload *workload, const struct gs_aggregate *aggregate, const struct gs_op *ops,
                          uint32_t count, uint64_t limit);
 

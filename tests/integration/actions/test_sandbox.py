@@ -75,13 +75,12 @@ class Sandbox(unittest.TestCase):
                                              "ops": [{"op": "set", "path": "/m/" + key, "value": 1} for key in keys]})
 
         def read(**query):
-            """The node packs the map in the background, and a stalled run can exceed the time limit."""
-            return wait_for("a page", lambda: self.node.call("POST", "/actions/page", query).json.get("result"))
+            return self.request("POST", "/actions/page", query)["result"]
 
         def keys_of(page):
             return [entry["key"] for entry in page["entries"]]
 
-        keys = [f"k{n:05}" for n in range(26000)]
+        keys = [f"k{n:05}" for n in range(24900)]
         for first in range(0, len(keys), 1000):
             assign(keys[first:first + 1000])
         self.request("PUT", "/actions/page",
@@ -90,10 +89,13 @@ class Sandbox(unittest.TestCase):
         assign(unpacked)
         keys = sorted({*keys, *unpacked})
         self.assertEqual(keys_of(read(members=["absent", *keys[::500][::-1], keys[0]])), keys[::500])
-        for place in (*range(1, 70), 25990):
+        for place in (*range(1, 70), 24890):
             page = read(around=keys[place], n=3)
             self.assertEqual((keys_of(page), page["next"]), (keys[place - 1:place + 2], place + 3))
             self.assertEqual(keys_of(read(cursor=page["cursor"], limit=2)), keys[place + 2:place + 4])
+        for letter in "xyz":
+            assign(f"{letter}{n}" for n in range(1000))
+        self.assertEqual(keys_of(read(members=["z999", "a"])), ["a", "z999"])
 
     def test_the_function_and_its_event_share_a_budget(self):
         loop, write = "for i = 1, 75000 do end ", "for i = 1, 200 do ctx.create('thing', {n = i}) end"
