@@ -4,7 +4,8 @@ usage: test_realistic_instructions.py GLOBALSTATE
 
 support/instructions.py describes the method. Each purchase of a round changes another player, so no two share the work
 that follows a change. "core" covers every step of the core until that work has ended. It omits signatures, and
-checkpoints, which depend on the clock. The budgets are for GCC 12 at -O2, with about 30% of headroom.
+checkpoints, which depend on the clock. The budgets are for GCC 12 at -O2. The test run sets MALLOC_PERTURB_, which adds
+about 15,000 instructions to "front".
 """
 import contextlib
 import sys
@@ -23,7 +24,7 @@ BUDGETS = {  # by inventory entries and response
     (20, "minimal"): {"front": 87_000, "core": 235_000},
     (200, "default"): {"front": 87_000, "core": 290_000},
     (200, "minimal"): {"front": 87_000, "core": 235_000},
-    (200, "action"): {"front": 52_000, "core": 380_000},
+    (200, "action"): {"front": 60_000, "core": 380_000},
 }
 ACTION_RATIO = 1.5  # of a whole request, with its signature and commit, to the PATCH with the minimal response
 
