@@ -378,7 +378,13 @@ def compare_ops(listed: Ops, requested: Ops, counted_names: list[str]) -> None:
     names = [op["once"] for op in listed if "once" in op and not op["once"].startswith("initial")]
     expect("answer: `once` increments in ops", names, counted_names)
     if not any(op["op"] == "set" for op in requested):
-        expect("answer: increments in ops", amounts(listed), amounts(requested))
+        # A forced `unset` first spends the rights that the region happens to hold, with a decrement of its own.
+        removed = {op["path"] for op in listed if op["op"] == "unset"} if any("force" in op for op in requested) else ()
+        own, wanted = [], amounts(requested)
+        for op in (op for op in listed if amounts([op])):
+            if op["path"] not in removed or op["by"] > 0 or wanted[len(own):][:1] == [op["by"]]:
+                own.append(op["by"])
+        expect("answer: increments in ops", own, wanted)
 
 
 def is_unchanged(session: Session, version: Version, region: str) -> bool:
