@@ -11,8 +11,9 @@ static const gs_origin remover = {.bytes = {[sizeof remover.bytes - 1] = 1}};
 struct filter {
     const struct gs_seen *seen;
     bool with_names;
-    struct gs_arena arena;
-    bool has_kept; /* the result removes something */
+    struct gs_arena *arena;
+    bool has_kept;            /* the result removes something */
+    bool has_bounded_counter; /* one was omitted */
     bool has_failed;
 };
 
@@ -45,7 +46,7 @@ static bool keeps(struct filter *filter, const gs_origin *origin, uint64_t seq) 
 }
 
 static void *allocate(struct filter *filter, uint32_t count, size_t size) {
-    void *items = count > 0 ? gs_arena_alloc(&filter->arena, count * size) : NULL;
+    void *items = count > 0 ? gs_arena_alloc(filter->arena, count * size) : NULL;
     filter->has_failed = filter->has_failed || (count > 0 && items == NULL);
     return items;
 }
@@ -78,6 +79,7 @@ static void filter_cleared(struct filter *filter, const struct gs_cleared **clea
     for (uint32_t i = 0; kept != NULL && i < *count; i++) {
         struct gs_cleared field = (*cleared)[i];
         if (field.type == GS_TYPE_BOUNDED_COUNTER) {
+            filter->has_bounded_counter = true;
             continue;
         }
         filter_dots(filter, &field.presence, &field.presence_count);
@@ -99,6 +101,12 @@ int gs_replay_remove(struct gs_replay *replay, const struct gs_change *change) {
     return gs_aggregate_apply(replay->state, &delta);
 }
 
+static void filter_change(struct filter *filter, struct gs_change *change) {
+    filter_dots(filter, &change->dots, &change->dot_count);
+    filter_marks(filter, &change->marks, &change->mark_count);
+    filter_cleared(filter, &change->cleared, &change->cleared_count);
+}
+
 /* Removes what `change` supersedes, as far as it was seen. */
 static int apply_removal(struct gs_replay *replay, struct gs_change change, struct filter *filter) {
     const struct gs_cleared replaced = {
@@ -106,9 +114,7 @@ static int apply_removal(struct gs_replay *replay, struct gs_change change, stru
     if (!gs_op_only_removes(change.kind)) {
         change = (struct gs_change){.kind = GS_OP_UNSET, .path = change.path, .cleared = &replaced, .cleared_count = 1};
     }
-    filter_dots(filter, &change.dots, &change.dot_count);
-    filter_marks(filter, &change.marks, &change.mark_count);
-    filter_cleared(filter, &change.cleared, &change.cleared_count);
+    filter_change(filter, &change);
     if (filter->has_failed || !filter->has_kept) {
         return filter->has_failed ? GS_ENOMEM : 0;
     }
@@ -123,24 +129,48 @@ static enum gs_op_kind probe_kind(enum gs_op_kind kind) {
     return gs_op_names_member((int)kind) ? GS_OP_REMOVE_MEMBER : kind;
 }
 
+/* Finds all values of the replayed state that `change` would replace. */
+static int probe(const struct gs_replay *replay, const struct gs_change *change, struct gs_arena *arena,
+                 struct gs_delta *ret_found) {
+    const struct gs_op op = {.kind = probe_kind(change->kind),
+                             .path = change->path,
+                             .value = change->value,
+                             .member = change->member,
+                             .leaves_rights = true,
+                             .again = change};
+    const struct gs_stamp stamp = {.origin = remover, .seq = replay->removals + 1, .clock = 1};
+    return gs_aggregate_prepare(replay->state, &op, 1, &stamp, "", arena, ret_found, NULL);
+}
+
 int gs_replay_supersede(struct gs_replay *replay, const struct gs_change *change, const struct gs_seen *seen,
                         bool with_names) {
-    const struct gs_op probe = {.kind = probe_kind(change->kind),
-                                .path = change->path,
-                                .value = change->value,
-                                .member = change->member,
-                                .leaves_rights = true,
-                                .again = change};
-    if (probe.kind == GS_OP_KIND_COUNT || seen->events == NULL) {
+    if (probe_kind(change->kind) == GS_OP_KIND_COUNT || seen->events == NULL) {
         return 0;
     }
-    const struct gs_stamp stamp = {.origin = remover, .seq = replay->removals + 1, .clock = 1};
-    struct filter filter = {.seen = seen, .with_names = with_names};
+    struct gs_arena arena = {0};
+    struct filter filter = {.seen = seen, .with_names = with_names, .arena = &arena};
     struct gs_delta found = {0};
-    int error = gs_aggregate_prepare(replay->state, &probe, 1, &stamp, "", &filter.arena, &found, NULL);
+    int error = probe(replay, change, &arena, &found);
     for (uint32_t i = 0; error == 0 && i < found.count; i++) {
         error = apply_removal(replay, found.changes[i], &filter);
     }
-    gs_arena_close(&filter.arena);
+    gs_arena_close(&arena);
     return error == GS_ENOMEM ? error : filter.has_kept;
+}
+
+int gs_replay_widen_removal(const struct gs_replay *replay, const struct gs_seen *seen, struct gs_arena *arena,
+                            struct gs_change *removal) {
+    struct filter filter = {.seen = seen, .with_names = true, .arena = arena};
+    struct gs_delta found = {0};
+    const int error = probe(replay, removal, arena, &found);
+    if (error != 0 || found.count != 1 || found.changes[0].kind != removal->kind) {
+        return error == GS_ENOMEM ? error : 0;
+    }
+    struct gs_change widened = found.changes[0];
+    widened.index = removal->index;
+    filter_change(&filter, &widened);
+    if (filter.has_kept && !filter.has_bounded_counter && !filter.has_failed) {
+        *removal = widened;
+    }
+    return filter.has_failed ? GS_ENOMEM : 0;
 }

@@ -40,6 +40,11 @@ bool gs_op_only_removes(enum gs_op_kind kind);
 int gs_replay_supersede(struct gs_replay *replay, const struct gs_change *change, const struct gs_seen *seen,
                         bool with_names);
 
+/* Rewrites a change that only removes, so that it removes those values of the replayed state that `seen` covers. The
+ * removal of a bounded counter stays as it is. The result borrows from `arena`. Returns 0 or GS_ENOMEM. */
+int gs_replay_widen_removal(const struct gs_replay *replay, const struct gs_seen *seen, struct gs_arena *arena,
+                            struct gs_change *removal);
+
 /* Applies `change` to the replayed state. The change must only remove existing values, identified by their dots (write
  * ids). Returns 0 or GS_ENOMEM. */
 int gs_replay_remove(struct gs_replay *replay, const struct gs_change *change);

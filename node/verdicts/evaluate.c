@@ -102,7 +102,7 @@ static struct gs_cached_state *cached_state(struct gs_evaluator *evaluator, cons
 
 /* The state that the change is validated against. */
 static int find_state(struct gs_evaluator *evaluator, const struct gs_event_change *change,
-                      const struct gs_exclusion *exclusion, const struct gs_aggregate **ret_state) {
+                      const struct gs_exclusion *exclusion, struct gs_survivors **ret_survivors) {
     struct gs_cached_state *cached = cached_state(evaluator, change);
     if (cached == NULL) {
         const struct gs_survivors_range range = {
@@ -123,7 +123,7 @@ static int find_state(struct gs_evaluator *evaluator, const struct gs_event_chan
         }
     }
     cached->used = ++evaluator->uses;
-    *ret_state = cached->survivors.replay.state;
+    *ret_survivors = &cached->survivors;
     return 0;
 }
 
@@ -228,8 +228,9 @@ static void omit_values(struct gs_violations *violations) {
 }
 
 static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *event, uint32_t index,
-                       const struct gs_rules *rules, const struct gs_aggregate *state,
+                       const struct gs_rules *rules, struct gs_survivors *survivors,
                        struct gs_violating_event *violating) {
+    const struct gs_aggregate *state = survivors->replay.state;
     const struct gs_event_change *change = &event->changes[index];
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
@@ -237,11 +238,15 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
                                   .violation_set = evaluator->violation_set,
                                   .change = change,
                                   .earlier_position = evaluator->earlier_position};
-    int error = gs_schema_judge_accepted(&rules->schema, state, &change->delta, gs_past_gains_sum, &gains, &violations);
+    struct gs_event_change adapted = *change;
+    int error = gs_survivors_adapt(survivors, &arena, &adapted.delta);
+    error = error != 0 ? error
+                       : gs_schema_judge_accepted(&rules->schema, state, &adapted.delta, gs_past_gains_sum, &gains,
+                                                  &violations);
     error = error != 0 ? error : gains.error;
     evaluator->work += RULES_WORK + gains.events_read;
     if (error == 0 && rules->script != NULL) {
-        error = run_check(evaluator, event, change, rules, state, &violations);
+        error = run_check(evaluator, event, &adapted, rules, state, &violations);
     }
     drop_spent_bounds(rules, &violations);
     if (change->seal != GS_SEAL_NONE) {
@@ -265,18 +270,19 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
         return 0;
     }
     const struct gs_rules *rules = NULL;
-    const struct gs_aggregate *state = NULL;
+    struct gs_survivors *survivors = NULL;
     int error = find_rules(evaluator, change, &rules);
     bool in_episode = rules != NULL && rules->compensates && exclusion.count > 0;
     if (error != 0 || rules == NULL || (!overtaken && !in_episode)) {
         return error;
     }
-    error = find_state(evaluator, change, &exclusion, &state);
+    error = find_state(evaluator, change, &exclusion, &survivors);
     if (error != 0 ||
-        (is_next && !in_episode && !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(state)))) {
+        (is_next && !in_episode &&
+         !gs_sweep_is_overtaken(evaluator->sweep, writer, gs_aggregate_context(survivors->replay.state)))) {
         return error;
     }
-    return apply_rules(evaluator, event, index, rules, state, violating);
+    return apply_rules(evaluator, event, index, rules, survivors, violating);
 }
 
 int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_logged_event *validated, bool is_next,

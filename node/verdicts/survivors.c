@@ -67,11 +67,36 @@ static int note_aware(struct gs_survivors *survivors, const struct gs_delta *del
     return gs_vector_seq(&survivors->aware, &delta->origin) == 0 ? gs_vector_set(&survivors->aware, &first) : 0;
 }
 
+static bool is_aware(struct gs_survivors *survivors, const struct gs_delta *delta) {
+    return survivors->aware.count > 0 && (gs_vector_seq(&survivors->aware, &delta->origin) != 0 ||
+                                          gs_delta_visit_claims(delta, gs_point_reaches_first, &survivors->aware) != 0);
+}
+
+int gs_survivors_adapt(struct gs_survivors *survivors, struct gs_arena *arena, struct gs_delta *delta) {
+    if (!is_aware(survivors, delta)) {
+        return 0;
+    }
+    struct gs_vector events = {0};
+    struct gs_places earlier = {0}; /* The state lacks what the event itself writes before a removal. */
+    struct gs_change *changes = gs_arena_copy(arena, delta->changes, delta->count * sizeof *changes);
+    int error = changes == NULL ? GS_ENOMEM : gs_vector_copy(&events, &survivors->replaced);
+    error = error != 0 ? error : gs_seen_add_claims(&events, delta);
+    for (uint32_t i = 0; error == 0 && i < delta->count; i++) {
+        if (gs_op_only_removes(changes[i].kind) && gs_places_overlap(&survivors->attempts.written, &changes[i]) &&
+            !gs_places_overlap(&earlier, &changes[i])) {
+            error =
+                gs_replay_widen_removal(&survivors->replay, &(struct gs_seen){.events = &events}, arena, &changes[i]);
+        }
+        error = error != 0 ? error : gs_places_add(&earlier, arena, &changes[i]);
+    }
+    delta->changes = error == 0 ? changes : delta->changes;
+    gs_vector_close(&events);
+    return error;
+}
+
 /* A writer that knew of an excluded change did not see what that had replaced, so its event replaces that too. */
 static int include(struct gs_survivors *survivors, const struct gs_delta *delta) {
-    bool aware =
-        survivors->aware.count > 0 && (gs_vector_seq(&survivors->aware, &delta->origin) != 0 ||
-                                       gs_delta_visit_claims(delta, gs_point_reaches_first, &survivors->aware) != 0);
+    bool aware = is_aware(survivors, delta);
     int error = aware ? note_aware(survivors, delta) : 0;
     for (uint32_t i = 0; aware && error == 0 && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];

@@ -48,6 +48,9 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
  * change to the aggregate. Returns 0 or GS_ENOMEM. */
 int gs_survivors_apply(struct gs_survivors *survivors, const struct gs_exclusion *exclusion,
                        const struct gs_event *event, const struct gs_delta *delta);
+/* Prepares a nonempty delta for validation against the rebuilt state. A value that a compensation restored has its old
+ * dots there, so the delta's removals must name those. The result borrows from `arena`. Returns 0 or GS_ENOMEM. */
+int gs_survivors_adapt(struct gs_survivors *survivors, struct gs_arena *arena, struct gs_delta *delta);
 /* Applies an operation, or ignores it if the state rejects it. Returns 0 or GS_ENOMEM. */
 int gs_survivors_apply_op(struct gs_survivors *survivors, const struct gs_op *op, gs_hlc clock);
 void gs_survivors_close(struct gs_survivors *survivors);

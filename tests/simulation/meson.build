@@ -47,6 +47,9 @@ test('simulation-queued-verdict', simulate, args: ['--verdicts', '--first', '462
 # A batch is rejected in part, its disk is lost, and the retry is answered from the rejections that a peer returns.
 test('simulation-lost-rejection', simulate, args: ['--first', '149218100217', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# An event swaps an item that a compensation restored, while another violation of the full set is still open.
+test('simulation-restored-item', simulate, args: ['--verdicts', '--first', '535870000002', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # A compensation unsets a counter, and a later one must preserve an increment that was concurrent with that unset.
 test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first', '148727000032', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
