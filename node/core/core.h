@@ -120,6 +120,7 @@ struct gs_core_config {
     gs_core_fetch_fn fetch; /* NULL: all states stay in memory. Else the shell answers update.loads, too */
     void *fetch_context;    /* borrowed */
     struct gs_shard shard;  /* the shard whose aggregates this node holds */
+    bool is_successor;      /* a split created the shard, so its log has foreign events (node/model/ownership.h) */
     uint8_t seed[32];       /* of the core's generator */
     uint64_t now_ms;        /* wall clock now: a new incarnation is stamped with it */
     /* What an earlier run on this machine has noted; a start that goes on from there needs nobody's answer. */

@@ -17,6 +17,7 @@ struct gs_past {
     struct gs_history_reader *reader;
     const struct gs_origin_name *origins; /* sorted, of GS_COMMAND_ORIGINS */
     uint32_t origin_count;
+    struct gs_shard shard;           /* determines which events are foreign (node/model/ownership.h); zeroed: none is */
     const char *region;              /* ours */
     struct gs_past_records *records; /* NULL, or records that several rebuilds at this look share; borrowed */
     bool keeps_actors; /* erased actors stay in the records, because checks read them; not for responses */

@@ -274,6 +274,7 @@ struct gs_command *gs_validator_step(struct gs_validator *validator, struct gs_h
     const struct gs_past past = {.reader = reader,
                                  .origins = validator->facts->result.origins.names,
                                  .origin_count = validator->facts->result.origins.count,
+                                 .shard = validator->facts->result.origins.shard,
                                  .records = &validator->read,
                                  .keeps_actors = true};
     int error = validator->facts->error != 0 || (reader == NULL && validator->exchange.has_schemas) ? GS_EBUSY : 0;

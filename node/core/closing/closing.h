@@ -27,9 +27,7 @@
 
 #include "gossip/batch.h"
 #include "gossip/trust.h"
-
-#define GS_ORIGIN_TYPE "gs.origin"
-#define GS_MEMBER_TYPE "gs.member"
+#include "node/model/internal_types.h"
 
 struct gs_core;
 struct gs_origin_state;

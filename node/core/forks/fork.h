@@ -39,9 +39,8 @@
 #include "gossip/batch.h"
 #include "gossip/trust.h"
 #include "node/model/commands/forks.h"
+#include "node/model/internal_types.h"
 
-/* The aggregates that hold decisions: gs.fork/ORIGIN in hexadecimal, register `decision`. Only internal writes. */
-#define GS_FORK_TYPE "gs.fork"
 /* Notes: a proof, a decision, what is to be imported; each followed by the origin and, the last, a number. What others
  * are to import begins with GS_NOTE_LEFT, and is for people. */
 #define GS_NOTE_FORK "fork-"

@@ -21,6 +21,7 @@
 #include "gossip/ask_message.h"
 #include "node/base/table.h"
 #include "node/model/command.h"
+#include "node/model/internal_types.h"
 
 struct gs_cell;
 struct gs_core;
@@ -31,13 +32,6 @@ struct gs_origin_state;
 struct gs_peer_state;
 struct gs_update;
 struct gs_wait;
-
-/* The type prefix of home records. The internal aggregate gs.home.TYPE/ID records the home of TYPE/ID: it is the origin
- * that holds the single right of the bounded counter /home. */
-#define GS_HOME_PREFIX "gs.home."
-/* The internal aggregate gs.homes/TYPE records each member's progress in switching the type to homes. It maps the
- * member's key to [round, step], as in struct gs_home_step_taken. */
-#define GS_HOMES_TYPE "gs.homes"
 
 enum {
     GS_HOME_TYPE_MAX = GS_ID_BYTES_MAX - 8, /* the longest name, in bytes, of a type with homes */

@@ -3,14 +3,11 @@
 #define GS_NODE_CORE_RECEIVE_HELD_H
 
 #include "gossip/batch.h"
+#include "node/model/internal_types.h"
 
 struct gs_command;
 struct gs_core;
 struct gs_update;
-
-/* The type of the aggregates that record operators' decisions about quarantined batches. Only `internal` writes may
- * change them. */
-#define GS_QUARANTINE_TYPE "gs.quarantine"
 
 enum {
     GS_HELD_ID_SIZE = 33 /* the size of a quarantined batch's id, including the terminating NUL */

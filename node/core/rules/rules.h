@@ -8,6 +8,7 @@
 #include "node/core/rules/access.h"
 #include "node/core/rules/gains.h"
 #include "node/core/rules/judging.h"
+#include "node/model/internal_types.h"
 
 #include <globalstate/aggregate.h>
 
@@ -21,14 +22,9 @@ struct gs_update;
 struct gs_write_change;
 struct gs_write_result;
 
-/* The type that stores schemas. Its register "schema" holds an array whose only element is the document. */
-#define GS_SCHEMA_TYPE "gs.schema"
 /* The map in which a schema's aggregate records renamed fields; see renames.h. */
 #define GS_SCHEMA_LINKS "names"
 enum { GS_PUBLIC_MAX_S = 86400 };
-/* The type that records violations found after regions have merged their events (node/verdicts). Its register
- * "violation" holds an array whose only element is the record. */
-#define GS_VIOLATION_TYPE "gs.violation"
 
 /* Extracts the schema or violation record from the `document` of a gs.schema or gs.violation aggregate. The field
  * `member` holds it as the only element of an array. Returns an empty slice if it is missing. */

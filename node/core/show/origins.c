@@ -89,7 +89,8 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
 
 struct gs_origins_result gs_origins_report(struct gs_report *report) {
     const struct gs_origin_name *names = list_names(report);
-    return (struct gs_origins_result){.names = names, .count = names != NULL ? report->core->origins.count : 0};
+    return (struct gs_origins_result){
+        .names = names, .count = names != NULL ? report->core->origins.count : 0, .shard = report->core->config.shard};
 }
 
 /* Nothing is stable while a trusted region has never written, because its first events may be on their way. */
@@ -109,7 +110,7 @@ int gs_origins_command(struct gs_core *core, struct gs_command *command, struct 
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_origin_name *names = list_names(&report);
     uint32_t count = names != NULL ? core->origins.count : 0;
-    command->result.origins = (struct gs_origins_result){.names = names, .count = count};
+    command->result.origins = (struct gs_origins_result){.names = names, .count = count, .shard = core->config.shard};
     command->error = report.error != 0 ? report.error : add_stability(core, names, count);
     command->result.origins.final_ms = final_ms(core);
     return command->request.origins.verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)

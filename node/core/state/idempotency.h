@@ -12,6 +12,7 @@
 
 #include "node/base/table.h"
 #include "node/model/command.h"
+#include "node/model/internal_types.h"
 
 struct gs_core;
 struct gs_keep_entries;
@@ -46,10 +47,6 @@ struct gs_idempotency_entry {
     gs_hlc clock;
     uint64_t versions[]; /* the versions of the changed aggregates after the event */
 };
-
-/* A request that was rejected or had nothing to do still gets an event if its key must be recorded. That event changes
- * nothing. It names an aggregate of this type, whose id is the response: the error's name or "ok". */
-#define GS_REQUEST_TYPE "gs.request"
 
 /* True if the entry belongs to a request that was rejected or changed nothing. `*ret_error` is then the request's error
  * code, or 0. If the response gave the reason of a failed `require` operation, `*ret_guard` is its index among the

@@ -370,10 +370,6 @@ static int check_ops(const struct gs_write_change *change, struct gs_problem *pr
 }
 
 static int check_reserved(const struct gs_write *write, struct gs_problem *problem) {
-    static const char *const reserved[] = {
-        GS_QUARANTINE_TYPE, GS_ORIGIN_TYPE,         GS_MEMBER_TYPE,    GS_REQUEST_TYPE,      GS_TURN_TYPE,
-        GS_BAN_TYPE,        GS_SCHEMA_TYPE,         GS_VIOLATION_TYPE, GS_SUBSCRIPTION_TYPE, GS_HOMES_TYPE,
-        GS_ERASURE_TYPE,    GS_ERASED_SUBJECT_TYPE, GS_ACTION_TYPE};
     for (uint32_t i = 0; i < write->change_count && !write->internal; i++) {
         struct gs_slice type = write->changes[i].aggregate_type;
         struct gs_slice home_of;
@@ -381,11 +377,10 @@ static int check_reserved(const struct gs_write *write, struct gs_problem *probl
             return gs_problem_set(problem, GS_EINVAL, "aggregateType",
                                   "the aggregate types %s… are reserved for internal use", GS_HOME_PREFIX);
         }
-        for (size_t j = 0; j < sizeof reserved / sizeof reserved[0]; j++) {
-            if (gs_slice_is(type, reserved[j])) {
-                return gs_problem_set(problem, GS_EINVAL, "aggregateType",
-                                      "the aggregate type %s is reserved for internal use", reserved[j]);
-            }
+        if (gs_type_is_internal(type)) {
+            return gs_problem_set(problem, GS_EINVAL, "aggregateType",
+                                  "the aggregate type %.*s is reserved for internal use", (int)type.length,
+                                  (const char *)type.bytes);
         }
         int error = check_ops(&write->changes[i], problem);
         if (error != 0) {

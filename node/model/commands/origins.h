@@ -4,6 +4,7 @@
 #define GS_NODE_MODEL_COMMANDS_ORIGINS_H
 
 #include "gossip/batch.h"
+#include "node/base/shard.h"
 
 struct gs_verdict_exchange;
 
@@ -27,7 +28,8 @@ struct gs_origins_request {
 struct gs_origins_result {
     const struct gs_origin_name *names; /* the names of all origins, sorted by origin */
     uint32_t count;
-    uint64_t final_ms; /* no event with an earlier timestamp can still arrive */
+    uint64_t final_ms;     /* no event with an earlier timestamp can still arrive */
+    struct gs_shard shard; /* this node's shard */
 };
 
 #endif

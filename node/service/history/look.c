@@ -27,6 +27,7 @@ int gs_look_open(struct gs_request *request, struct gs_look *look, struct gs_fau
     look->final_ms = look->names->result.origins.final_ms;
     look->past.origins = look->names->result.origins.names;
     look->past.origin_count = look->names->result.origins.count;
+    look->past.shard = look->names->result.origins.shard;
     look->past.region = request->service->region;
     look->pool = gs_gateway_history(gateway);
     if (look->pool == NULL) {

@@ -29,6 +29,7 @@ static int load_names(struct gs_tail *tail) {
     tail->names = names;
     tail->past.origins = names->result.origins.names;
     tail->past.origin_count = names->result.origins.count;
+    tail->past.shard = names->result.origins.shard;
     tail->past.region = tail->region;
     tail->log = gs_cursor_log_of(tail->region, names->result.origins.names, names->result.origins.count, tail->gateway);
     return 0;

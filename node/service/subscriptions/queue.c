@@ -48,6 +48,7 @@ static int copy_names(struct gs_queue *queue) {
     queue->names = names;
     queue->past.origins = names->result.origins.names;
     queue->past.origin_count = names->result.origins.count;
+    queue->past.shard = names->result.origins.shard;
     queue->past.region = queue->region;
     queue->log = gs_cursor_log_of(queue->region, queue->past.origins, queue->past.origin_count, queue->gateway);
     return 0;

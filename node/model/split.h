@@ -1,0 +1,28 @@
+/* What a store records about splits. A split divides shard I of N into its *successors*: the shards J of M with
+ * J mod N = I. Each successor begins as a copy of the *predecessor's* store. docs/growing.md has the procedure. */
+#ifndef GS_NODE_MODEL_SPLIT_H
+#define GS_NODE_MODEL_SPLIT_H
+
+#include "node/base/shard.h"
+
+enum { GS_SPLIT_NAME_MAX = 32 }; /* the maximum length in bytes of a split's name, which uses [a-z0-9-] */
+
+/* The split that created a shard. The struct is zeroed for a shard or unsharded cluster that no split created. */
+struct gs_lineage {
+    char name[GS_SPLIT_NAME_MAX + 1];
+    struct gs_shard root;                         /* the shard that began the log, and whose cluster id the log signs */
+    struct gs_shard predecessor;                  /* the shard that this split divided */
+    char predecessor_name[GS_SPLIT_NAME_MAX + 1]; /* the split that created the predecessor, or "" */
+};
+
+static inline bool gs_lineage_is_successor(const struct gs_lineage *lineage) {
+    return lineage->name[0] != '\0';
+}
+
+/* True if one or more splits of `ancestor` can create `shard`. A cluster without shards counts as shard 0 of 1. */
+static inline bool gs_shard_descends(struct gs_shard shard, struct gs_shard ancestor) {
+    const uint32_t count = ancestor.count > 0 ? ancestor.count : 1;
+    return shard.count > count && shard.count % count == 0 && shard.index % count == ancestor.index;
+}
+
+#endif
