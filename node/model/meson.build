@@ -19,6 +19,7 @@ model_lib = static_library(
     'readers.c',
     'retention.c',
     'shard_cluster.c', 'truncation.c',
+    'split_setting.c',
     'view.c',
     'violations.c',
     'render/conflicts.c',

@@ -410,6 +410,11 @@ void gs_gateway_set_front_queue(struct gs_gateway *gateway, uint64_t since_ms) {
     (void)since_ms;
 }
 
+bool gs_gateway_is_successor(const struct gs_gateway *gateway) {
+    (void)gateway;
+    return false;
+}
+
 bool gs_gateway_is_recovering(const struct gs_gateway *gateway) {
     return gateway->is_catching_up;
 }

@@ -35,6 +35,7 @@ struct gs_gateway {
     struct gs_node_status status;
     _Atomic uint64_t catching_up_since_ms;
     _Atomic bool is_recovering;
+    _Atomic bool is_successor;
     struct gs_view_cache *cache;
     _Atomic uint64_t reads_from[4]; /* aggregates that commands have read, by level */
     struct gs_causal_gate *causal_gate;
@@ -412,6 +413,14 @@ bool gs_gateway_is_recovering(const struct gs_gateway *gateway) {
 
 void gs_gateway_set_recovering(struct gs_gateway *gateway, bool is_recovering) {
     atomic_store(&gateway->is_recovering, is_recovering);
+}
+
+bool gs_gateway_is_successor(const struct gs_gateway *gateway) {
+    return atomic_load(&gateway->is_successor);
+}
+
+void gs_gateway_set_successor(struct gs_gateway *gateway, bool is_successor) {
+    atomic_store(&gateway->is_successor, is_successor);
 }
 
 void gs_gateway_set_catching_up(struct gs_gateway *gateway, bool is_catching_up) {

@@ -10,6 +10,7 @@
 #include "node/core/show/trouble.h"
 #include "node/history/pool.h"
 #include "node/model/command.h"
+#include "node/model/split.h"
 #include "node/runtime/gateway/causal_gate.h"
 #include "node/runtime/gateway/pending_command.h"
 #include "node/runtime/loading/loader.h"
@@ -80,7 +81,8 @@ struct gs_node_status {
     struct gs_core_stats core;
     struct gs_peer_lag peers[GS_NODE_PEERS_SHOWN];
     uint32_t peer_count;
-    uint64_t verified_ago_ms; /* since a comparison with a peer last came to an end; UINT64_MAX: none yet */
+    uint64_t verified_ago_ms;  /* since a comparison with a peer last came to an end; UINT64_MAX: none yet */
+    struct gs_lineage lineage; /* zeroed until the store has been opened */
     bool store_ok;
     uint64_t store_went_back;                         /* how often the store had lost acknowledged records */
     struct gs_breaker store_breaker, history_breaker; /* of writes; of reads of the past */
@@ -118,5 +120,8 @@ void gs_gateway_status(struct gs_gateway *gateway, struct gs_node_status *ret_st
 uint64_t gs_gateway_catching_up_since(const struct gs_gateway *gateway);
 /* True while the loop replays the log, and so takes no commands. Takes no lock. */
 bool gs_gateway_is_recovering(const struct gs_gateway *gateway);
+/* True if a split created the node's shard, so that its log has foreign events (node/model/ownership.h). It is false
+ * until the store is open, and is set before the core answers a command or the history can be read. Takes no lock. */
+bool gs_gateway_is_successor(const struct gs_gateway *gateway);
 
 #endif
