@@ -1,5 +1,6 @@
 #include "node/service/access/shard_guard.h"
 
+#include "node/model/internal_types.h"
 #include "node/service/handlers.h"
 #include "node/service/request/body_names.h"
 #include "node/service/request/query.h"
@@ -9,9 +10,8 @@
 
 #include <string.h>
 
-/* A client can write types that begin with "gs." unless the node uses them, so writes get no exemption. */
 static bool is_exempt(const struct gs_shard_tally *tally, struct gs_slice type) {
-    return !tally->is_write && type.length >= 3 && memcmp(type.bytes, "gs.", 3) == 0;
+    return !tally->is_write && gs_type_is_internal(type);
 }
 
 void gs_shard_tally_add(struct gs_shard_tally *tally, struct gs_slice type, struct gs_slice id) {

@@ -4,7 +4,7 @@
  * before the handler. A rejected request therefore changes nothing. tests/integration/shards/test_shards.py tries every
  * operation of the OpenAPI document.
  *
- * Each shard has system aggregates (types that begin with "gs.") of its own, so reads of them are not guarded. */
+ * Each shard has its own aggregates of the internal types (gs_type_is_internal), so reads of them are not guarded. */
 #ifndef GS_NODE_SERVICE_ACCESS_SHARD_GUARD_H
 #define GS_NODE_SERVICE_ACCESS_SHARD_GUARD_H
 

@@ -194,6 +194,23 @@ class Guard(Case):
         self.succeed(self.node.call("PUT", "/subscriptions/" + TWO, {"types": ["mail"]}))
         self.assertEqual(self.other.call("GET", "/schema/" + TWO).status, 404)
 
+    def test_types_of_clients_that_begin_with_gs_are_guarded(self):
+        for path in ("/state/gs.custom/", "/events/gs.custom/", "/events?type=gs.custom&id="):
+            self.check(wrong(2), "GET", path + TWO)
+        self.check(wrong(2), "POST", "/state/read", {"aggregates": [{"type": "gs.custom", "id": TWO}]})
+        with WebSocket(self.node.stream_port, timeout=60) as socket:
+            for name in (TWO, TWO + "::*"):
+                socket.subscribe("q", "gs.custom/" + name)
+                error = socket.receive()["error"]
+                self.assertEqual(outcome(error["status"], error), wrong(2))
+
+    def test_a_client_cannot_write_the_decision_about_a_fork(self):
+        for node in (self.node, self.plain):
+            for request in (("PUT", "/state/gs.fork/" + OWN, {"decision": 1}), ("POST", "/events", event(OWN, "gs.fork"))):
+                response = node.call(*request)
+                self.assertEqual(response.status, 400, response)
+                self.assertIn("reserved", response.json["detail"])
+
     def test_health_metrics_and_cors(self):
         for path in ("/health", "/health/live", "/health/ready"):
             self.assertEqual(self.node.call("GET", path).json["shard"], {"index": 1, "count": 3})
