@@ -5,7 +5,14 @@
 
 #include "node/base/shard.h"
 
+#include <string.h>
+
 enum { GS_SPLIT_NAME_MAX = 32 }; /* the maximum length in bytes of a split's name, which uses [a-z0-9-] */
+
+static inline bool gs_split_name_valid(const char *name) {
+    const size_t length = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    return length >= 1 && length <= GS_SPLIT_NAME_MAX && name[length] == '\0';
+}
 
 /* The split that created a shard. The struct is zeroed for a shard or unsharded cluster that no split created. */
 struct gs_lineage {

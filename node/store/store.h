@@ -178,6 +178,8 @@ struct gs_store_methods {
     int (*read_shard)(struct gs_store *store, struct gs_shard *ret_shard);
     /* Records the shard durably, unless one is recorded already. GS_ESTORE, GS_EIO. */
     int (*write_shard)(struct gs_store *store, struct gs_shard shard);
+    /* NULL if the engine writes nothing to a disk. See split.h. */
+    const struct gs_split_methods *split;
 
     void (*close)(struct gs_store *store); /* frees `store` */
 };

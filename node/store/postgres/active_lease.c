@@ -16,7 +16,7 @@
 
 enum { RESPONSE_MS = 3000, SERVER_NAME_MAX = 96 };
 
-#define SESSION_PREFIX "globalstate lease v"
+#define SESSION_PREFIX GS_PG_LEASE_SESSION
 #define IN_THIS_DATABASE "datname = current_database()"
 #define FENCED_NAME "'^globalstate .*" GS_PG_FENCE_MARK "[0-9]+$'"
 #define POLLER_NAME "'^" SESSION_PREFIX "([0-9]{1,9})" GS_PG_FENCE_MARK "([0-9]{1,18})$'" /* schema version, id */

@@ -10,6 +10,8 @@
 
 /* The application_name of each session of a fenced process ends with this mark and the id of the process. */
 #define GS_PG_FENCE_MARK " #"
+/* The name of a session that polls the lease begins with this text. */
+#define GS_PG_LEASE_SESSION "globalstate lease v"
 
 struct gs_pg_fence {
     _Atomic uint64_t id; /* This process's id in the lease, or 0 if it runs without a lease. */

@@ -2,6 +2,7 @@
  * between `begin` and `end` is one snapshot. */
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
+#include "node/store/postgres/split.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -389,6 +390,14 @@ static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *
     return gs_pg_read_kept(&reader_of(base)->link, span, visitor, problem);
 }
 
+static int split(struct gs_history_reader *base, struct gs_split_state *ret_state) {
+    return gs_pg_query_split(&reader_of(base)->link, ret_state);
+}
+
+static int split_part(struct gs_history_reader *base, uint64_t number, struct gs_split_part *part) {
+    return gs_pg_query_split_part(&reader_of(base)->link, number, part);
+}
+
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     turn_page(reader, NULL);
@@ -414,6 +423,8 @@ static const struct gs_history_methods methods = {
     .state = state,
     .removed_version = removed_version,
     .visit_kept = visit_kept,
+    .split = split,
+    .split_part = split_part,
     .close = close_reader,
 };
 

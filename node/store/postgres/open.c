@@ -2,6 +2,7 @@
 #include "node/store/migration.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/shard.h"
+#include "node/store/postgres/split.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -156,6 +157,7 @@ static const struct gs_store_methods postgres_methods = {
     .set_witness = gs_postgres_set_witness,
     .read_shard = gs_postgres_read_shard,
     .write_shard = gs_postgres_write_shard,
+    .split = &gs_postgres_split,
     .close = postgres_close,
 };
 

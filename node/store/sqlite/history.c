@@ -5,6 +5,7 @@
 #include "node/store/history.h"
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/split.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -399,6 +400,14 @@ static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *
     return gs_sqlite_read_kept(reader_of(base)->db, span, visitor, problem);
 }
 
+static int split(struct gs_history_reader *base, struct gs_split_state *ret_state) {
+    return gs_sqlite_query_split(reader_of(base)->db, ret_state);
+}
+
+static int split_part(struct gs_history_reader *base, uint64_t number, struct gs_split_part *part) {
+    return gs_sqlite_query_split_part(reader_of(base)->db, number, part);
+}
+
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     for (int i = 0; i < STATEMENT_COUNT; i++) {
@@ -425,6 +434,8 @@ static const struct gs_history_methods methods = {
     .state = state,
     .removed_version = removed_version,
     .visit_kept = visit_kept,
+    .split = split,
+    .split_part = split_part,
     .close = close_reader,
 };
 

@@ -2,6 +2,7 @@
 #include "node/store/failpoint.h"
 #include "node/store/lock_file.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/split.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -66,6 +67,7 @@ static const struct gs_store_methods sqlite_methods = {
     .watch = gs_sqlite_watch,
     .read_shard = gs_sqlite_read_shard,
     .write_shard = gs_sqlite_write_shard,
+    .split = &gs_sqlite_split,
     .close = sqlite_close,
 };
 
