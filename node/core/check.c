@@ -1,5 +1,6 @@
 #include "node/core/check.h"
 #include "node/core/receive/causal.h"
+#include "node/core/state/foreign.h"
 #include "node/core/storage.h"
 
 #include <string.h>
@@ -111,6 +112,17 @@ static bool cells_are_counted(const struct gs_core *core) {
            cold == core->stats.cold && dirty == core->digest->dirty_count && listed == core->cells.listed.count;
 }
 
+static bool cells_are_owned(const struct gs_core *core) {
+    for (struct gs_table_entry *it = gs_table_next(&core->cells.table, NULL); core->config.is_successor && it != NULL;
+         it = gs_table_next(&core->cells.table, it)) {
+        const struct gs_cell *cell = (const struct gs_cell *)it;
+        if (gs_core_is_foreign(core, gs_cell_type(cell), gs_cell_id(cell))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool requests_are_chained(const struct gs_core *core) {
     uint64_t count = 0;
     uint64_t number = 0;
@@ -164,6 +176,7 @@ static const struct {
                            "aggregates are listed, and none has changed after the open commit"},
      GS_CHECK_ALL,
      cells_are_counted},
+    {{"cells-are-owned", "no aggregate of another shard is in memory"}, GS_CHECK_ALL, cells_are_owned},
     {{"rules-are-current", "the active rules are those of the newest schemas"}, GS_CHECK_ALL, gs_rules_are_current},
     {{"indexes-are-current", "each index contains the existing aggregates, under their current values"},
      GS_CHECK_ALL,

@@ -24,6 +24,7 @@
 #include "node/core/storage.h"
 
 #include "gossip/run.h"
+#include "node/core/state/foreign.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -90,6 +91,9 @@ static int recover_states(struct gs_core *core, const struct gs_record *record, 
     for (uint32_t i = 0; error == 0 && i < head->count; i++) {
         for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
+            if (gs_change_is_foreign(core, change)) {
+                continue;
+            }
             struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
             if (cell == NULL || cell->kept_position > core->log.position) {
                 error = cell == NULL ? GS_ENOMEM : 0;

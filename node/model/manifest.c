@@ -1,7 +1,9 @@
-/* manifest := sum of the states ‖ (oldest entry ‖ last entry) of each journal; big-endian, 8 bytes each */
+/* manifest := sum of the states ‖ (oldest entry ‖ last entry) of each journal; big-endian, 8 bytes each
+ * scope    := index ‖ count; one byte each */
 #include "node/model/manifest.h"
 
 #include "gossip/bytes.h"
+#include "node/model/ownership.h"
 
 #include <globalstate/codec.h>
 
@@ -42,12 +44,31 @@ int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum) {
     return both.failed;
 }
 
+void gs_manifest_write_scope(struct gs_shard scope, struct gs_buffer *out) {
+    const uint8_t bytes[] = {(uint8_t)scope.index, (uint8_t)scope.count};
+    if (scope.count > 0) {
+        gs_write_bin(out, bytes, sizeof bytes);
+    }
+}
+
+/* If `rest` begins with a binary of this size, copies it to `ret_bytes` and advances `rest`. */
+static bool take_binary(struct gs_slice *rest, uint8_t *ret_bytes, size_t size) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, rest->bytes, rest->length);
+    gs_read_bin_exact(&reader, ret_bytes, size);
+    if (reader.error == 0) {
+        *rest = gs_slice_make(reader.at, (size_t)(reader.end - reader.at));
+    }
+    return reader.error == 0;
+}
+
 struct gs_slice gs_manifest_check_begin(struct gs_manifest_check *check, struct gs_slice checkpoint) {
     uint8_t manifest[MANIFEST_SIZE];
-    struct gs_reader reader;
-    gs_reader_init(&reader, checkpoint.bytes, checkpoint.length);
-    gs_read_bin_exact(&reader, manifest, sizeof manifest);
-    *check = (struct gs_manifest_check){.has_manifest = reader.error == 0};
+    uint8_t scope[2];
+    *check = (struct gs_manifest_check){.has_manifest = take_binary(&checkpoint, manifest, sizeof manifest)};
+    if (take_binary(&checkpoint, scope, sizeof scope)) {
+        check->scope = (struct gs_shard){.index = scope[0], .count = scope[1]};
+    }
     if (!check->has_manifest) {
         return checkpoint;
     }
@@ -56,7 +77,7 @@ struct gs_slice gs_manifest_check_begin(struct gs_manifest_check *check, struct 
         check->journals[i].next = gs_get_be(manifest + 8 + 16 * i, 8);
         check->journals[i].last = gs_get_be(manifest + 16 + 16 * i, 8);
     }
-    return gs_slice_make(reader.at, checkpoint.length - (size_t)(reader.at - checkpoint.bytes));
+    return checkpoint;
 }
 
 void gs_manifest_check_entries(struct gs_manifest_check *check, enum gs_keep_journal journal, uint64_t first,
@@ -67,7 +88,9 @@ void gs_manifest_check_entries(struct gs_manifest_check *check, enum gs_keep_jou
 }
 
 void gs_manifest_check_state(struct gs_manifest_check *check, const struct gs_keep_state *state) {
-    check->found_sum += gs_manifest_term(state->type, state->id, state->version, state->position);
+    if (!gs_is_foreign(check->scope, state->type, state->id)) {
+        check->found_sum += gs_manifest_term(state->type, state->id, state->version, state->position);
+    }
 }
 
 bool gs_manifest_lacks_entries(const struct gs_manifest_check *check, enum gs_keep_journal journal) {

@@ -111,8 +111,8 @@ struct gs_store_methods {
     int (*forget_kept)(struct gs_store *store);
     /* Optional. The census (node/model/manifest.h) of a complete log up to `*ret_position`, from the history index and
      * without reading the log. It is wrong if the index is damaged, and may be wrong after a crash. `project` must not
-     * be running. GS_ESTORE, GS_EIO, GS_ECORRUPT. */
-    int (*read_census)(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum);
+     * be running. Aggregates that are foreign to `scope` are not counted. GS_ESTORE, GS_EIO, GS_ECORRUPT. */
+    int (*read_census)(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum);
 
     /* Makes an empty store one whose log begins at `base`, with what is kept as of there or later: all of it, durable,
      * or nothing. Replay is then that of what the parts' checkpoint says. GS_EINVAL (the store is not empty, the base

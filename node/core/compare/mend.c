@@ -8,6 +8,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 
 #include <string.h>
 
@@ -65,7 +66,7 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
     if (cell != NULL && (cell->version > version || cell->last_group > slot->stored_group)) {
         return GS_MENDED_BUSY; /* what was read of the log is not all that memory has */
     }
-    if (cell == NULL && version == 0) {
+    if (cell == NULL && (version == 0 || gs_core_is_foreign(core, type, id))) {
         return GS_MENDED_WAS_RIGHT;
     }
     if (gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate) != 0) {

@@ -19,6 +19,7 @@
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/strip.h"
 #include "node/core/write/backlog.h"
@@ -57,11 +58,20 @@ static bool records_answer(struct gs_slice type) {
     return gs_slice_is(type, GS_REQUEST_TYPE);
 }
 
+static bool has_own_change(const struct gs_core *core, const struct gs_event *event) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        if (!gs_change_is_foreign(core, &event->changes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Acknowledgements say what a life had applied that has ended, and what nodes decide about origins they decide anew;
  * decisions about forks have counted. */
-static bool is_worth_writing(const struct gs_event *event) {
+static bool is_worth_writing(const struct gs_core *core, const struct gs_event *event) {
     static const char quarantine[] = GS_QUARANTINE_TYPE;
-    if (event->change_count == 0) {
+    if (!has_own_change(core, event)) {
         return false;
     }
     struct gs_slice type = event->changes[0].aggregate_type;
@@ -87,7 +97,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
         error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        if (!is_worth_writing(&events[i])) {
+        if (!is_worth_writing(core, &events[i])) {
             continue;
         }
         error = gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
@@ -348,18 +358,23 @@ static bool is_erased(const struct gs_core *core, const struct gs_event_change *
     return change->delta.erases || gs_erasure_has(core, change->aggregate_type, change->aggregate_id);
 }
 
-/* An event on an erased aggregate keeps only its changes to other aggregates. */
+/* An event on an erased or foreign aggregate keeps only its changes to other aggregates. */
 static int make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
                       struct gs_arena *arena, struct gs_write *ret_write) {
     struct gs_slice detached = event->detached;
+    uint32_t count = 0;
     struct gs_write_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
     if (changes == NULL) {
         return GS_ENOMEM;
     }
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
+        if (gs_change_is_foreign(core, change)) {
+            detached = is_erased(core, change) ? (struct gs_slice){0} : detached;
+            continue;
+        }
         if (is_erased(core, change)) {
-            changes[i] = (struct gs_write_change){
+            changes[count++] = (struct gs_write_change){
                 .aggregate_type = change->aggregate_type, .aggregate_id = change->aggregate_id, .kind = GS_WRITE_ERASE};
             detached = (struct gs_slice){0};
             continue;
@@ -374,19 +389,19 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
                 return error;
             }
         }
-        changes[i] = (struct gs_write_change){.aggregate_type = change->aggregate_type,
-                                              .aggregate_id = change->aggregate_id,
-                                              .kind = GS_WRITE_OPS,
-                                              .ops = ops,
-                                              .op_count = change->delta.count,
-                                              .prefix = "/ops"};
+        changes[count++] = (struct gs_write_change){.aggregate_type = change->aggregate_type,
+                                                    .aggregate_id = change->aggregate_id,
+                                                    .kind = GS_WRITE_OPS,
+                                                    .ops = ops,
+                                                    .op_count = change->delta.count,
+                                                    .prefix = "/ops"};
     }
     *ret_write = (struct gs_write){.event_type = event->event_type,
                                    .actor = event->actor,
                                    .idempotency = event->idempotency,
                                    .detached = detached,
                                    .internal = true,
-                                   .change_count = event->change_count,
+                                   .change_count = count,
                                    .changes = changes};
     if (!event->idempotency.present) {
         make_key(head, event->seq, &ret_write->idempotency);
@@ -399,7 +414,8 @@ static int make_write(const struct gs_core *core, const struct gs_batch_head *he
 static bool has_home(const struct gs_core *core, const struct gs_event *event) {
     bool any = false;
     for (uint32_t i = 0; i < event->change_count && !any; i++) {
-        any = gs_home_type_find(core, event->changes[i].aggregate_type) != NULL && !is_erased(core, &event->changes[i]);
+        any = gs_home_type_find(core, event->changes[i].aggregate_type) != NULL &&
+              !is_erased(core, &event->changes[i]) && !gs_change_is_foreign(core, &event->changes[i]);
     }
     return any;
 }

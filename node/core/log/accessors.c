@@ -30,6 +30,10 @@ uint64_t gs_keep_restored_position(const struct gs_core *core) {
     return core->keep->checkpoint_position;
 }
 
+bool gs_keep_is_inherited(const struct gs_core *core) {
+    return core->keep->is_inherited;
+}
+
 void gs_keep_note_snapshot_state(struct gs_core *core, uint64_t term) {
     GS_ASSERT(core->mode.recovering);
     core->keep->sum_change += term;

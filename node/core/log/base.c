@@ -77,6 +77,9 @@ int gs_base_check_root(struct gs_core *core) {
     if (!core->base->attested) {
         return core->base->position > 0 ? GS_ECORRUPT : 0;
     }
+    if (core->keep->is_inherited) {
+        return 0; /* the root includes foreign aggregates, so the shell verifies it with a core of that scope */
+    }
     int error = gs_digest_flush(core);
     if (error != 0 || is_attested(core, gs_digest_flushed_tree(core))) {
         return error;

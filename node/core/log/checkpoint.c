@@ -24,10 +24,12 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/write/spend.h"
 #include "node/model/heads.h"
+#include "node/model/split.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -64,6 +66,7 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
 /* The journals of `keep` have been written. */
 static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
     struct gs_buffer *out = &keep->core;
+    gs_manifest_write_scope(gs_core_scope(core), out);
     gs_write_array(out, 6);
     gs_write_uint(out, CHECKPOINT_VERSION);
     write_bin(out, core->config.cluster.bytes, GS_CLUSTER_SIZE);
@@ -146,6 +149,10 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
     struct gs_reader reader;
     uint8_t cluster[GS_CLUSTER_SIZE];
     bytes = gs_manifest_check_begin(&core->keep->restored, bytes);
+    core->keep->is_inherited = !gs_shard_equal(gs_core_scope(core), core->keep->restored.scope);
+    if (core->keep->is_inherited && !gs_shard_descends(gs_core_scope(core), core->keep->restored.scope)) {
+        return GS_ECORRUPT; /* it lacks some of this core's aggregates */
+    }
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t parts = gs_read_array(&reader, 6);
@@ -251,7 +258,7 @@ static int begin_cold(struct gs_core *core, const struct gs_keep_state *states, 
     struct gs_cell *cells[COLD_AT_ONCE];
     uint32_t count = 0;
     while (count < most && count < COLD_AT_ONCE && gs_cold_may_begin(core, &states[count]) &&
-           is_valid(&states[count])) {
+           is_valid(&states[count]) && !gs_core_is_foreign(core, states[count].type, states[count].id)) {
         count++;
     }
     *ret_count = count;
@@ -289,9 +296,20 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     return error != 0 ? error : gs_spend_restored(core, cell);
 }
 
+/* The manifest of an inherited checkpoint counts the row, but those of this core's checkpoints do not. */
+static void skip_foreign(struct gs_core *core, const struct gs_keep_state *state) {
+    const uint64_t before = core->keep->restored.found_sum;
+    gs_manifest_check_state(&core->keep->restored, state);
+    core->keep->sum_change -= core->keep->restored.found_sum - before;
+}
+
 int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *states, uint32_t count) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < count;) {
+        if (gs_core_is_foreign(core, states[i].type, states[i].id)) {
+            skip_foreign(core, &states[i++]);
+            continue;
+        }
         uint32_t cold = 0;
         error = begin_cold(core, states + i, count - i, &cold);
         i += cold;
@@ -303,7 +321,7 @@ int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *
 }
 
 const char *gs_checkpoint_mismatch(const struct gs_core *core) {
-    return core->base->position == 0 ? gs_manifest_check_end(&core->keep->restored) : NULL;
+    return core->base->position == 0 || core->keep->is_inherited ? gs_manifest_check_end(&core->keep->restored) : NULL;
 }
 
 bool gs_checkpoint_lacks_keys(const struct gs_core *core) {
@@ -311,7 +329,11 @@ bool gs_checkpoint_lacks_keys(const struct gs_core *core) {
 }
 
 bool gs_checkpoint_is_verifiable(const struct gs_core *core) {
-    return core->keep->restored.has_manifest || core->base->attested;
+    return core->keep->restored.has_manifest || (core->base->attested && !core->keep->is_inherited);
+}
+
+struct gs_shard gs_checkpoint_scope(const struct gs_core *core) {
+    return core->keep->restored.scope;
 }
 
 uint64_t gs_checkpoint_census(const struct gs_core *core) {

@@ -2,6 +2,7 @@
 #ifndef GS_NODE_CORE_LOG_CHECKPOINT_H
 #define GS_NODE_CORE_LOG_CHECKPOINT_H
 
+#include "node/base/shard.h"
 #include "node/model/keep.h"
 
 struct gs_core;
@@ -20,7 +21,8 @@ int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *
  *
  * Always returns NULL if the log is truncated. The checkpoint cannot be rebuilt then, so its attestation alone decides
  * whether the states are valid. The attestation does not cover the version number of an erased aggregate, whose state
- * is final. Correcting only that number would not justify loading a snapshot, which costs the region its history. */
+ * is final. Correcting only that number would not justify loading a snapshot, which costs the region its history.
+ * The exception is an inherited checkpoint (gs_keep_is_inherited), whose attestation this core cannot verify. */
 const char *gs_checkpoint_mismatch(const struct gs_core *core);
 /* True if the loaded checkpoint has lost some of its idempotency keys, which its attestation would not reveal. Call
  * after all of its rows are read from the store. */
@@ -28,6 +30,8 @@ bool gs_checkpoint_lacks_keys(const struct gs_core *core);
 /* True if the loaded checkpoint has a manifest (a checksum over its stored rows) or an attestation. Otherwise, a
  * missing or outdated row can only be detected by comparing gs_checkpoint_census with the log. */
 bool gs_checkpoint_is_verifiable(const struct gs_core *core);
+/* Returns the scope of the loaded checkpoint (node/model/manifest.h). */
+struct gs_shard gs_checkpoint_scope(const struct gs_core *core);
 /* Returns a checksum of the names and event counts of all aggregates (the sum of gs_census_term), for comparison with
  * the same sum over the log. */
 uint64_t gs_checkpoint_census(const struct gs_core *core);

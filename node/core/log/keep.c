@@ -245,7 +245,7 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
 /* A checkpoint must include all new idempotency keys, so only frequent checkpoints keep its size bounded. */
 static bool has_work(const struct gs_core *core) {
     return core->keep->far_count > 0 || gs_erasures_need_checkpoint(core) || is_late(core) ||
-           gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS;
+           gs_idempotency_last_number(core) >= core->keep->idempotency + GS_KEEP_KEYS || core->keep->is_inherited;
 }
 
 /* Something to keep, and neither an earlier keep under way nor one a moment ago? */
@@ -255,8 +255,8 @@ static bool is_due(const struct gs_core *core) {
 }
 
 uint64_t gs_keep_deadline(const struct gs_core *core) {
-    if (core->keep->under_way || core->keep->behind_oldest == NULL || core->mode.waiting_for_peers ||
-        !gs_group_is_empty(core)) {
+    if (core->keep->under_way || (core->keep->behind_oldest == NULL && !core->keep->is_inherited) ||
+        core->mode.waiting_for_peers || !gs_group_is_empty(core)) {
         return UINT64_MAX;
     }
     if (gs_base_matters(core) && gs_digest_delays_flush(core)) {
@@ -342,6 +342,7 @@ int gs_keep_done(struct gs_core *core, int error) {
         undo(core);
     } else {
         gs_cold_note_checkpoint_stored(core);
+        core->keep->is_inherited = false;
     }
     core->truncation->low = error == 0 && core->keep->low > 0 ? core->keep->low : core->truncation->low;
     int failed = 0;

@@ -28,3 +28,7 @@ void gs_priors_note(struct gs_core *core, const struct gs_cell *cell) {
         priors->failed = GS_ENOTFOUND;
     }
 }
+
+void gs_priors_note_unknown(struct gs_core *core) {
+    core->log.open.priors.failed = GS_ENOTFOUND;
+}

@@ -21,5 +21,7 @@ bool gs_core_commit_priors(const struct gs_core *core, struct gs_slice *ret_prio
 /* Saves an aggregate's current version and vector clock with the next commit. The core calls it just before an event
  * changes the aggregate. */
 void gs_priors_note(struct gs_core *core, const struct gs_cell *cell);
+/* Records that the next commit changes an aggregate whose version only the history index has. */
+void gs_priors_note_unknown(struct gs_core *core);
 
 #endif

@@ -19,6 +19,7 @@ struct gs_keeping {
     uint64_t idempotency; /* the number of the last idempotency entry in a checkpoint */
     uint64_t ledger;      /* the number of the last conflict ledger entry in a checkpoint */
     bool under_way;       /* a checkpoint is being stored */
+    bool is_inherited;    /* see gs_keep_is_inherited */
     /* The log position up to which the checkpoint that is being stored includes all events; 0 if that checkpoint has no
      * attestation. */
     uint64_t low;

@@ -1,5 +1,6 @@
 #include "node/core/receive/apply.h"
 #include "node/core/closing/closing.h"
+#include "node/core/log/priors.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/witness.h"
 #include "node/core/receive/held.h"
@@ -7,6 +8,7 @@
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry_races.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/model/erasure.h"
@@ -34,12 +36,15 @@ static int check_claim(void *context, const gs_origin *origin, gs_point at) {
 
 static int check_change(struct gs_core *core, struct claims *claims, const struct gs_event_change *change,
                         uint64_t seq) {
+    if (change->delta.erases && gs_erasure_is_forbidden(change->aggregate_type)) {
+        return GS_EFORMAT;
+    }
+    if (gs_change_is_foreign(core, change)) {
+        return 0; /* its owner validates it */
+    }
     struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
     if (cell == NULL) {
         return GS_ENOMEM;
-    }
-    if (change->delta.erases && gs_erasure_is_forbidden(change->aggregate_type)) {
-        return GS_EFORMAT;
     }
     if (cell->warm->check_round != core->validation->round) {
         cell->warm->check_round = core->validation->round;
@@ -108,6 +113,11 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
     uint64_t versions[GS_EVENT_AGGREGATES_MAX];
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
+        if (gs_change_is_foreign(core, change)) {
+            gs_priors_note_unknown(core);
+            versions[i] = 0;
+            continue;
+        }
         struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
         if (cell == NULL) {
             return GS_ENOMEM;

@@ -9,6 +9,7 @@
 #include "node/core/receive/apply.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 #include "node/model/op_properties.h"
 
 #include <globalstate/rights.h>
@@ -119,7 +120,7 @@ int gs_rights_check(const struct gs_core *core, const struct gs_batch_head *head
                 free(claims);
                 return GS_ECLOSING;
             }
-            if (names_bounded(&change->delta)) {
+            if (names_bounded(&change->delta) && !gs_change_is_foreign(core, change)) {
                 claims[found] = (struct claim){.cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id),
                                                .order = found,
                                                .delta = &change->delta};
@@ -127,7 +128,7 @@ int gs_rights_check(const struct gs_core *core, const struct gs_batch_head *head
             }
         }
     }
-    int error = check_claims(claims, (const struct gs_delta **)(claims + count), count);
+    int error = check_claims(claims, (const struct gs_delta **)(claims + count), found);
     free(claims);
     return error;
 }

@@ -5,6 +5,7 @@
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/ledger.h"
 #include "node/model/render/render.h"
 
@@ -32,7 +33,7 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
     for (; entry != NULL && entry->number > after && entry->group <= core->log.stored_group && count < max;
          entry = entry->newer) {
         count++;
-        if (gs_erasure_has(core, entry->type, entry->id)) {
+        if (gs_erasure_has(core, entry->type, entry->id) || gs_core_is_foreign(core, entry->type, entry->id)) {
             last = entry->number;
             continue;
         }

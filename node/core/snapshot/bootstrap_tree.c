@@ -13,6 +13,7 @@
 #include "node/core/snapshot/private.h"
 #include "node/core/snapshot/staged.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -138,7 +139,7 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     if (prefix == NULL && version == 0 && state.length == 0) {
         return gs_staged_remove(staged, &path, name); /* a removal, of the stage */
     }
-    if (version == 0 || (prefix != NULL && !lies_below(&path, prefix))) {
+    if (version == 0 || gs_core_is_foreign(core, type, id) || (prefix != NULL && !lies_below(&path, prefix))) {
         return GS_EFORMAT;
     }
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);

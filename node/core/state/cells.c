@@ -4,6 +4,7 @@
 #include "node/core/cold/cold.h"
 #include "node/core/index/follow.h"
 #include "node/core/replica.h"
+#include "node/core/state/foreign.h"
 #include "node/model/view.h"
 
 #include <globalstate/parts.h>
@@ -107,7 +108,7 @@ void gs_cell_account(struct gs_core *core, struct gs_cell *cell) {
 
 struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct gs_cell *cell = gs_cell_find(core, type, id);
-    if (cell != NULL || !gs_id_valid(type) || !gs_id_valid(id)) {
+    if (cell != NULL || !gs_id_valid(type) || !gs_id_valid(id) || gs_core_is_foreign(core, type, id)) {
         return cell;
     }
     cell = gs_cell_new(type, id, gs_aggregate_new(NULL));

@@ -168,7 +168,7 @@ struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_
 void gs_cell_free(struct gs_cell *cell); /* the cell must not be in any table or list */
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Returns the aggregate's table entry, which is created with an empty state if there is none. Returns NULL when out of
- * memory, or if the type or id is invalid. */
+ * memory, if the type or id is invalid, or if the aggregate is foreign (foreign.h). */
 struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Attaches a loaded state to a table entry that has none in memory, and takes ownership of `aggregate`. Returns 0, or
  * GS_ENOMEM after freeing the aggregate. */

@@ -11,6 +11,7 @@
 #include "node/core/origins/witness.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/private.h"
 
 #include <globalstate/json.h>
@@ -242,16 +243,23 @@ static int record(void *context, const struct gs_conflict *conflict) {
     return error;
 }
 
-void gs_ledger_erase(struct gs_core *core) {
+/* The entry stays in the list, because the journal's entries are numbered consecutively. */
+static void empty_entry(struct gs_ledger *ledger, struct gs_ledger_entry *entry) {
     static const uint8_t empty[] = GS_LEDGER_EMPTY;
+    size_t names = entry->type.length + entry->id.length;
+    if (entry->length > names + sizeof empty) {
+        sodium_memzero(entry->bytes + names, entry->length - names);
+        memcpy(entry->bytes + names, empty, sizeof empty);
+        ledger->bytes -= entry->length - names - sizeof empty;
+        entry->length = names + sizeof empty;
+        entry->fingerprint = 0;
+    }
+}
+
+void gs_ledger_erase(struct gs_core *core) {
     for (struct gs_ledger_entry *entry = core->ledger->oldest; entry != NULL; entry = entry->newer) {
-        size_t names = entry->type.length + entry->id.length;
-        if (entry->length > names + sizeof empty && gs_erasure_has(core, entry->type, entry->id)) {
-            sodium_memzero(entry->bytes + names, entry->length - names);
-            memcpy(entry->bytes + names, empty, sizeof empty);
-            core->ledger->bytes -= entry->length - names - sizeof empty;
-            entry->length = names + sizeof empty;
-            entry->fingerprint = 0;
+        if (gs_erasure_has(core, entry->type, entry->id)) {
+            empty_entry(core->ledger, entry);
         }
     }
 }
@@ -334,5 +342,10 @@ int gs_ledger_read_entry(struct gs_core *core, struct gs_reader *reader, uint64_
         return reader->error != 0 ? reader->error : GS_ECORRUPT;
     }
     core->ledger->recorded = number - 1;
-    return gs_ledger_restore(core->ledger, fingerprint, type_length, id_length, bytes);
+    int error = gs_ledger_restore(core->ledger, fingerprint, type_length, id_length, bytes);
+    struct gs_ledger_entry *entry = core->ledger->newest;
+    if (error == 0 && gs_core_is_foreign(core, entry->type, entry->id)) {
+        empty_entry(core->ledger, entry);
+    }
+    return error;
 }

@@ -4,6 +4,7 @@
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/ledger.h"
 #include "node/core/state/private.h"
 
@@ -95,7 +96,8 @@ int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct g
                                          .recorded = core->ledger->recorded};
     for (const struct gs_ledger_entry *entry = core->ledger->newest; entry != NULL && report.error == 0;
          entry = entry->older) {
-        if (!is_wanted(entry, command) || gs_erasure_has(core, entry->type, entry->id)) {
+        if (!is_wanted(entry, command) || gs_erasure_has(core, entry->type, entry->id) ||
+            gs_core_is_foreign(core, entry->type, entry->id)) {
             continue;
         }
         if (page->count == limit) {

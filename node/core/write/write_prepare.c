@@ -11,6 +11,7 @@
 #include "node/core/rules/size_limit.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/volatile/volatile.h"
 #include "node/core/write/dot_names.h"
@@ -395,6 +396,17 @@ int gs_write_check(const struct gs_write *write, struct gs_problem *problem) {
     return error != 0 ? error : check_reserved(write, problem);
 }
 
+static int check_owned(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
+    for (uint32_t i = 0; core->config.is_successor && i < write->change_count; i++) {
+        const struct gs_slice id = write->changes[i].aggregate_id;
+        if (gs_core_is_foreign(core, write->changes[i].aggregate_type, id)) {
+            return gs_problem_set(problem, GS_EINVAL, "aggregateId", "the id %.*s belongs to shard %u", (int)id.length,
+                                  (const char *)id.bytes, (unsigned)gs_shard_of(id, core->config.shard.count));
+        }
+    }
+    return 0;
+}
+
 /* Neither in an event of durable state, nor in one command that stands or falls with it. */
 static int check_durable(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
     for (uint32_t i = 0; i < write->change_count; i++) {
@@ -497,6 +509,7 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
 int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, const struct gs_write *write,
                      struct gs_arena *arena, struct gs_prepared *ret_prepared, struct gs_write_result *result) {
     int error = gs_write_check(write, &result->problem);
+    error = error != 0 ? error : check_owned(core, write, &result->problem);
     error = error != 0 ? error : check_durable(core, write, &result->problem);
     error = error != 0 ? error : gs_erasure_admit(core, write, &result->problem);
     error = error != 0 ? error : check_feature_level(core, write, &result->problem);

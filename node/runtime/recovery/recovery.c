@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/log/keeping.h"
 #include "node/core/recover.h"
 #include "node/core/snapshot/giving.h"
 #include "node/runtime/health/notify.h"
@@ -155,12 +156,38 @@ static bool is_damage(int error) {
     return error == GS_ECORRUPT || error == GS_EVERSION || error == GS_EFORMAT || error == GS_ETOOBIG;
 }
 
+static int on_checkpointed_record(void *context, uint64_t position, struct gs_slice record) {
+    const struct recovery *recovery = context;
+    return position <= gs_keep_restored_position(recovery->core) ? on_record(context, position, record) : 0;
+}
+
+/* The attestation of a checkpoint from before a split includes foreign aggregates. A temporary core that has the
+ * checkpoint's scope verifies it. */
+static int verify_inherited(const struct recovery *successor, struct gs_store *store) {
+    struct gs_core_config config = *successor->config;
+    config.shard = gs_checkpoint_scope(successor->core);
+    config.is_successor = config.shard.count > 0;
+    struct gs_recovery_report report = {0};
+    struct gs_problem problem = {0};
+    struct recovery recovery = {.config = &config, .report = &report};
+    int error = begin(&recovery, NULL, &problem);
+    error = error != 0 ? error : restore(&recovery, store, &problem);
+    error = error != 0 ? error : store->methods->replay_after(store, recovery.low, on_checkpointed_record, &recovery);
+    error = error != 0 ? error : gs_checkpoint_verify(recovery.core);
+    gs_core_free(recovery.core);
+    return error;
+}
+
 static int verify(struct recovery *recovery, struct gs_store *store) {
     const int error = gs_checkpoint_verify(recovery->core);
+    if (error == 0 && store->log_base.position > 0 && gs_keep_is_inherited(recovery->core)) {
+        return verify_inherited(recovery, store);
+    }
     if (error != 0 || !recovery->report->used_kept || gs_checkpoint_is_verifiable(recovery->core)) {
         return error;
     }
-    return gs_census_check(store, gs_checkpoint_census(recovery->core), beat, recovery);
+    const struct gs_shard scope = recovery->config->is_successor ? recovery->config->shard : (struct gs_shard){0};
+    return gs_census_check(store, scope, gs_checkpoint_census(recovery->core), beat, recovery);
 }
 
 static int recover_once(struct gs_store *store, const struct gs_core_config *config,

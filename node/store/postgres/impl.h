@@ -178,7 +178,7 @@ int gs_postgres_visit_kept(struct gs_store *store, const struct gs_kept_visitor 
 int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
                     struct gs_problem *problem);
 int gs_postgres_forget_kept(struct gs_store *store);
-int gs_postgres_read_census(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum);
+int gs_postgres_read_census(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum);
 /* The first row: version, position, updated, hash, state, a column named body, and, last, its pieces if it has any.
  * GS_ECORRUPT, GS_ENOMEM.
  */

@@ -5,6 +5,7 @@
  * on this one: if this one were lost, the next start would skip the events of its states.
  */
 #include "node/model/manifest.h"
+#include "node/model/ownership.h"
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/index/patch.h"
@@ -394,19 +395,22 @@ int gs_postgres_forget_kept(struct gs_store *store) {
 }
 
 struct census {
+    struct gs_shard scope;
     uint64_t position, sum;
 };
 
 static int add_to_census(void *context, const PGresult *row) {
     struct census *census = context;
-    census->sum += gs_census_term(value_of(row, 0), value_of(row, 1), gs_pg_number(row, 0, 2));
+    if (!gs_is_foreign(census->scope, value_of(row, 0), value_of(row, 1))) {
+        census->sum += gs_census_term(value_of(row, 0), value_of(row, 1), gs_pg_number(row, 0, 2));
+    }
     census->position = gs_pg_number(row, 0, 3);
     return 0;
 }
 
-int gs_postgres_read_census(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum) {
+int gs_postgres_read_census(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    struct census census = {0};
+    struct census census = {.scope = scope};
     uint64_t count = 0;
     if (gs_pg_connect(postgres, NULL) != 0 ||
         gs_pg_each_row(&postgres->link, "census", add_to_census, &census, &count) != 0) {

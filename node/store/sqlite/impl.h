@@ -209,7 +209,7 @@ int gs_sqlite_visit_kept(struct gs_store *store, const struct gs_kept_visitor *v
 int gs_sqlite_read_kept(sqlite3 *db, const struct gs_log_span *span, const struct gs_kept_visitor *visitor,
                         struct gs_problem *problem);
 int gs_sqlite_forget_kept(struct gs_store *store);
-int gs_sqlite_read_census(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum);
+int gs_sqlite_read_census(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum);
 /* One transaction that is not synced; `write` returns SQLITE_OK or an SQLite error. Errors as gs_sqlite_keep. */
 int gs_sqlite_write_behind(struct gs_sqlite *sqlite, int (*write)(struct gs_sqlite *sqlite, const void *context),
                            const void *context);

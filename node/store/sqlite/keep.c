@@ -1,6 +1,7 @@
 /* Keeping states beside the log (node/model/keep.h): one transaction a keep, not synced, as nothing in it is
  * the only copy of anything. Every row has a hash over all of it; what does not match is named, and is not used. */
 #include "node/model/manifest.h"
+#include "node/model/ownership.h"
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/sqlite/impl.h"
@@ -319,7 +320,7 @@ static struct gs_slice name_at(sqlite3_stmt *row, int column) {
     return gs_slice_make(text, (size_t)sqlite3_column_bytes(row, column));
 }
 
-int gs_sqlite_read_census(struct gs_store *store, uint64_t *ret_position, uint64_t *ret_sum) {
+int gs_sqlite_read_census(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum) {
     static const char sql[] = "SELECT type, id, version, (SELECT position FROM index_merged) FROM aggregates";
     sqlite3_stmt *rows = NULL;
     uint64_t position = 0;
@@ -327,7 +328,9 @@ int gs_sqlite_read_census(struct gs_store *store, uint64_t *ret_position, uint64
     int result = sqlite3_prepare_v2(gs_sqlite_of(store)->db, sql, -1, &rows, NULL);
     for (result = result == SQLITE_OK ? sqlite3_step(rows) : result; result == SQLITE_ROW;
          result = sqlite3_step(rows)) {
-        sum += gs_census_term(name_at(rows, 0), name_at(rows, 1), (uint64_t)sqlite3_column_int64(rows, 2));
+        if (!gs_is_foreign(scope, name_at(rows, 0), name_at(rows, 1))) {
+            sum += gs_census_term(name_at(rows, 0), name_at(rows, 1), (uint64_t)sqlite3_column_int64(rows, 2));
+        }
         position = (uint64_t)sqlite3_column_int64(rows, 3);
     }
     (void)sqlite3_finalize(rows); /* repeats the error of the step */
