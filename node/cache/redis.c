@@ -606,6 +606,13 @@ int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_re
     return 0;
 }
 
+void gs_redis_set_cluster(struct gs_redis *redis, const gs_cluster *cluster) {
+    char text[2 * GS_CLUSTER_SIZE + 1];
+    sodium_bin2hex(text, sizeof text, cluster->bytes, sizeof cluster->bytes);
+    memcpy(redis->prefix + strlen("gs/"), text, sizeof text - 1);
+    redis->probe_length = name_entry(redis, word("gs.probe/"), &redis->probe).length;
+}
+
 void gs_redis_close(struct gs_redis *redis, void (*closed)(void *context), void *context) {
     redis->closed = closed;
     redis->closed_context = context;

@@ -30,7 +30,7 @@ struct gs_redis;
 struct gs_redis_config {
     uv_loop_t *loop;
     const char *url;     /* The Redis URL (redis_url.h), which is copied. */
-    gs_cluster cluster;  /* The cluster id that the core uses. */
+    gs_cluster cluster;  /* The cluster id in the keys. */
     const char *region;  /* The region's name, which is copied. */
     uint32_t timeout_ms; /* The timeout of a read; 0 means GS_REDIS_TIMEOUT_MS. */
     /* The consecutive failures that open the circuit breaker; 0 means GS_BREAKER_THRESHOLD. */
@@ -41,6 +41,9 @@ struct gs_redis_config {
 /* Starts connecting and keeps retrying, so an unavailable Redis is not an error. Errors: GS_EINVAL for an invalid URL,
  * GS_ENOMEM, GS_EIO. */
 int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_redis, struct gs_problem *problem);
+
+/* Replaces the cluster id in the keys of later reads and puts. */
+void gs_redis_set_cluster(struct gs_redis *redis, const gs_cluster *cluster);
 
 /* Completes pending reads with GS_REDIS_UNAVAILABLE, and calls `closed` once after all handles and memory are released.
  * Neither happens within this call. `redis` must not be NULL or already closed. */

@@ -8,6 +8,7 @@
 #include "node/cli/salvage_rejected.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/recovery/recovery.h"
+#include "node/store/split.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -53,10 +54,17 @@ static int cut(const struct task *task, struct gs_store *store, const struct gs_
     return 0;
 }
 
-/* With the wrong shard, every record would count as damaged. The log's cluster id replaces a lost or damaged row. */
+/* Finds the shard whose cluster id the log signs. With the wrong shard, every record would count as damaged. The log's
+ * cluster id replaces a lost or damaged row. */
 static int find_shard(const struct task *task, struct gs_store *store, struct gs_shard *shard) {
     gs_cluster logged;
-    int error = store->methods->read_shard != NULL ? store->methods->read_shard(store, shard) : 0;
+    struct gs_split_state split;
+    int error = gs_split_read(store, &split);
+    if (error == 0 && gs_lineage_is_successor(&split.lineage)) {
+        *shard = split.lineage.root;
+        return 0;
+    }
+    error = error == 0 && store->methods->read_shard != NULL ? store->methods->read_shard(store, shard) : error;
     if (error != GS_ENOTFOUND && error != GS_ECORRUPT) {
         return error;
     }

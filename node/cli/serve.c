@@ -23,6 +23,7 @@
 #include "node/runtime/config/config.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/loop/node.h"
+#include "node/runtime/recovery/store_shard.h"
 #include "node/script/script.h"
 #include "node/store/audit/audit.h"
 #include "node/store/engine.h"
@@ -51,7 +52,8 @@ enum { IDEMPOTENCY_SPARE = 1 << 19 /* keys, about 80 MB, while the database is s
 struct service {
     struct gs_serve_config config;
     char timeline[GS_TIMELINE_MAX + 1];
-    bool has_store_timeline; /* `timeline` was read with the store open */
+    bool has_store_timeline;   /* `timeline` was read with the store open */
+    struct gs_lineage lineage; /* that of GS_SPLIT until the store is open */
     struct gs_key_pair keys;
     struct gs_trust trust;
     uv_loop_t loop;
@@ -139,15 +141,17 @@ static int set_profile(struct service *service, const struct gs_trust *trust, st
     const struct gs_profile profile = {.cluster = gs_shard_cluster(config->cluster, config->shard),
                                        .region = config->region,
                                        .timeline = service->has_store_timeline ? service->timeline : config->timeline,
+                                       .lineage = service->lineage,
                                        .key = service->keys.public_key,
                                        .trust = trust};
     return service->lease != NULL ? gs_lease_set_profile(service->lease, &profile, problem) : 0;
 }
 
-static int name_links(void *context, const struct gs_note_place *notes, gs_cluster *ret_links,
-                      struct gs_problem *problem) {
+static int name_links(void *context, const struct gs_note_place *notes, const struct gs_lineage *lineage,
+                      gs_cluster *ret_links, struct gs_problem *problem) {
     struct service *service = context;
-    const gs_cluster cluster = gs_shard_cluster(service->config.cluster, service->config.shard);
+    const gs_cluster cluster = gs_shard_own_cluster(service->config.cluster, service->config.shard, lineage);
+    service->lineage = *lineage;
     int error = read_timeline(service, notes, problem);
     service->has_store_timeline = error == 0;
     error = error != 0 ? error : set_profile(service, &service->trust, problem);
@@ -447,6 +451,7 @@ static int start_node(struct service *service, struct gs_problem *problem) {
             },
         .cluster_name = config->cluster,
         .shard = config->shard,
+        .lineage = config->lineage,
         .links = gs_timeline_cluster(&cluster, service->timeline),
         .database_url = config->database_url,
         .lease = service->lease,
@@ -609,7 +614,9 @@ static int run(struct service *service, struct gs_problem *problem) {
     expire_idle_locks(&service->config);
     int error = 0;
     if (service->config.standby) {
-        error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, service->config.shard,
+        const struct gs_shard_settings settings = {.shard = service->config.shard, .lineage = service->config.lineage};
+        service->lineage = settings.lineage;
+        error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, &settings,
                              &service->lease, problem);
         error = error != 0 ? error : set_profile(service, &service->trust, problem);
     }

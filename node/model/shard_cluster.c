@@ -1,5 +1,7 @@
 #include "node/model/shard_cluster.h"
 
+#include "node/model/split_setting.h"
+
 #include <string.h>
 
 _Static_assert(GS_CLUSTER_SIZE == 16, "a cluster id is the result of gs_hash16");
@@ -10,6 +12,21 @@ gs_cluster gs_shard_cluster(const char *name, struct gs_shard shard) {
     gs_cluster cluster = unsharded;
     if (shard.count != 0) {
         gs_hash16("gs-shard-v1", unsharded.bytes, sizeof unsharded.bytes, numbers, sizeof numbers, cluster.bytes);
+    }
+    return cluster;
+}
+
+gs_cluster gs_shard_log_cluster(const char *name, struct gs_shard shard, const struct gs_lineage *lineage) {
+    return gs_shard_cluster(name, gs_lineage_is_successor(lineage) ? lineage->root : shard);
+}
+
+gs_cluster gs_shard_own_cluster(const char *name, struct gs_shard shard, const struct gs_lineage *lineage) {
+    const gs_cluster unsplit = gs_shard_cluster(name, shard);
+    gs_cluster cluster = unsplit;
+    if (gs_lineage_is_successor(lineage)) {
+        char setting[GS_SPLIT_SETTING_SIZE];
+        gs_split_setting_format(lineage, setting);
+        gs_hash16("gs-split-v1", unsplit.bytes, sizeof unsplit.bytes, setting, strlen(setting), cluster.bytes);
     }
     return cluster;
 }
@@ -36,15 +53,22 @@ int gs_shard_check_store(struct gs_shard stored, struct gs_shard configured, str
     }
     gs_shard_format(stored, theirs);
     gs_shard_format(configured, ours);
+    if (gs_shard_descends(configured, stored)) {
+        return gs_problem_set(problem, GS_ECLUSTER, "GS_SHARD",
+                              "GS_SHARD is %s, but the store %s%s: it was not split, or is from before the split; use "
+                              "globalstate split, a later backup, or an empty store with GS_SPLIT; or %s%s",
+                              ours, stored.count == 0 ? "was created without GS_SHARD" : "belongs to shard ", theirs,
+                              stored.count == 0 ? "unset GS_SHARD" : "set GS_SHARD=", theirs);
+    }
     if (stored.count == 0) {
         return gs_problem_set(
             problem, GS_ECLUSTER, "GS_SHARD",
-            "GS_SHARD is %s, but the store was created without GS_SHARD and cannot be split; unset GS_SHARD, or give "
-            "each shard a new store and move the data with globalstate export-state and import",
+            "GS_SHARD is %s, but the store was created without GS_SHARD; unset GS_SHARD, or divide the "
+            "store into two or more shards with globalstate split",
             ours);
     }
     return gs_problem_set(problem, GS_ECLUSTER, "GS_SHARD",
-                          "GS_SHARD is %s, but the store belongs to shard %s permanently; set GS_SHARD=%s, or use "
+                          "GS_SHARD is %s, but the store belongs to shard %s; set GS_SHARD=%s, or use "
                           "another DATABASE_URL and GS_DATA_DIR",
                           configured.count != 0 ? ours : "not set", theirs, theirs);
 }

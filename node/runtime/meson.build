@@ -52,6 +52,7 @@ runtime_lib = static_library(
     'loop/node_cache.c',
     'loop/node_commands.c',
     'loop/node_heal.c',
+    'loop/node_identity.c',
     'loop/node_insight.c',
     'loop/node_lifecycle.c',
     'loop/node_links.c',

@@ -10,7 +10,7 @@
 #ifndef GS_NODE_STORE_LEASE_H
 #define GS_NODE_STORE_LEASE_H
 
-#include "node/base/shard.h"
+#include "node/store/split.h"
 
 #include <globalstate/error.h>
 
@@ -38,6 +38,7 @@ struct gs_lease_row {
     bool is_too_new;    /* The database schema is newer than this program supports. */
     bool has_shard;     /* `shard` is valid: a node has used the store, and has recorded its shard there. */
     struct gs_shard shard;
+    struct gs_split_state split; /* valid if `has_shard` */
     /* The configuration that a standby must match (cluster, region, timeline and public keys), as a lease holder last
      * recorded it, or "". It is borrowed until the next `read`. */
     const char *profile;

@@ -151,6 +151,8 @@ struct gs_gateway *fake_gateway_new(const char *region, struct gs_shard shard) {
         fake_gateway_free(gateway);
         return NULL;
     }
+    gs_causal_gate_set_shard(gateway->causal_gate, shard);
+    gs_causal_gate_set_lineage(gateway->causal_gate, &(struct gs_lineage){0});
     if (gs_core_new(&config, &gateway->core) != 0 || run(gateway, (struct gs_core_event){.type = GS_CORE_START}) != 0 ||
         fake_quarantine_fill(&config, step_one, gateway) != 0) {
         fake_gateway_free(gateway);

@@ -11,6 +11,7 @@
 #include "node/front/http/server.h"
 #include "node/history/finding.h"
 #include "node/runtime/lease/lease.h"
+#include "node/runtime/recovery/store_shard.h"
 #include "node/script/script.h"
 #include "node/service/route.h"
 #include "node/store/audit/audit.h"
@@ -76,7 +77,7 @@ static bool set_option(struct options *options, const char *name, size_t length,
     } else if (IS("auth")) {
         service->auth.off = strcmp(value, "off") == 0;
     } else if (IS("standby")) { /* The lease is never started, so it opens no connection. */
-        return gs_lease_new("postgres://", 5000, (struct gs_shard){0}, &service->lease, NULL) == 0;
+        return gs_lease_new("postgres://", 5000, &(struct gs_shard_settings){0}, &service->lease, NULL) == 0;
     } else if (IS("shard")) {
         return gs_shard_parse(gs_slice_make(value, strlen(value)), &service->shard);
     } else {

@@ -33,6 +33,47 @@ static void test_round_trip(void **state) {
     gs_buffer_close(&out);
 }
 
+/* `lineage` is NULL for a node that has not opened its store. */
+static bool is_foreign_to(struct gs_slice cursor, struct gs_shard own, const struct gs_lineage *lineage) {
+    struct gs_causal_gate *gate = gs_causal_gate_new();
+    assert_non_null(gate);
+    gs_causal_gate_set_shard(gate, own);
+    if (lineage != NULL) {
+        gs_causal_gate_set_lineage(gate, lineage);
+    }
+    const bool result = gs_cursor_is_foreign(cursor, gate);
+    gs_causal_gate_free(gate);
+    return result;
+}
+
+static bool is_foreign(struct gs_slice cursor, struct gs_shard own) {
+    return is_foreign_to(cursor, own, &(struct gs_lineage){0});
+}
+
+/* Two shards were split into 4, and then into 64. */
+static void test_a_successor_accepts_only_its_ancestors(void **state) {
+    (void)state;
+    static struct gs_cursor cursor;
+    static const uint32_t counts[] = {2, 4, GS_SHARDS_MAX};
+    for (size_t level = 0; level < 3; level++) {
+        for (uint32_t index = 0; index < counts[level]; index++) {
+            const struct gs_cursor_log log = {.shard = {index, counts[level]}, .is_successor = level > 0};
+            struct gs_buffer out = {0};
+            gs_cursor_write(12, 3, &log, text("AQ"), &out);
+            const struct gs_slice written = gs_slice_make(out.bytes, out.length);
+            assert_true(gs_cursor_parse(written, &cursor));
+            assert_true(is_foreign(written, (struct gs_shard){0}));
+            for (struct gs_shard own = {0, GS_SHARDS_MAX}; own.index < own.count; own.index++) {
+                const struct gs_lineage lineage = {.name = "second", .root = {own.index % 2, 2}};
+                const bool is_ancestor = own.index % counts[level] == index;
+                assert_int_equal(is_foreign_to(written, own, &lineage), !is_ancestor);
+                assert_false(is_ancestor && is_foreign_to(written, own, NULL));
+            }
+            gs_buffer_close(&out);
+        }
+    }
+}
+
 static void test_a_cursor_names_its_shard(void **state) {
     (void)state;
     static struct gs_cursor cursor;
@@ -46,15 +87,15 @@ static void test_a_cursor_names_its_shard(void **state) {
         const struct gs_slice written = gs_slice_make(out.bytes, out.length);
         assert_true(gs_cursor_parse(written, &cursor));
         assert_int_equal(gs_causal_token_seq(&cursor.cut, &head.origin), 7);
-        assert_true(gs_cursor_is_foreign(written, (struct gs_shard){0}));
+        assert_true(is_foreign(written, (struct gs_shard){0}));
         for (uint32_t reader = 0; reader < GS_SHARDS_MAX; reader++) {
             const struct gs_shard own = {.index = reader, .count = GS_SHARDS_MAX};
-            assert_int_equal(gs_cursor_is_foreign(written, own), reader != index);
+            assert_int_equal(is_foreign(written, own), reader != index);
         }
         gs_buffer_close(&out);
     }
-    assert_false(gs_cursor_is_foreign(text("5.0"), (struct gs_shard){.count = 2}));
-    assert_false(gs_cursor_is_foreign((struct gs_slice){0}, (struct gs_shard){.count = 2}));
+    assert_false(is_foreign(text("5.0"), (struct gs_shard){.count = 2}));
+    assert_false(is_foreign((struct gs_slice){0}, (struct gs_shard){.count = 2}));
 }
 
 /* An annex comes back as it was, and stands for no event. */
@@ -127,8 +168,11 @@ static void test_refused(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip), cmocka_unit_test(test_a_cursor_names_its_shard),
-        cmocka_unit_test(test_annex),      cmocka_unit_test(test_plain),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_a_cursor_names_its_shard),
+        cmocka_unit_test(test_a_successor_accepts_only_its_ancestors),
+        cmocka_unit_test(test_annex),
+        cmocka_unit_test(test_plain),
         cmocka_unit_test(test_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,7 +61,7 @@ static int close_fixture(void **state) {
 static struct gs_last_run *open_witness(const struct fixture *fixture) {
     const char *reason = "";
     struct gs_last_run *last_run =
-        gs_last_run_open(fixture->folder, &fixture->key, &fixture->cluster, (struct gs_shard){0}, &reason);
+        gs_last_run_open(fixture->folder, &fixture->key, &fixture->cluster, (struct gs_shard){0}, false, &reason);
     assert_non_null(last_run);
     return last_run;
 }
@@ -90,7 +90,8 @@ static void test_one_run_at_a_time_has_it(void **state) {
     struct fixture *fixture = *state;
     struct gs_last_run *last_run = open_witness(fixture);
     const char *reason = NULL;
-    assert_null(gs_last_run_open(fixture->folder, &fixture->key, &fixture->cluster, (struct gs_shard){0}, &reason));
+    assert_null(
+        gs_last_run_open(fixture->folder, &fixture->key, &fixture->cluster, (struct gs_shard){0}, false, &reason));
     assert_non_null(strstr(reason, "another running node"));
     gs_last_run_free(last_run);
 }
@@ -133,9 +134,9 @@ static void test_a_bit_that_changed_is_noticed(void **state) {
 static void test_a_folder_on_a_disk_is_refused(void **state) {
     struct fixture *fixture = *state;
     const char *reason = NULL;
-    assert_null(gs_last_run_open("/proc/self", &fixture->key, &fixture->cluster, (struct gs_shard){0}, &reason));
+    assert_null(gs_last_run_open("/proc/self", &fixture->key, &fixture->cluster, (struct gs_shard){0}, false, &reason));
     assert_non_null(reason);
-    assert_null(gs_last_run_open("/nowhere", &fixture->key, &fixture->cluster, (struct gs_shard){0}, &reason));
+    assert_null(gs_last_run_open("/nowhere", &fixture->key, &fixture->cluster, (struct gs_shard){0}, false, &reason));
     assert_non_null(strstr(reason, "does not exist"));
 }
 

@@ -3,6 +3,7 @@
 #include "node/base/system/log.h"
 #include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
+#include "node/model/split_setting.h"
 #include "node/runtime/config/injected.h"
 #include "node/runtime/config/stray.h"
 #include "node/runtime/config/url.h"
@@ -27,6 +28,7 @@ enum setting {
     REGION,
     CLUSTER,
     SHARD,
+    SPLIT,
     TIMELINE,
     SEEDS,
     KEY_FILE,
@@ -117,8 +119,11 @@ static const struct {
     [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required)"},
     [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "cluster name; peers with another name are rejected"},
     [SHARD] = {"GS_SHARD", "shard", NULL,
-               "I/N: this process serves shard I of N, with I from 0 and N up to 64; permanent for a store (default: "
+               "I/N: this process serves shard I of N, with I from 0 and N up to 64; only a split changes it for a "
+               "store (default: "
                "no shards)"},
+    [SPLIT] = {"GS_SPLIT", "split", NULL,
+               "value printed by `globalstate split --become`; for empty regions that join a shard after a split"},
     [TIMELINE] =
         {"GS_TIMELINE", "timeline", "",
          "timeline printed by `globalstate restore --at`; for empty regions that join after a point-in-time recovery"},
@@ -632,6 +637,20 @@ static const char *optional(const char *values[SETTING_COUNT], enum setting sett
     return values[setting] != NULL && values[setting][0] != '\0' ? values[setting] : NULL;
 }
 
+static int read_split(const char *text, struct gs_serve_config *config, struct gs_problem *problem) {
+    if (text != NULL && !gs_split_setting_parse(text, &config->lineage)) {
+        return gs_problem_set(problem, GS_EINVAL, settings[SPLIT].name,
+                              "\"%.90s\" is not a value that globalstate split --become prints; /health of a running "
+                              "region has it in shard.split",
+                              text);
+    }
+    if (text != NULL && !gs_shard_descends(config->shard, config->lineage.predecessor)) {
+        return gs_problem_set(problem, GS_EINVAL, settings[SPLIT].name,
+                              "GS_SHARD must be set to one of the shards that the split %s created", text);
+    }
+    return 0;
+}
+
 static int read_shard(const char *text, struct gs_serve_config *config, struct gs_problem *problem) {
     return text == NULL || gs_shard_parse(gs_slice_make(text, strlen(text)), &config->shard)
                ? 0
@@ -818,6 +837,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_shard(optional(values, SHARD), &config, problem);
+        error = error != 0 ? error : read_split(optional(values, SPLIT), &config, problem);
     }
     if (error == 0) {
         error = read_auth(values, &config, problem);

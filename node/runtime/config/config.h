@@ -7,9 +7,9 @@
 #define GS_NODE_SERVE_CONFIG_H
 
 #include "gossip/identity.h"
-#include "node/base/shard.h"
 #include "node/model/meter.h"
 #include "node/model/retention.h"
+#include "node/model/split.h"
 
 #include <globalstate/memory.h>
 
@@ -23,8 +23,9 @@ struct gs_serve_config {
     const char *schemas;   /* with --dev: the directory to apply and reload, or NULL */
     const char *region;
     const char *cluster;
-    struct gs_shard shard; /* zeroed without GS_SHARD */
-    const char *timeline;  /* "": as the data folder says */
+    struct gs_shard shard;     /* zeroed without GS_SHARD */
+    struct gs_lineage lineage; /* zeroed without GS_SPLIT */
+    const char *timeline;      /* "": as the data folder says */
     const char *data_dir;
     const char *notes_directory; /* in data_dir */
     const char *database_url;

@@ -2,18 +2,24 @@
 
 #include <pthread.h>
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { FORMAT = 1, ENTRY_MAX = GS_ORIGIN_SIZE + 10, BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
 
-/* A mark is MARK and the shard's number as one digit. A token without a mark begins with "A", which encodes FORMAT. */
-enum { MARK = 'S', MARK_LENGTH = 2 };
+/* A mark is MARK and the shard's number as one digit. A successor can have the same number as its ancestors, so its
+ * mark is SUCCESSOR_MARK, its number, and the highest number of a shard. A token without a mark begins with "A", which
+ * encodes FORMAT. */
+enum { MARK = 'S', SUCCESSOR_MARK = 'T' };
+enum { ROOT_UNKNOWN = GS_SHARDS_MAX };
 static const char mark_digits[GS_SHARDS_MAX + 1] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
 
 struct gs_causal_gate {
     struct gs_shard shard;
+    _Atomic bool is_successor;
+    _Atomic uint32_t root_index; /* the number in the mark of the shard that began the log, or ROOT_UNKNOWN */
     pthread_mutex_t lock;
     struct gs_signal opened_signal;
     struct gs_causal_head *announced; /* owned */
@@ -50,26 +56,56 @@ void gs_causal_gate_free(struct gs_causal_gate *gate) {
 
 void gs_causal_gate_set_shard(struct gs_causal_gate *gate, struct gs_shard shard) {
     gate->shard = shard;
+    gate->root_index = ROOT_UNKNOWN;
+}
+
+void gs_causal_gate_set_lineage(struct gs_causal_gate *gate, const struct gs_lineage *lineage) {
+    gate->root_index = lineage->root.count > 0 ? lineage->root.index : gate->shard.index;
+    gate->is_successor = gs_lineage_is_successor(lineage);
 }
 
 struct gs_shard gs_causal_gate_shard(const struct gs_causal_gate *gate) {
     return gate->shard;
 }
 
-void gs_causal_token_write_mark(struct gs_shard shard, struct gs_buffer *out) {
+void gs_causal_token_write_mark(struct gs_shard shard, bool is_successor, struct gs_buffer *out) {
     if (shard.count != 0) {
-        gs_buffer_byte(out, MARK);
+        gs_buffer_byte(out, is_successor ? SUCCESSOR_MARK : MARK);
         gs_buffer_byte(out, (uint8_t)mark_digits[shard.index]);
+        if (is_successor) {
+            gs_buffer_byte(out, (uint8_t)mark_digits[shard.count - 1]);
+        }
     }
 }
 
-static bool has_mark(struct gs_slice text) {
-    return text.length > MARK_LENGTH && text.bytes[0] == MARK &&
-           memchr(mark_digits, text.bytes[1], GS_SHARDS_MAX) != NULL;
+/* Returns the length of the mark, or 0 if there is none. `ret_issuer->count` is 0 if the mark has no count. */
+static size_t read_mark(struct gs_slice text, struct gs_shard *ret_issuer) {
+    if (text.length <= 3 || (text.bytes[0] != MARK && text.bytes[0] != SUCCESSOR_MARK)) {
+        return 0;
+    }
+    const bool has_count = text.bytes[0] == SUCCESSOR_MARK;
+    const char *index = memchr(mark_digits, text.bytes[1], GS_SHARDS_MAX);
+    const char *highest = memchr(mark_digits, text.bytes[2], GS_SHARDS_MAX);
+    if (index == NULL || highest == NULL) {
+        return 0;
+    }
+    *ret_issuer = (struct gs_shard){.index = (uint32_t)(index - mark_digits),
+                                    .count = has_count ? (uint32_t)(highest - mark_digits) + 1 : 0};
+    return has_count ? 3 : 2;
 }
 
-bool gs_causal_token_is_foreign(struct gs_slice text, struct gs_shard own) {
-    return has_mark(text) && (own.count == 0 || text.bytes[1] != (uint8_t)mark_digits[own.index]);
+bool gs_causal_token_is_foreign(struct gs_slice text, const struct gs_causal_gate *gate) {
+    const struct gs_shard own = gate->shard;
+    struct gs_shard issuer;
+    if (read_mark(text, &issuer) == 0) {
+        return false;
+    }
+    if (issuer.count > 0) {
+        return !gs_shard_equal(own, issuer) && !gs_shard_descends(own, issuer);
+    }
+    const uint32_t root = gate->root_index;
+    const bool is_root = root == ROOT_UNKNOWN ? issuer.index < own.index : issuer.index == root;
+    return own.count == 0 || (issuer.index != own.index && !is_root);
 }
 
 /* FORMAT, then for each origin its id and its number, little end first, seven bits a byte; base64url. */
@@ -131,7 +167,7 @@ struct gs_signal *gs_causal_gate_signal(struct gs_causal_gate *gate) {
 }
 
 void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *out) {
-    gs_causal_token_write_mark(gate->shard, out);
+    gs_causal_token_write_mark(gate->shard, gate->is_successor, out);
     pthread_mutex_lock(&gate->lock);
     gs_buffer_append(out, gate->token, gate->token_length);
     pthread_mutex_unlock(&gate->lock);
@@ -153,8 +189,10 @@ static bool read_seq(const uint8_t *bytes, size_t length, size_t *at, uint64_t *
 int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_token) {
     uint8_t bytes[GS_CAUSAL_TOKEN_MAX / 4 * 3];
     size_t length = 0;
-    if (has_mark(text)) {
-        text = gs_slice_make(text.bytes + MARK_LENGTH, text.length - MARK_LENGTH);
+    struct gs_shard issuer;
+    const size_t mark_length = read_mark(text, &issuer);
+    if (mark_length > 0) {
+        text = gs_slice_make(text.bytes + mark_length, text.length - mark_length);
     }
     if (text.length > GS_CAUSAL_TOKEN_MAX ||
         sodium_base642bin(bytes, sizeof bytes, (const char *)text.bytes, text.length, NULL, &length, NULL, BASE64) !=

@@ -7,14 +7,15 @@
  * are published; what is *open* is compared with tokens only after they are. So a token never says less than an answer
  * shows, and who is let in never sees less than the token says.
  *
- * In a deployment with shards, a token begins with a mark of two characters that names its shard. Another shard can
- * then reject the token at once, instead of waiting for events that it never receives.
+ * In a deployment with shards, a token begins with a mark that names its shard. Another shard can
+ * then reject the token at once, instead of waiting for events that it never receives. The successors of a split
+ * accept the tokens of their ancestors, whose events they all have.
  *
  * Any thread may call. No function blocks. */
 #ifndef GS_NODE_SERVE_CAUSAL_GATE_H
 #define GS_NODE_SERVE_CAUSAL_GATE_H
 
-#include "node/base/shard.h"
+#include "node/model/split.h"
 #include "node/runtime/gateway/signal.h"
 
 #include <globalstate/dot.h>
@@ -63,6 +64,8 @@ void gs_causal_gate_free(struct gs_causal_gate *gate);
 
 /* Sets the shard whose mark the gate's tokens have. Call it before other threads use the gate. */
 void gs_causal_gate_set_shard(struct gs_causal_gate *gate, struct gs_shard shard);
+/* Sets the shard's lineage, which may be zeroed. Until then, the gate accepts the mark of every possible ancestor. */
+void gs_causal_gate_set_lineage(struct gs_causal_gate *gate, const struct gs_lineage *lineage);
 struct gs_shard gs_causal_gate_shard(const struct gs_causal_gate *gate);
 
 /* The node has stored this (sorted by origin, copied); only the first GS_CAUSAL_ORIGINS_MAX go into tokens. Tokens say
@@ -80,9 +83,9 @@ void gs_causal_gate_write_token(struct gs_causal_gate *gate, struct gs_buffer *o
 /* The token that stands for these events (sorted by origin), of which only the first GS_CAUSAL_ORIGINS_MAX go in. */
 void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, char ret_token[GS_CAUSAL_TOKEN_MAX + 1]);
 /* Appends the mark that precedes a token of `shard`, or nothing if there are no shards. */
-void gs_causal_token_write_mark(struct gs_shard shard, struct gs_buffer *out);
-/* True if the token has a mark, and the mark is not that of `own`. */
-bool gs_causal_token_is_foreign(struct gs_slice text, struct gs_shard own);
+void gs_causal_token_write_mark(struct gs_shard shard, bool is_successor, struct gs_buffer *out);
+/* True if the token has a mark, and the mark is neither that of the gate's shard nor that of an ancestor. */
+bool gs_causal_token_is_foreign(struct gs_slice text, const struct gs_causal_gate *gate);
 /* Skips any mark. GS_EFORMAT: not a token that a gate has written. */
 int gs_causal_token_parse(struct gs_slice text, struct gs_causal_token *ret_token);
 

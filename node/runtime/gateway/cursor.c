@@ -16,8 +16,10 @@ enum { CHUNK_BYTES = GS_ORIGIN_SIZE - 2, ENTRIES_MAX = 230 /* this many always f
 
 struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin_name *origins, uint32_t count,
                                       struct gs_gateway *gateway) {
-    struct gs_cursor_log log = {
-        .origins = origins, .origin_count = count, .shard = gs_causal_gate_shard(gs_gateway_causal_gate(gateway))};
+    struct gs_cursor_log log = {.origins = origins,
+                                .origin_count = count,
+                                .shard = gs_causal_gate_shard(gs_gateway_causal_gate(gateway)),
+                                .is_successor = gs_gateway_is_successor(gateway)};
     for (uint32_t i = 0; i < count; i++) {
         if (origins[i].is_latest && strcmp(origins[i].region, region) == 0) {
             memcpy(log.id, origins[i].origin.bytes, sizeof log.id);
@@ -117,12 +119,12 @@ bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor) {
     return true;
 }
 
-bool gs_cursor_is_foreign(struct gs_slice text, struct gs_shard own) {
+bool gs_cursor_is_foreign(struct gs_slice text, const struct gs_causal_gate *gate) {
     struct gs_slice part;
     for (int i = 0; i < 3; i++) { /* POSITION, EVENT and LOG */
         (void)take_part(&text, &part);
     }
-    return gs_causal_token_is_foreign(text, own);
+    return gs_causal_token_is_foreign(text, gate);
 }
 
 void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_log *log, struct gs_slice token,
@@ -134,7 +136,7 @@ void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_l
         gs_buffer_byte(out, '.');
         gs_buffer_hex(out, log->id, sizeof log->id);
         gs_buffer_byte(out, '.');
-        gs_causal_token_write_mark(log->shard, out);
+        gs_causal_token_write_mark(log->shard, log->is_successor, out);
         gs_buffer_append(out, token.bytes, token.length);
     }
 }

@@ -38,6 +38,7 @@ struct gs_cursor_log {
     const struct gs_origin_name *origins; /* the result of GS_COMMAND_ORIGINS; borrowed */
     uint32_t origin_count;
     struct gs_shard shard; /* the shard that this log's cursors name in their causal tokens */
+    bool is_successor;     /* a split created the shard */
 };
 
 /* Returns the identity of the log of `region`, for writing and resolving cursors. `origins` must include the region's
@@ -47,8 +48,9 @@ struct gs_cursor_log gs_cursor_log_of(const char *region, const struct gs_origin
 
 /* Parses `text` into `ret_cursor`. Returns false if the text is not a cursor. */
 bool gs_cursor_parse(struct gs_slice text, struct gs_cursor *ret_cursor);
-/* Returns true if the cursor was issued by another shard than `own`. A cursor without a token names no shard. */
-bool gs_cursor_is_foreign(struct gs_slice text, struct gs_shard own);
+/* Returns true if the cursor was issued by neither the gate's shard nor an ancestor. A cursor without a token names no
+ * shard. */
+bool gs_cursor_is_foreign(struct gs_slice text, const struct gs_causal_gate *gate);
 /* Appends the text of a cursor to `out`. `token` is the causal token for the events before the position, or empty if
  * they are unknown. */
 void gs_cursor_write(uint64_t position, uint64_t event, const struct gs_cursor_log *log, struct gs_slice token,

@@ -39,7 +39,7 @@ static int select_states(struct gs_removal_round *round, struct gs_history_reade
         if (state.version > 0) {
             round->states[count] = state;
             round->removals[count++] =
-                gs_removal_sign(round->config->keys, &round->config->cluster, state.type, state.id);
+                gs_removal_sign(round->config->keys, round->config->cluster, state.type, state.id);
         }
     }
     round->count = count;

@@ -32,7 +32,7 @@ struct gs_remover_config {
     const char *database_url;
     const struct gs_note_place *notes;
     const struct gs_key_pair *keys;
-    gs_cluster cluster;
+    const gs_cluster *cluster;
     struct gs_redis *redis; /* NULL if no Redis cache is configured */
     /* True if no metadata file and no row of a reporting table is waiting to be written. */
     bool (*writers_are_idle)(void *context);

@@ -34,6 +34,9 @@ char *gs_profile_format(const struct gs_profile *profile) {
     if (profile->timeline[0] != '\0') {
         (void)fprintf(out, "timeline %s\n", profile->timeline);
     }
+    if (gs_lineage_is_successor(&profile->lineage)) {
+        (void)fprintf(out, "split %s\npredecessor %s\n", profile->lineage.name, profile->lineage.predecessor_name);
+    }
     for (uint32_t i = 0; i < profile->trust->count; i++) {
         format_entry(profile, &profile->trust->entries[i], out);
     }
@@ -111,6 +114,10 @@ static struct gs_fitness compare(const char *own, const char *active) {
     if (lacks_line(active, own, "timeline", value)) {
         return unfit(GS_LEASE_LAST_RESORT, "the active process is not on the timeline ", value,
                      "restart this process without GS_TIMELINE");
+    }
+    if (lacks_line(active, own, "split", value) && !has_line(active, "predecessor", value)) {
+        return unfit(GS_LEASE_LAST_RESORT, "the active process is not part of the split ", value,
+                     "restart this process without GS_SPLIT");
     }
     if (lacks_line(own, active, "listed", value)) {
         return unfit(GS_LEASE_LAST_RESORT, "the trust file lacks a key that the active process has: ", value, trust);

@@ -14,7 +14,8 @@
 struct gs_profile {
     gs_cluster cluster;
     const char *region;
-    const char *timeline; /* empty: the process accepts the timeline of the store */
+    const char *timeline;      /* empty: the process accepts the timeline of the store */
+    struct gs_lineage lineage; /* zeroed: the process accepts the lineage of the store */
     gs_public_key key;
     const struct gs_trust *trust;
 };

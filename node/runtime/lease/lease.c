@@ -6,6 +6,7 @@
 #include "node/base/system/output.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/lease/policy.h"
+#include "node/runtime/recovery/store_shard.h"
 #include "node/store/engine.h"
 
 #include <sodium.h>
@@ -26,7 +27,7 @@ enum {
 
 struct gs_lease {
     struct gs_lease_store *store;
-    struct gs_shard shard;
+    struct gs_shard_settings settings;
     struct gs_signal role_signal;
     pthread_t thread;
     bool has_thread;
@@ -123,10 +124,11 @@ static void publish_failure(struct gs_lease *lease, int error) {
     pthread_mutex_unlock(&lease->lock);
 }
 
-/* Ends a process whose GS_SHARD is wrong, before it can become the successor of the active process. */
+/* Ends a process that must not serve this store, before it can become the successor of the active process. */
 static bool reject_other_shard(struct gs_lease *lease, const struct gs_lease_row *row) {
     struct gs_problem problem;
-    if (!row->has_shard || gs_shard_check_store(row->shard, lease->shard, &problem) == 0) {
+    if (!row->has_shard || (gs_store_shard_check_split(&row->split, &lease->settings, &problem) == 0 &&
+                            gs_shard_check_store(row->shard, lease->settings.shard, &problem) == 0)) {
         return false;
     }
     pthread_mutex_lock(&lease->lock);
@@ -311,8 +313,8 @@ static void *run(void *context) {
     return NULL;
 }
 
-int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard shard, struct gs_lease **ret_lease,
-                 struct gs_problem *problem) {
+int gs_lease_new(const char *database_url, uint32_t lease_ms, const struct gs_shard_settings *settings,
+                 struct gs_lease **ret_lease, struct gs_problem *problem) {
     const struct gs_store_engine *engine = gs_store_engine_of(database_url, NULL);
     if (engine == NULL || engine->open_lease == NULL) {
         return gs_problem_set(problem, GS_EINVAL, "GS_STANDBY", "a standby needs PostgreSQL");
@@ -326,7 +328,7 @@ int gs_lease_new(const char *database_url, uint32_t lease_ms, struct gs_shard sh
         return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the lease");
     }
     lease->policy = (struct gs_lease_policy){.id = id, .lease_ms = lease_ms};
-    lease->shard = shard;
+    lease->settings = *settings;
     gs_signal_init(&lease->role_signal);
     pthread_mutex_init(&lease->lock, NULL);
     gs_mono_cond_init(&lease->wake);

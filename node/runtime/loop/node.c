@@ -303,8 +303,9 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
                  broken->name, broken->says);
         gs_node_fail(node, reason);
     } else if (halt) {
-        gs_node_fail(node, "another node with this region's key started earlier and is still running, so this node is "
-                           "stopping. If this is a cloned disk, give the node its own key or stop the other node");
+        struct gs_problem problem;
+        gs_node_describe_rival(node, &problem);
+        gs_node_fail(node, problem.detail);
     }
     if (append_error != 0 && !reload) {
         gs_node_step(

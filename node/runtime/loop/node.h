@@ -27,6 +27,7 @@ struct gs_node_config {
     struct gs_core_config core; /* seed and now_ms are filled in by the node */
     const char *cluster_name;   /* with `shard`, it determines core.cluster (node/model/shard_cluster.h) */
     struct gs_shard shard;      /* zeroed: there are no shards */
+    struct gs_lineage lineage;  /* from GS_SPLIT; the node replaces it, and core.cluster, when it opens the store */
     gs_cluster links;           /* what links are of: the cluster, or its timeline (node/backup/timeline.h) */
     const char *database_url;
     /* With GS_STANDBY, else NULL. The node opens the store when the process holds this lease. Borrowed. */
@@ -46,10 +47,10 @@ struct gs_node_config {
     struct gs_priority request_priority; /* of the threads that call the gateway */
     uint32_t queue_target_ms;            /* admission.h */
     uint32_t breaker_threshold;          /* failures of the store in a row; 0: GS_BREAKER_THRESHOLD */
-    /* Reads the timeline from the notes of a database server, and derives `links` from it. Called on the loop whenever
-     * such a store has been opened. */
-    int (*name_links)(void *context, const struct gs_note_place *notes, gs_cluster *ret_links,
-                      struct gs_problem *problem);
+    /* Reads the timeline from the notes, and derives `links` from it and from the store's lineage. Called on the loop
+     * whenever the store has been opened. */
+    int (*name_links)(void *context, const struct gs_note_place *notes, const struct gs_lineage *lineage,
+                      gs_cluster *ret_links, struct gs_problem *problem);
     /* The node can not go on: it stops; `reason` is one line. Called on the loop, once. */
     void (*failed)(void *context, const char *reason);
     /* A node that stops has closed the store, and uses `lease` no more. Its links may take another second to close.

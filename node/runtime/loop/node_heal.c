@@ -120,7 +120,7 @@ void gs_node_look_after_log(struct gs_node *node) {
 }
 
 struct gs_healer *gs_node_new_healer(struct gs_node *node) {
-    const struct gs_healer_config config = {.cluster = node->config.core.cluster,
+    const struct gs_healer_config config = {.cluster = &node->config.core.cluster,
                                             .links = list_links,
                                             .send = send_question,
                                             .liar = on_liar,

@@ -80,6 +80,7 @@ struct gs_node {
         uint64_t looked_mono_ms, healed_mono_ms;
         uint32_t links; /* whom was asked in vain; fewer, once one has ended */
     } damaged;
+    bool is_shard_tentative; /* the store is at GS_SPLIT_READY, so it can still become another shard */
     char store_name[16];
     uint64_t store_went_back;          /* how often a commit failed with GS_EWENTBACK */
     struct gs_wake wake;               /* by threads that have commands */
@@ -160,12 +161,20 @@ void gs_node_begin(struct gs_node *node);
 int gs_node_visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem);
 int gs_node_remember(void *context, struct gs_slice entries);
 
+/* node_identity.c */
+/* For a store that was just opened: checks that the node may serve it, and adopts its lineage. */
+int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_problem *problem);
+/* Once the notes are readable: gives the links their cluster id, and opens the witness on tmpfs. */
+int gs_node_claim_identity(struct gs_node *node, struct gs_problem *problem);
+/* Explains why the node stops for another one that has its key. */
+void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_problem);
+
 /* node_shared.c */
 /* 0 or GS_ENOMEM. Does not connect. */
 int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests);
 void gs_node_close_shared(struct gs_node *node);
-/* For a store that was just opened: moves the notes and old idempotency keys to where GS_STANDBY requires them, applies
- * the timeline, and reads the witness. */
+/* For a store that was just opened: moves the notes and old idempotency keys to where GS_STANDBY requires them, and
+ * reads the witness. */
 int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct gs_store_witness *ret_witness,
                           struct gs_problem *problem);
 /* Fills in the evidence from which a new core decides whether it continues the incarnation. */

@@ -45,7 +45,6 @@ static void finish(struct gs_node *node) {
     gs_sweeper_close(&node->sweeper);
     gs_evacuator_free(node->evacuator);
     gs_stager_free(node->stager);
-    gs_last_run_free(node->last_run);
     gs_purger_free(node->purger);
     gs_remover_free(node->remover);
     free(node);
@@ -122,7 +121,7 @@ static int open_remover(struct gs_node *node, struct gs_problem *problem) {
                                                                .database_url = node->config.database_url,
                                                                .notes = &node->shared.notes,
                                                                .keys = &node->config.core.keys,
-                                                               .cluster = node->config.core.cluster,
+                                                               .cluster = &node->config.core.cluster,
                                                                .redis = gs_loader_redis(node->loader),
                                                                .writers_are_idle = writers_are_idle,
                                                                .context = node});
@@ -154,7 +153,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     char path[4096];
     snprintf(path, sizeof path, "%s.stage", config->notes_directory);
     node->healer = gs_node_new_healer(node);
-    node->stager = gs_stager_new(path, &config->core.cluster, gs_node_on_installed, node);
+    node->stager = gs_stager_new(path, &node->config.core.cluster, gs_node_on_installed, node);
     snprintf(path, sizeof path, "%s.requests", config->notes_directory);
     gs_removal_clock_set(0, 0); /* nothing is removed before the core has started */
     struct gs_old_requests *requests = gs_old_requests_open(path, config->core.idempotency_ms);
@@ -230,6 +229,8 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     gs_core_free(node->core);
     gs_core_free(node->successor);
     node->core = node->successor = NULL;
+    gs_last_run_free(node->last_run); /* before the store, so that the next process finds it unlocked */
+    node->last_run = NULL;
     gs_troubles_close(&node->troubles);
     close_handles(node);
     gs_node_leave_lease(node, on_handle_closed);

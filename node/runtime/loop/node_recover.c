@@ -6,7 +6,6 @@
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
 #include "node/runtime/recovery/store_opener.h"
-#include "node/runtime/recovery/store_shard.h"
 #include "node/store/outage.h"
 
 #include <sodium.h>
@@ -70,17 +69,6 @@ static int set_log_aside(struct gs_node *node, struct gs_store **store, struct g
     (*store)->methods->close(*store);
     *store = NULL;
     return gs_store_open(node->config.database_url, store, problem);
-}
-
-/* Runs once the store is open, so that a rejected start logs nothing else and leaves a running node's witness alone. */
-static void open_witness(struct gs_node *node) {
-    const char *folder = node->config.witness_directory;
-    if (folder != NULL && strcmp(folder, "off") != 0) {
-        gs_last_run_name_machine(&node->config.core.machine);
-        node->last_run = gs_last_run_open(folder, &node->config.core.keys.public_key, &node->config.core.cluster,
-                                          node->config.shard, &node->unwitnessed);
-    }
-    node->witness_sought = true;
 }
 
 static void tell_unwitnessed(struct gs_node *node) {
@@ -165,14 +153,12 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         return error;
     }
     struct gs_store_witness witness;
-    error = gs_store_shard_bind(store, node->config.cluster_name, node->config.shard, problem);
+    error = gs_node_bind_store(node, store, problem);
     error = error != 0 ? error : gs_node_settle_shared(node, store, &witness, problem);
+    error = error != 0 ? error : gs_node_claim_identity(node, problem);
     if (error != 0) {
         store->methods->close(store);
         return error;
-    }
-    if (!node->witness_sought) {
-        open_witness(node);
     }
     struct gs_core_config config = node->config.core;
     randombytes_buf(config.seed, sizeof config.seed);

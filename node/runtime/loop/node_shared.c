@@ -4,8 +4,6 @@
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/shared_files.h"
 
-#include <string.h>
-
 int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests) {
     node->shared.notes.directory = node->config.notes_directory;
     if (node->config.lease == NULL) {
@@ -43,24 +41,6 @@ static int leave(const struct gs_node *node, struct gs_shared_files *files, cons
     return error;
 }
 
-static int apply_timeline(struct gs_node *node, struct gs_problem *problem) {
-    gs_cluster links;
-    int error = node->config.name_links(node->config.context, &node->shared.notes, &links, problem);
-    if (error != 0 || memcmp(&links, &node->config.links, sizeof links) == 0) {
-        return error;
-    }
-    const bool is_linked = node->config.lease == NULL || node->standby.is_linked;
-    node->config.links = links;
-    if (is_linked) {
-        gs_transport_pause(node->transport);
-    }
-    gs_transport_set_cluster(node->transport, &links);
-    if (is_linked) {
-        gs_transport_resume(node->transport);
-    }
-    return 0;
-}
-
 int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct gs_store_witness *ret_witness,
                           struct gs_problem *problem) {
     struct gs_shared_files files = {.shared = node->shared.notes.shared,
@@ -77,7 +57,6 @@ int gs_node_settle_shared(struct gs_node *node, struct gs_store *store, struct g
     if (error == 0 && is_shared && files.shared == NULL) {
         error = leave(node, &files, ret_witness, problem);
     }
-    error = error != 0 ? error : apply_timeline(node, problem);
     if (error == 0) {
         node->shared.store = store;
         node->shared.is_witness_set = false;

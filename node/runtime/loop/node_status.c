@@ -27,6 +27,9 @@ void gs_node_on_status(uv_timer_t *timer) {
         note_verify(node, status.core.verify_runs, status.loop_mono_ms);
         gs_book_keeper_look(node->books, node->core);
     }
+    if (node->config.core.is_successor) {
+        status.lineage = node->config.lineage;
+    }
     gs_transport_stats_read(node->transport, &links);
     status.verified_ago_ms = node->verified_ms > 0 ? status.loop_mono_ms - node->verified_ms : UINT64_MAX;
     memcpy(status.store_name, node->store_name, sizeof status.store_name);

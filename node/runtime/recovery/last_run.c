@@ -25,6 +25,8 @@ enum {
     NAME_BYTES = 8 /* the bytes of the key that name the file */
 };
 
+const char gs_last_run_in_use[] = "another running node uses it";
+
 struct gs_last_run {
     int file; /* -1 after the file was closed */
     bool present;
@@ -65,16 +67,17 @@ static const char *find_fault(int file) {
     if (fstat(file, &status) != 0 || !S_ISREG(status.st_mode) || status.st_uid != geteuid()) {
         return "the file belongs to another user";
     }
-    return flock(file, LOCK_EX | LOCK_NB) != 0 ? "another running node uses it" : NULL;
+    return flock(file, LOCK_EX | LOCK_NB) != 0 ? gs_last_run_in_use : NULL;
 }
 
-static const char *open_file(const char *folder, const gs_public_key *key, struct gs_shard shard, int *ret_file) {
+static const char *open_file(const char *folder, const gs_public_key *key, struct gs_shard shard, const char *suffix,
+                             int *ret_file) {
     char path[PATH_SIZE];
     char name[2 * NAME_BYTES + 1];
     sodium_bin2hex(name, sizeof name, key->bytes, NAME_BYTES);
-    int length = shard.count == 0
-                     ? snprintf(path, sizeof path, "%s/globalstate-%s", folder, name)
-                     : snprintf(path, sizeof path, "%s/globalstate-%s-%u-%u", folder, name, shard.index, shard.count);
+    int length = shard.count == 0 ? snprintf(path, sizeof path, "%s/globalstate-%s", folder, name)
+                                  : snprintf(path, sizeof path, "%s/globalstate-%s-%u-%u%s", folder, name, shard.index,
+                                             shard.count, suffix);
     if (length < 0 || (size_t)length >= sizeof path) {
         return "its path is too long";
     }
@@ -111,7 +114,7 @@ static void read_note(struct gs_last_run *last_run) {
 }
 
 struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *key, const gs_cluster *cluster,
-                                     struct gs_shard shard, const char **ret_reason) {
+                                     struct gs_shard shard, bool is_successor, const char **ret_reason) {
     static const uint8_t magic[MAGIC_SIZE] = "gs-wit1";
     struct gs_last_run *last_run = calloc(1, sizeof *last_run);
     if (last_run == NULL) {
@@ -121,7 +124,10 @@ struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *ke
     uint8_t *boot = put(last_run->bytes, magic, sizeof magic);
     uint8_t *at = put(boot + BOOT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
     (void)put(at, cluster->bytes, GS_CLUSTER_SIZE);
-    const char *fault = read_boot(boot) ? open_file(folder, key, shard, &last_run->file) : "the boot id cannot be read";
+    char suffix[2 * NAME_BYTES + 2] = "-";
+    sodium_bin2hex(suffix + 1, sizeof suffix - 1, cluster->bytes, NAME_BYTES);
+    const char *fault = read_boot(boot) ? open_file(folder, key, shard, is_successor ? suffix : "", &last_run->file)
+                                        : "the boot id cannot be read";
     if (fault != NULL) {
         free(last_run);
         *ret_reason = fault;

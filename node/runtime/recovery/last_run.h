@@ -14,10 +14,14 @@
 
 struct gs_last_run;
 
+/* The reason that gs_last_run_open reports if another process has locked the file. */
+extern const char gs_last_run_in_use[];
+
 /* Opens the file that records the last sequence number assigned by the region with this key. `folder` must be on tmpfs.
- * On failure, returns NULL and sets `ret_reason` to a static text. */
+ * The file of a split's successor is also named after `cluster`. On failure, returns NULL and sets `ret_reason` to a
+ * static text. */
 struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *key, const gs_cluster *cluster,
-                                     struct gs_shard shard, const char **ret_reason);
+                                     struct gs_shard shard, bool is_successor, const char **ret_reason);
 /* Derives an id for this machine from /etc/machine-id. Leaves `machine` unchanged if there is no such id. */
 void gs_last_run_name_machine(gs_instance *machine);
 /* Returns the record of the node's last assigned sequence number, or NULL if there is none. The result is valid until

@@ -1,13 +1,24 @@
-/* A store belongs to one shard, or to a deployment without shards, from its first use on. */
+/* A store belongs to one shard, or to a deployment without shards, from its first use until it is split. */
 #ifndef GS_NODE_RUNTIME_RECOVERY_STORE_SHARD_H
 #define GS_NODE_RUNTIME_RECOVERY_STORE_SHARD_H
 
+#include "node/store/split.h"
 #include "node/store/store.h"
 
-/* Checks that the store belongs to the `configured` shard, and records that shard if the store has none. If a store has
- * a log but no recorded shard, as in earlier releases, the log's cluster id determines its shard. Returns 0,
- * GS_ECLUSTER if the shards differ, or an error of the store. */
-int gs_store_shard_bind(struct gs_store *store, const char *cluster_name, struct gs_shard configured,
-                        struct gs_problem *problem);
+/* The settings that select a shard. */
+struct gs_shard_settings {
+    struct gs_shard shard;     /* GS_SHARD, or zeroed */
+    struct gs_lineage lineage; /* GS_SPLIT, or zeroed */
+};
+
+/* Returns GS_ECLUSTER if a split is in progress, or has given the store a shard that contradicts the settings. */
+int gs_store_shard_check_split(const struct gs_split_state *split, const struct gs_shard_settings *settings,
+                               struct gs_problem *problem);
+
+/* Checks that a node with these settings may serve the store, and records them if the store has none. If a store has
+ * a log but no recorded shard, as in earlier releases, the log's cluster id determines its shard. Returns 0, an error
+ * of the store, or GS_ECLUSTER with the field "GS_SHARD", which no retry can resolve. */
+int gs_store_shard_bind(struct gs_store *store, const char *cluster_name, const struct gs_shard_settings *settings,
+                        struct gs_split_state *ret_split, struct gs_problem *problem);
 
 #endif

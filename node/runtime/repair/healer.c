@@ -92,7 +92,7 @@ static int walk(struct gs_store *store, void *context) {
     struct gs_healer *healer = context;
     if (!healer->begun) {
         const struct gs_base *base = &store->log_base;
-        int error = gs_damage_begin(&healer->damage, &healer->config.cluster, &healer->trust, &base->heads,
+        int error = gs_damage_begin(&healer->damage, healer->config.cluster, &healer->trust, &base->heads,
                                     base->position, healer->thorough);
         if (error != 0) {
             return error;

@@ -15,7 +15,7 @@
 struct gs_healer;
 
 struct gs_healer_config {
-    gs_cluster cluster;
+    const gs_cluster *cluster; /* borrowed */
     /* The links that are up, at most `max`; how many. */
     uint32_t (*links)(void *context, uint64_t *ret_links, uint32_t max);
     void (*send)(void *context, uint64_t link, struct gs_slice message);

@@ -10,7 +10,7 @@
 
 struct gs_stager {
     char path[PATH_MAX];
-    gs_cluster cluster;
+    const gs_cluster *cluster;
     void (*installed)(void *context, int error);
     void *context;
     bool broken; /* something could not be kept: what is staged is not to be installed */
@@ -27,7 +27,7 @@ struct gs_stager *gs_stager_new(const char *path, const gs_cluster *cluster,
                                 void (*installed)(void *context, int error), void *context) {
     struct gs_stager *stager = calloc(1, sizeof *stager);
     if (stager != NULL) {
-        stager->cluster = *cluster;
+        stager->cluster = cluster;
         stager->installed = installed;
         stager->context = context;
         snprintf(stager->path, sizeof stager->path, "%s", path);
@@ -49,7 +49,7 @@ static int perform(struct gs_store *store, void *context) {
     const struct staging *staging = context;
     const struct gs_stager *stager = staging->stager;
     return staging->install != NULL
-               ? gs_stage_install(stager->path, store, &stager->cluster, staging->install)
+               ? gs_stage_install(stager->path, store, stager->cluster, staging->install)
                : gs_stage_append(stager->path, gs_slice_make(staging->bytes.bytes, staging->bytes.length));
 }
 

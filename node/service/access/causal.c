@@ -110,7 +110,8 @@ int gs_await_causal_text(struct gs_request *request, const char *header, struct 
     if (wait == NULL || token == NULL) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    if (gs_causal_token_is_foreign(text, request->service->shard) || gs_causal_token_parse(text, token) != 0) {
+    if (gs_causal_token_is_foreign(text, gs_gateway_causal_gate(request->service->gateway)) ||
+        gs_causal_token_parse(text, token) != 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not a token issued by a node");
     }
     *wait = (struct header_wait){.header = header, .wait_ms = wait_ms};

@@ -154,7 +154,8 @@ int gs_shard_guard_handshake(struct gs_request *request, struct gs_fault *fault)
 bool gs_shard_has_foreign_token(const struct gs_request *request) {
     const struct gs_shard own = request->service->shard;
     const char *token = own.count != 0 ? gs_request_find_header(request, "Causal-Token") : NULL;
-    return token != NULL && gs_causal_token_is_foreign(gs_slice_trim(gs_text_slice(token)), own);
+    return token != NULL && gs_causal_token_is_foreign(gs_slice_trim(gs_text_slice(token)),
+                                                       gs_gateway_causal_gate(request->service->gateway));
 }
 
 int gs_shard_reject_foreign(const char *field, struct gs_problem *problem) {

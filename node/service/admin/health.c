@@ -5,6 +5,7 @@
 #include "node/service/admin/health.h"
 
 #include "node/base/clock.h"
+#include "node/model/split_setting.h"
 #include "node/service/access/provider.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
@@ -109,6 +110,11 @@ static void write_head(const struct gs_request *request, const struct gs_health 
         gs_json_object(out, "shard");
         gs_json_uint(out, "index", request->service->shard.index);
         gs_json_uint(out, "count", request->service->shard.count);
+        if (gs_lineage_is_successor(&health->node.lineage)) {
+            char setting[GS_SPLIT_SETTING_SIZE];
+            gs_split_setting_format(&health->node.lineage, setting);
+            gs_json_text(out, "split", setting);
+        }
         gs_json_end_object(out);
     }
     if (health->has_lease) {

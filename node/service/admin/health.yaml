@@ -64,6 +64,11 @@ Shard:
   properties:
     index: {type: integer, minimum: 0, maximum: 63}
     count: {type: integer, minimum: 1, maximum: 64, description: "The number of shards."}
+    split:
+      type: string
+      description: >-
+        The value of `GS_SPLIT` with which an empty region joins this shard. The text before the first colon is the name
+        of the split. Present only if a split created the shard, and the process has opened its store.
 Level:
   type: object
   additionalProperties: false

@@ -45,10 +45,10 @@ static int check_shard(const struct gs_hub *hub, const struct gs_live_query *que
         (selector->is_prefix ? gs_shard_tally_add_prefix : gs_shard_tally_add)(&tally, selector->type, selector->id);
     }
     int error = gs_shard_tally_check(&tally, "/aggregates", fault);
-    if (error == 0 && gs_cursor_is_foreign(gs_map_text(value, "since"), tally.own)) {
+    if (error == 0 && gs_cursor_is_foreign(gs_map_text(value, "since"), gs_gateway_causal_gate(hub->tail.gateway))) {
         error = gs_shard_reject_foreign("/since", &fault->problem);
     }
-    if (error == 0 && gs_cursor_is_foreign(gs_map_text(value, "page"), tally.own)) {
+    if (error == 0 && gs_cursor_is_foreign(gs_map_text(value, "page"), gs_gateway_causal_gate(hub->tail.gateway))) {
         error = gs_shard_reject_foreign("/page", &fault->problem);
     }
     return error;

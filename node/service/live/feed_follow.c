@@ -53,7 +53,7 @@ int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const
     if (!gs_cursor_parse(since, follow->since)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, parameter, "is not a cursor issued by a node");
     }
-    if (gs_cursor_is_foreign(since, request->service->shard)) {
+    if (gs_cursor_is_foreign(since, gs_gateway_causal_gate(request->service->gateway))) {
         return gs_shard_reject_foreign(parameter, &fault->problem);
     }
     uint32_t wait_ms = 0;

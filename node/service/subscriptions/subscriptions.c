@@ -59,7 +59,7 @@ static int put_subscription(struct gs_request *request, struct gs_response *resp
     if (error != 0) {
         return error;
     }
-    if (gs_cursor_is_foreign(gs_map_text(document, "from"), request->service->shard)) {
+    if (gs_cursor_is_foreign(gs_map_text(document, "from"), gs_gateway_causal_gate(request->service->gateway))) {
         return gs_shard_reject_foreign("/from", &fault->problem);
     }
     error = gs_queues_put(&call, document, &created);

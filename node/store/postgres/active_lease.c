@@ -9,6 +9,7 @@
 #include "node/store/postgres/fence.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/shard.h"
+#include "node/store/postgres/split.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,8 +31,9 @@ struct postgres_lease {
     char server[SERVER_NAME_MAX]; /* identifies the run of the server that the last connection reached */
     _Atomic uint64_t interrupts;
     uint64_t ignored_interrupts;
-    bool has_shard; /* this connection has read `shard`, which never changes */
+    bool has_shard; /* this connection has read `shard` and `split`; no split begins while it is open */
     struct gs_shard shard;
+    struct gs_split_state split;
     bool is_candidate;
     PGresult *last_read; /* owned */
 };
@@ -198,6 +200,7 @@ static void close_fence(void) {
 static int read_shard(struct postgres_lease *lease, uint64_t schema_version, struct gs_lease_row *row) {
     if (!lease->has_shard && row->holder != lease->id && !row->is_too_new) {
         int error = gs_pg_query_shard(&lease->link, schema_version, &lease->shard);
+        error = error != 0 ? error : gs_pg_query_split(&lease->link, &lease->split);
         if (error != 0 && error != GS_ENOTFOUND) {
             return fail(lease, error);
         }
@@ -205,6 +208,7 @@ static int read_shard(struct postgres_lease *lease, uint64_t schema_version, str
     }
     row->has_shard = lease->has_shard;
     row->shard = lease->shard;
+    row->split = lease->split;
     return 0;
 }
 

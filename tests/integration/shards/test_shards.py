@@ -394,7 +394,7 @@ class Stores(Case):
         node = self.node()
         node.start()
         node.kill()
-        self.assert_refused(node, "0/1", "without GS_SHARD", "export-state")
+        self.assert_refused(node, "0/1", "without GS_SHARD", "globalstate split")
         node.start()
         self.succeed(node.call("POST", "/events", event(OWN)))
         self.assertEqual(node.stop(), 0)

@@ -1,0 +1,98 @@
+/* Gives the node's parts their cluster ids (node/model/shard_cluster.h). These depend on the store's lineage and
+ * timeline, so they are known only once the store is open. */
+#include "node/model/shard_cluster.h"
+#include "node/runtime/loop/node_impl.h"
+#include "node/runtime/recovery/store_shard.h"
+
+#include <string.h>
+
+/* This happens at most once, before any other thread uses core.cluster. */
+static void become_successor(struct gs_node *node) {
+    struct gs_node_config *config = &node->config;
+    const gs_cluster own = gs_shard_own_cluster(config->cluster_name, config->shard, &config->lineage);
+    config->core.cluster = gs_shard_log_cluster(config->cluster_name, config->shard, &config->lineage);
+    config->core.is_successor = true;
+    gs_gateway_set_successor(node->gateway, true);
+    if (gs_loader_redis(node->loader) != NULL) {
+        gs_redis_set_cluster(gs_loader_redis(node->loader), &own);
+    }
+}
+
+int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_problem *problem) {
+    struct gs_node_config *config = &node->config;
+    const struct gs_shard_settings settings = {.shard = config->shard, .lineage = config->lineage};
+    struct gs_split_state split;
+    const int error = gs_store_shard_bind(store, config->cluster_name, &settings, &split, problem);
+    if (error != 0) {
+        return error;
+    }
+    config->lineage = split.lineage;
+    node->is_shard_tentative = split.stage == GS_SPLIT_READY;
+    gs_causal_gate_set_lineage(gs_gateway_causal_gate(node->gateway), &split.lineage);
+    if (gs_lineage_is_successor(&split.lineage) && !config->core.is_successor) {
+        become_successor(node);
+    }
+    return 0;
+}
+
+static int name_links(struct gs_node *node, struct gs_problem *problem) {
+    gs_cluster links;
+    int error =
+        node->config.name_links(node->config.context, &node->shared.notes, &node->config.lineage, &links, problem);
+    if (error != 0 || memcmp(&links, &node->config.links, sizeof links) == 0) {
+        return error;
+    }
+    const bool is_linked = node->config.lease == NULL || node->standby.is_linked;
+    node->config.links = links;
+    if (is_linked) {
+        gs_transport_pause(node->transport);
+    }
+    gs_transport_set_cluster(node->transport, &links);
+    if (is_linked) {
+        gs_transport_resume(node->transport);
+    }
+    return 0;
+}
+
+void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_problem) {
+    char shard[GS_SHARD_TEXT_SIZE];
+    gs_shard_format(node->config.shard, shard);
+    if (!node->config.core.is_successor) {
+        gs_problem_set(ret_problem, GS_ECLUSTER, NULL,
+                       "another node with this region's key started earlier and is still running, so this node is "
+                       "stopping. If this is a cloned disk, give the node its own key or stop the other node");
+        return;
+    }
+    gs_problem_set(ret_problem, GS_ECLUSTER, "GS_SHARD",
+                   "another node with this region's key already serves shard %s: two copies became the same shard in a "
+                   "split; %s",
+                   shard,
+                   node->is_shard_tentative
+                       ? "this copy is unchanged, so repeat globalstate split --become on it with the right shard"
+                       : "keep this store, which may have writes, and see docs/runbook.md, \"A split went wrong\"");
+}
+
+/* Runs once the store is open, so that a rejected start logs nothing else and leaves a running node's witness alone. */
+static int open_witness(struct gs_node *node, struct gs_problem *problem) {
+    struct gs_node_config *config = &node->config;
+    const bool is_successor = config->core.is_successor;
+    node->witness_sought = true;
+    if (config->witness_directory == NULL || strcmp(config->witness_directory, "off") == 0) {
+        return 0;
+    }
+    gs_last_run_name_machine(&config->core.machine);
+    node->last_run = gs_last_run_open(config->witness_directory, &config->core.keys.public_key,
+                                      is_successor ? &config->links : &config->core.cluster, config->shard,
+                                      is_successor, &node->unwitnessed);
+    /* This process has locked its store, so the other one has a copy. With a lease, it may be the previous holder. */
+    if (is_successor && config->lease == NULL && node->unwitnessed == gs_last_run_in_use) {
+        gs_node_describe_rival(node, problem);
+        return GS_ECLUSTER;
+    }
+    return 0;
+}
+
+int gs_node_claim_identity(struct gs_node *node, struct gs_problem *problem) {
+    const int error = name_links(node, problem);
+    return error != 0 || node->witness_sought ? error : open_witness(node, problem);
+}
