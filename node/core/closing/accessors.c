@@ -5,6 +5,10 @@
 #include "node/core/closing/private.h"
 #include "node/core/replica.h"
 
+bool gs_closing_inherits_on_demand(const struct gs_core *core) {
+    return core->config.is_successor;
+}
+
 void gs_closing_request_rights_scan(struct gs_core *core) {
     core->closings->look_for_rights = core->closings->look_for_rights || core->closings->closed_count > 0;
 }

@@ -162,6 +162,9 @@ struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *
 const struct gs_proposal *gs_closing_find_proposal(const struct gs_core *core, const gs_origin *of,
                                                    const gs_origin *by);
 
+/* True if an heir uses the homes and rights of a closed origin at once, as the actor of a drain does, and the scan
+ * that takes them over is throttled. This applies after a split, which ends all origins at the same time. */
+bool gs_closing_inherits_on_demand(const struct gs_core *core);
 /* Schedules a scan for rights that closed origins hold, because their heir may have changed. */
 void gs_closing_request_rights_scan(struct gs_core *core);
 /* True while such a scan is scheduled or running. */

@@ -247,5 +247,8 @@ int gs_closing_end_self(struct gs_core *core) {
 }
 
 uint64_t gs_closing_deadline(const struct gs_core *core) {
-    return core->closings->is_looking && !gs_drain_is_on(core) ? core->mono_ms + 1 : UINT64_MAX;
+    if (!core->closings->is_looking || gs_drain_is_on(core)) {
+        return UINT64_MAX;
+    }
+    return core->closings->resume_mono_ms > core->mono_ms ? core->closings->resume_mono_ms : core->mono_ms + 1;
 }

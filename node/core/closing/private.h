@@ -19,12 +19,14 @@ struct gs_closings {
     /* The time at which this node found that no other member has its last events of an origin that is being closed
      * (gs_proof_is_orphaned), or 0. */
     uint64_t orphan_mono_ms;
-    uint64_t rival_mono_ms; /* when a peer last reported another process with this node's key, or 0 */
-    bool look_for_rights;   /* the aggregates must be scanned for rights that closed origins still hold */
-    bool is_looking;        /* a scan for the rights of closed origins is running */
-    size_t looked;          /* the number of buckets of core->cells.table scanned for closed origins' rights */
-    bool self_ended;        /* this node's origin is being closed, and writes nothing more */
-    bool key_ended;         /* this node's key was rotated or retired, and a node with another key closes its origins */
+    uint64_t rival_mono_ms;  /* when a peer last reported another process with this node's key, or 0 */
+    bool look_for_rights;    /* the aggregates must be scanned for rights that closed origins still hold */
+    bool is_looking;         /* a scan for the rights of closed origins is running */
+    size_t looked;           /* the number of buckets of core->cells.table scanned for closed origins' rights */
+    uint32_t reviewed_count; /* `closed_count` when the postponed timers were last reviewed */
+    uint64_t resume_mono_ms; /* a throttled scan pauses until this time */
+    bool self_ended;         /* this node's origin is being closed, and writes nothing more */
+    bool key_ended; /* this node's key was rotated or retired, and a node with another key closes its origins */
 };
 
 /* This region's incarnations that ended because a member did not respond at startup or the database restarted. An

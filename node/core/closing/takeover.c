@@ -3,13 +3,17 @@
  *
  * To look for rights is to walk all aggregates: when an origin was closed, at a start after that, and when somebody has
  * given rights to a closed origin, also during a walk. It takes some at a time, and waits for states that are not in
- * memory. */
+ * memory.
+ *
+ * If the heir inherits on demand, no request depends on the walk. It is then throttled, because other regions must
+ * apply its events before any later transfer of a home or of rights. */
 #include "node/base/time_slice.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/private.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/replica.h"
+#include "node/core/timers/timers.h"
 #include "node/core/write/write.h"
 
 #include <globalstate/rights.h>
@@ -19,7 +23,9 @@
 enum {
     AHEAD = 256,           /* states that are loaded for the walk at once, … */
     BUCKETS_AHEAD = 65536, /* … if there are as many among so many names */
-    BUCKETS_PER_TICK = 16384
+    BUCKETS_PER_TICK = 16384,
+    THROTTLED_EVENTS_PER_TICK = 32,
+    THROTTLED_MS_PER_EVENT = 2
 };
 
 struct taking {
@@ -115,8 +121,9 @@ static int ask_ahead(struct gs_core *core) {
     return error;
 }
 
-/* Looks into the next bucket. `ret_waits`: something of it has to be loaded first. */
-static int look(struct gs_core *core, bool *ret_waits) {
+/* Looks into the next bucket, and adds the events that it writes to `events`. `ret_waits`: something of it has to be
+ * loaded first. */
+static int look(struct gs_core *core, uint32_t *events, bool *ret_waits) {
     struct gs_closings *closings = core->closings;
     size_t names = core->cells.table.count;
     struct gs_table_entry *it = gs_table_bucket(&core->cells.table, closings->looked);
@@ -126,7 +133,9 @@ static int look(struct gs_core *core, bool *ret_waits) {
             *ret_waits = true;
             return ask_ahead(core);
         }
+        const uint64_t version = cell->version;
         int error = cell->aggregate != NULL ? take_from(core, cell) : 0;
+        *events += cell->version != version ? 1 : 0;
         if (error == GS_ENOMEM) {
             return error;
         }
@@ -137,11 +146,23 @@ static int look(struct gs_core *core, bool *ret_waits) {
     return 0;
 }
 
+/* The event of a closing also wakes the timers, but that is too early if its batch waits for a slow commit. */
+static void wake_inherited_timers(struct gs_core *core) {
+    struct gs_closings *closings = core->closings;
+    if (closings->reviewed_count != closings->closed_count && gs_closing_inherits_on_demand(core) &&
+        are_closings_stored(core)) {
+        closings->reviewed_count = closings->closed_count;
+        gs_timers_request_review(core);
+    }
+}
+
 int gs_takeover_tick(struct gs_core *core) {
     struct gs_closings *closings = core->closings;
     bool waits = false;
     int error = 0;
-    if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core) || gs_drain_is_on(core)) {
+    wake_inherited_timers(core);
+    if ((!closings->look_for_rights && !closings->is_looking) || !are_closings_stored(core) || gs_drain_is_on(core) ||
+        core->mono_ms < closings->resume_mono_ms) {
         return 0;
     }
     if (!closings->is_looking) {
@@ -149,12 +170,16 @@ int gs_takeover_tick(struct gs_core *core) {
         closings->look_for_rights = false;
         closings->is_looking = true;
     }
+    const bool is_throttled = gs_closing_inherits_on_demand(core);
+    uint32_t events = 0;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
     for (int i = 0; error == 0 && !waits && i < BUCKETS_PER_TICK && closings->looked < core->cells.table.bucket_count &&
                     gs_time_slice_continues(&slice);
          i++) {
-        error = look(core, &waits);
+        error = look(core, &events, &waits);
+        waits = waits || (is_throttled && events >= THROTTLED_EVENTS_PER_TICK);
     }
+    closings->resume_mono_ms = is_throttled ? core->mono_ms + (uint64_t)events * THROTTLED_MS_PER_EVENT : 0;
     closings->is_looking = closings->looked < core->cells.table.bucket_count;
     return error;
 }

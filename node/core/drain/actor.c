@@ -93,9 +93,18 @@ static const gs_origin *find_borrower(const struct gs_core *core, const gs_origi
     return path.has_drain ? end : NULL;
 }
 
+/* The actor, if it may use the authority without a separate takeover event; otherwise NULL. */
+static const gs_origin *find_user(const struct gs_core *core, const gs_origin *origin) {
+    if (!gs_closing_inherits_on_demand(core) || gs_closing_find(core, origin) == NULL) {
+        return find_borrower(core, origin);
+    }
+    struct path path = {.core = core};
+    return follow(&path, origin);
+}
+
 const struct gs_origin_state *gs_drain_actor(const struct gs_core *core, const struct gs_origin_state *origin) {
-    const gs_origin *borrower = origin != NULL ? find_borrower(core, &origin->origin) : NULL;
-    const struct gs_origin_state *actor = borrower != NULL ? gs_registry_find(core, borrower) : NULL;
+    const gs_origin *user = origin != NULL ? find_user(core, &origin->origin) : NULL;
+    const struct gs_origin_state *actor = user != NULL ? gs_registry_find(core, user) : NULL;
     return actor != NULL ? actor : origin;
 }
 
@@ -120,7 +129,8 @@ bool gs_drain_acts_for(const struct gs_core *core, const gs_origin *by, const gs
 
 bool gs_drain_may_spend(const struct gs_core *core, const gs_origin *holder) {
     const gs_origin *self = &core->origins.self->origin;
-    return !gs_drain_is_on(core) && (gs_origin_equal(holder, self) || gs_drain_acts_for(core, self, holder));
+    const gs_origin *user = gs_origin_equal(holder, self) ? self : find_user(core, holder);
+    return !gs_drain_is_on(core) && user != NULL && gs_origin_equal(user, self);
 }
 
 int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
@@ -128,7 +138,9 @@ int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, co
     gs_origin *origins = NULL;
     uint32_t count = 0;
     uint32_t capacity = 0;
-    for (uint32_t i = 0; core->drains->open_count > 0 && i < core->origins.count; i++) {
+    const bool may_have_lenders =
+        core->drains->open_count > 0 || (gs_closing_inherits_on_demand(core) && gs_closing_is_scanning_rights(core));
+    for (uint32_t i = 0; may_have_lenders && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (origin == core->origins.self || !gs_drain_may_spend(core, &origin->origin)) {
             continue;

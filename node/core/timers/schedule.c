@@ -121,6 +121,12 @@ static int follow_key(struct gs_core *core, struct gs_cell *cell, struct gs_slic
                                                             : 0;
 }
 
+void gs_timers_request_review(struct gs_core *core) {
+    if (core->timers->review_mono_ms == 0) {
+        core->timers->review_mono_ms = core->mono_ms + REVIEW_MS;
+    }
+}
+
 /* Makes postponed timers due if the change of an internal aggregate may let them fire. */
 static int wake(struct gs_core *core, const struct gs_cell *changed) {
     static const char *const types[] = {GS_ORIGIN_TYPE, GS_MEMBER_TYPE, GS_HOMES_TYPE, GS_SCHEMA_TYPE, GS_ACTION_TYPE};

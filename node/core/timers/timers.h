@@ -20,6 +20,8 @@ enum { GS_TIMER_OVERDUE_MS = 60 * 1000 };
 /* schedule.c keeps the schedule equal to the timers of all aggregates. */
 /* Call after each change of an aggregate, before it is relisted. `delta` is NULL if anything may have changed. */
 int gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
+/* Makes the postponed timers due soon, because any aggregate's home may have changed. */
+void gs_timers_request_review(struct gs_core *core);
 /* Call when an evicted aggregate has been loaded. */
 int gs_timers_loaded(struct gs_core *core, struct gs_cell *cell);
 /* Adds the number and the earliest time of an aggregate's timers to its checkpoint metadata. */
