@@ -180,7 +180,8 @@ static void send_head(struct gs_http_exchange *exchange, struct gs_slice content
         return;
     }
     gs_buffer_close(rendered);
-    gs_http_connection_send(connection, gs_text_slice(GS_HTTP_RESPONSE_FALLBACK), (struct gs_slice){0});
+    char fallback[GS_HTTP_FALLBACK_SIZE];
+    gs_http_connection_send(connection, gs_http_response_fallback(&exchange->request, fallback), (struct gs_slice){0});
     gs_http_connection_break(connection);
 }
 

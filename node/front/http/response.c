@@ -2,9 +2,11 @@
 
 #include "node/base/clock.h"
 #include "node/service/request/text.h"
+#include "node/service/service.h"
 
 #include <globalstate/hlc.h>
 
+#include <stdio.h>
 #include <string.h>
 
 static const char *reason(int status) {
@@ -137,4 +139,13 @@ void gs_http_response_write_head(const struct gs_request *request, bool closes, 
 struct gs_slice gs_http_response_content(const struct gs_request *request) {
     return has_content(&request->response) && request->method != GS_METHOD_HEAD ? gs_response_body(&request->response)
                                                                                 : (struct gs_slice){0};
+}
+
+struct gs_slice gs_http_response_fallback(const struct gs_request *request, char text[GS_HTTP_FALLBACK_SIZE]) {
+    const char *shard = gs_service_shard(request->service);
+    (void)snprintf(text, GS_HTTP_FALLBACK_SIZE,
+                   "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 1\r\n"
+                   "Connection: close%s%s\r\n\r\n",
+                   shard[0] != '\0' ? "\r\nShard: " : "", shard);
+    return gs_text_slice(text);
 }

@@ -4,9 +4,11 @@
 
 #include "node/service/request/request.h"
 
-/* Replaces a response that could not be rendered. The connection is closed after it. */
-#define GS_HTTP_RESPONSE_FALLBACK \
-    "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 1\r\nConnection: close\r\n\r\n"
+enum { GS_HTTP_FALLBACK_SIZE = 128 };
+
+/* Returns, in `text`, the 503 that replaces a response that could not be rendered. It allocates nothing. The connection
+ * must be closed after it. */
+struct gs_slice gs_http_response_fallback(const struct gs_request *request, char text[GS_HTTP_FALLBACK_SIZE]);
 
 /* The Date header of the current second. Each thread has its own; zero-initialize. */
 struct gs_http_date {

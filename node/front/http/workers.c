@@ -101,9 +101,10 @@ static bool respond(struct call *call, struct gs_http_link *link) {
     const struct gs_slice content = gs_http_response_content(&call->request);
     gs_http_response_write_head(&call->request, link->client.closes, &link->date, &out);
     gs_buffer_append(&out, content.bytes, content.length);
+    char fallback[GS_HTTP_FALLBACK_SIZE];
     struct gs_slice response = gs_slice_make(out.bytes, out.length);
     if (out.failed != 0 || call->request.response.streamed) {
-        response = gs_text_slice(GS_HTTP_RESPONSE_FALLBACK);
+        response = gs_http_response_fallback(&call->request, fallback);
         link->client.closes = true;
     }
     gs_service_release(&call->request);
