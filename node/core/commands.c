@@ -38,6 +38,9 @@ static int begin_write(struct gs_core *core, struct gs_command *command, struct 
     }
     if (command->request.write.only_replays) {
         const bool is_pending = gs_import_is_pending(core, command) || gs_calls_is_duplicate(core, command);
+        if (!is_pending && command->request.write.replays_part) {
+            return gs_write_command(core, command, update);
+        }
         command->error = is_pending ? GS_EUNCERTAIN : GS_ENOTFOUND;
         return gs_update_answer(update, command);
     }

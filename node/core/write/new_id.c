@@ -143,7 +143,7 @@ static void choose_for_write(const struct gs_core *core, struct gs_command *comm
     while (first < write->change_count && !write->changes[first].has_new_id) {
         first++;
     }
-    if (first == write->change_count || (known == NULL && new_id->is_chosen)) {
+    if (first == write->change_count || (known == NULL && (new_id->is_chosen || command->request.write.replays_part))) {
         return;
     }
     if (write->idempotency.has_salt) { /* for every type, because a later salting would destroy the seed */

@@ -818,7 +818,7 @@ static int replay_command(struct gs_core *core, struct gs_command *command, int 
     return answer_when_stored(core, command, update);
 }
 
-/* The region accepts no writes until further notice. A batch that was applied in part still reports that part. */
+/* The command must not write, now or after a wait. A batch that was applied in part still reports that part. */
 static int reject_new_writes(struct gs_core *core, struct gs_command *command, int error, struct gs_update *update) {
     uint32_t first = 0;
     const bool is_partly_known = !command->request.write.atomic && !has_begun(command) &&
@@ -832,6 +832,9 @@ static int go_on(struct gs_core *core, struct gs_command *command, struct gs_upd
     }
     if (core->mode.store_away) {
         return reject_new_writes(core, command, GS_ESTORE, update);
+    }
+    if (command->request.write.replays_part) {
+        return reject_new_writes(core, command, GS_ENOTFOUND, update);
     }
     if (command->progress.write.is_retry && (command->request.write.only_replays || core->mode.catching_up)) {
         return refuse(command, GS_EUNCERTAIN, update); /* its key expired while it waited for an aggregate */

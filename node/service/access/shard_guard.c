@@ -1,6 +1,7 @@
 #include "node/service/access/shard_guard.h"
 
 #include "node/model/internal_types.h"
+#include "node/service/access/retry.h"
 #include "node/service/handlers.h"
 #include "node/service/request/body_names.h"
 #include "node/service/request/query.h"
@@ -128,6 +129,17 @@ static int check_names(const struct gs_request *request, struct gs_fault *fault)
     return error != 0 ? error : check_name(own, gs_query_text(request, "shard"), "shard", fault);
 }
 
+static bool may_predate_split(const struct gs_request *request) {
+    return request->route->handle == gs_handle_post_events && gs_retry_is_possible(request) &&
+           gs_gateway_is_successor(request->service->gateway);
+}
+
+static int defer_rejection(struct gs_request *request, struct gs_fault *fault) {
+    request->cross_shard = gs_arena_copy(&request->arena, fault, sizeof *fault);
+    *fault = (struct gs_fault){0};
+    return request->cross_shard == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+}
+
 int gs_shard_guard(struct gs_request *request, struct gs_fault *fault) {
     if (request->service->shard.count == 0) {
         return request->target.parameter_count == 0 || gs_query_uint(request, "shard") == 0
@@ -136,6 +148,9 @@ int gs_shard_guard(struct gs_request *request, struct gs_fault *fault) {
                                     "must be 0 or absent, because this node runs without GS_SHARD");
     }
     int error = check_aggregates(request, fault);
+    if (error == GS_ECROSSSHARD && may_predate_split(request)) {
+        error = defer_rejection(request, fault);
+    }
     error = error != 0 ? error : check_names(request, fault);
     if (error == 0 && request->principal != NULL && gs_shard_has_foreign_token(request)) {
         error = gs_shard_reject_foreign("Causal-Token", &fault->problem);

@@ -325,6 +325,10 @@ static int note_write(struct gs_request *request, struct gs_response *response, 
     if (command->error == GS_ENOTFOUND && gs_retry_is_required(request)) {
         return gs_retry_reject_unknown(request, fault);
     }
+    if (command->error == GS_ENOTFOUND && request->cross_shard != NULL) {
+        *fault = *request->cross_shard;
+        return fault->problem.code;
+    }
     int error = gs_command_fault(command, fault);
     if (error == GS_ENOTSTORED && command->request.write.new_id != NULL) {
         gs_new_ids_report(request, command, fault);
@@ -340,6 +344,9 @@ int gs_await_write(struct gs_request *request, struct gs_command *command, gs_st
         return error;
     }
     command->request.write.only_replays = command->request.write.only_replays || gs_retry_is_required(request);
+    if (request->cross_shard != NULL && !command->request.write.only_replays) {
+        command->request.write.only_replays = command->request.write.replays_part = true;
+    }
     command->waits_max = gs_request_long_waits(request)->max;
     gs_step_push(request, next);
     return gs_await_command(request, command, note_write);
@@ -360,6 +367,11 @@ int gs_await_json(struct gs_request *request, struct gs_command *command) {
 int gs_write_result_fault(struct gs_request *request, const struct gs_write_result *result, struct gs_fault *fault) {
     if (result->error == 0) {
         return 0;
+    }
+    if (request->cross_shard != NULL && result->error == GS_ENOTFOUND && !result->replayed) {
+        *fault = *request->cross_shard;
+        fault->problem.field[0] = '\0'; /* the caller names the item */
+        return fault->problem.code;
     }
     fault->problem = result->problem;
     fault->problem.code = result->error;
