@@ -532,7 +532,7 @@ static void keep(const struct evaluation *evaluation, bool is_ours) {
 
 static bool is_first_of_type(const struct gs_event_names *names, uint32_t index) {
     uint32_t at = 0;
-    while (names->types[at] != names->types[index]) {
+    while (names->types[at] != names->types[index] || names->is_foreign[at]) {
         at++;
     }
     return at == index;
@@ -545,6 +545,9 @@ bool gs_anomalies_evaluate(struct gs_anomalies *anomalies, const struct gs_event
     evaluation.account = gs_actor_is_player(event->actor) ? (uint16_t)(1 + names->actor % (ACCOUNTS - 1)) : SERVERS;
     gs_paid_read(&evaluation.paid, event);
     for (uint32_t i = 0; i < event->change_count; i++) {
+        if (names->is_foreign[i]) { /* it still counts as the other side of a transfer */
+            continue;
+        }
         evaluation.change = &event->changes[i];
         evaluation.aggregate = names->aggregates[i];
         evaluation.subject = (struct gs_subject){

@@ -44,6 +44,7 @@ struct gs_insight_feed {
     pthread_mutex_t look_lock; /* Guards the members below. */
     struct gs_insight *insight;
     char region[GS_FEED_NAME_SIZE];
+    struct gs_shard shard;
     struct gs_vector counted; /* The last counted event of each origin. */
     struct gap gaps[GS_FEED_GAPS_MAX];
     uint32_t gap_count;
@@ -62,7 +63,7 @@ static void copy_region(char to[GS_FEED_NAME_SIZE], const char *name) {
     to[length] = '\0';
 }
 
-struct gs_insight_feed *gs_insight_feed_new(const char *region) {
+struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard shard) {
     struct gs_insight_feed *feed = calloc(1, sizeof *feed);
     uint8_t secret[16];
     randombytes_buf(secret, sizeof secret);
@@ -75,6 +76,7 @@ struct gs_insight_feed *gs_insight_feed_new(const char *region) {
         return NULL;
     }
     copy_region(feed->region, region);
+    feed->shard = shard;
     feed->end = &feed->first;
     feed->missing_ms = feed->whole_ms = UINT64_MAX;
     pthread_mutex_init(&feed->queue_lock, NULL);
@@ -223,8 +225,11 @@ static int see(struct gs_insight_feed *feed, const struct gs_record *record, con
     error = error != 0 ? error : gs_record_attach_sealed(record, events, head->count);
     if (error == 0) {
         find_region(feed, &head->origin, region);
-        const struct gs_insight_source source = {
-            .region = region, .is_ours = strcmp(region, feed->region) == 0, .is_old = is_old, .now_ms = now_ms};
+        const struct gs_insight_source source = {.region = region,
+                                                 .is_ours = strcmp(region, feed->region) == 0,
+                                                 .is_old = is_old,
+                                                 .now_ms = now_ms,
+                                                 .shard = feed->shard};
         uint64_t before = gs_insight_anomalies(feed->insight);
         gs_insight_see(feed->insight, events, head->count, &source);
         if (source.is_ours && feed->gap_count == 0) {

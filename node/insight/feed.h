@@ -26,7 +26,7 @@ enum {
 
 /* Creates the analytics and their event queue. Copies `region`, the local region's name. Returns NULL when out of
  * memory. */
-struct gs_insight_feed *gs_insight_feed_new(const char *region);
+struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard shard);
 /* Frees the feed and its analytics. NULL is allowed. */
 void gs_insight_feed_free(struct gs_insight_feed *feed);
 

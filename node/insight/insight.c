@@ -187,9 +187,13 @@ void gs_insight_see(struct gs_insight *insight, const struct gs_event *events, u
         uint64_t at_ms = gs_hlc_ms(event->clock);
         at_ms = at_ms < insight->now_ms ? at_ms : insight->now_ms; /* clocks differ */
         gs_event_names_hash(insight->secret, event, &names);
-        see_event(insight, event, names.event_type, at_ms, region, source);
+        if (source->shard.count <= 1 || gs_event_is_owned(source->shard, event)) {
+            see_event(insight, event, names.event_type, at_ms, region, source);
+        }
         for (uint32_t j = 0; j < event->change_count; j++) {
-            if (!is_own(event->changes[j].aggregate_type)) {
+            names.is_foreign[j] =
+                source->shard.count > 1 && gs_change_belongs_elsewhere(source->shard, &event->changes[j]);
+            if (!names.is_foreign[j] && !is_own(event->changes[j].aggregate_type)) {
                 see_change(insight, event, &names, j, at_ms, source->is_ours);
             }
         }

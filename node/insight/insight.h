@@ -13,6 +13,7 @@
 #include "gossip/batch.h"
 #include "node/insight/anomalies.h"
 #include "node/insight/windows.h"
+#include "node/model/ownership.h"
 
 enum {
     GS_INSIGHT_TYPES_MAX = 32,
@@ -36,8 +37,9 @@ void gs_insight_free(struct gs_insight *insight);
 struct gs_insight_source {
     const char *region; /* The region that wrote the events. */
     bool is_ours;
-    bool is_old;     /* The events were read from the log, so their latency is not measured. */
-    uint64_t now_ms; /* The time at which the events were stored, unless `is_old`. */
+    bool is_old;           /* The events were read from the log, so their latency is not measured. */
+    uint64_t now_ms;       /* The time at which the events were stored, unless `is_old`. */
+    struct gs_shard shard; /* Events and aggregates that are foreign to this shard are not counted. */
 };
 
 /* Counts the decoded events of one batch. */

@@ -30,5 +30,6 @@ void gs_event_names_hash(const uint8_t secret[GS_SECRET_SIZE], const struct gs_e
         bool again = i > 0 && gs_slice_compare(change->aggregate_type, event->changes[i - 1].aggregate_type) == 0;
         ret_names->types[i] = again ? ret_names->types[i - 1] : gs_name_hash(secret, change->aggregate_type);
         ret_names->aggregates[i] = gs_hash_mix(ret_names->types[i], gs_name_hash(secret, change->aggregate_id));
+        ret_names->is_foreign[i] = false;
     }
 }

@@ -15,7 +15,9 @@ struct gs_event_names {
     uint64_t event_type, actor;
     uint64_t types[GS_EVENT_AGGREGATES_MAX];      /* The type hash of each changed aggregate. */
     uint64_t aggregates[GS_EVENT_AGGREGATES_MAX]; /* The combined hash of each type and id. */
+    bool is_foreign[GS_EVENT_AGGREGATES_MAX];     /* The aggregate belongs to another shard, and is not analyzed. */
 };
+/* Marks no aggregate as foreign. */
 void gs_event_names_hash(const uint8_t secret[GS_SECRET_SIZE], const struct gs_event *event,
                          struct gs_event_names *ret_names);
 

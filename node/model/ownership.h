@@ -16,9 +16,12 @@ bool gs_is_foreign(struct gs_shard own, struct gs_slice type, struct gs_slice id
 /* True if the event changes at least one aggregate that is foreign to `own`. */
 bool gs_event_has_foreign(struct gs_shard own, const struct gs_event *event);
 
+/* True if the changed aggregate is foreign, or is the record of a violation or erasure of a foreign aggregate. */
+bool gs_change_belongs_elsewhere(struct gs_shard own, const struct gs_event_change *change);
+
 /* True if the feeds and subscriptions of `own` deliver the event. That is the job of the shard that owns the event's
- * first aggregate outside "gs.*", or else its first aggregate that is placed by id. Every shard delivers an event that
- * changes only internal types. */
+ * first aggregate outside "gs.*", or else its first aggregate that is placed by id. The record of a violation
+ * counts as the aggregate that it is about. Every shard delivers an event that changes only other internal types. */
 bool gs_event_is_owned(struct gs_shard own, const struct gs_event *event);
 
 #endif

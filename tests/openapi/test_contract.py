@@ -30,8 +30,10 @@ NO_FAULTS = {"postStreamTicket", "getCluster", "getClusterDigest", "getPeers", "
 # Another region that holds rights (test_bounded_counter.py), a disk that is away (test_waits.py), 100,000 bans
 # (tests/unit/test_bans.c), a long past (test_rules_check.py), or many aggregates (tests/unit/test_core_index.c).
 # Or a reboot while a region is down (test_confirm_disk.py), or regions that are linked (test_drain.py).
+# Or a split (test_split_readers.py).
 NEEDS_ANOTHER = {("rollBackState", 409, "insufficient_rights"), ("deleteState", 409, "insufficient_rights"),
                  ("rollBackState", 504, "not_yet_stored"), ("banSubject", 422, "too_large"),
+                 ("rollBackState", 422, "cross_shard"),
                  ("confirmDisk", 200, None), ("confirmDisk", 409, "region_too_old"),
                  ("drainRegion", 200, None), ("drainRegion", 409, "region_too_old"),
                  ("drainRegion", 409, "drain_canceled"), ("drainRegion", 409, "last_region"),

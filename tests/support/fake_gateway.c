@@ -142,7 +142,7 @@ struct gs_gateway *fake_gateway_new(const char *region, struct gs_shard shard) {
     gateway->public_types = gs_public_types_new();
     gateway->renames = gs_rename_table_new();
     gateway->history = gs_history_pool_new();
-    gateway->insight = gs_insight_feed_new(region);
+    gateway->insight = gs_insight_feed_new(region, shard);
     gateway->news = gs_news_new();
     if (gateway->causal_gate == NULL || gateway->bans == NULL || gateway->public_types == NULL ||
         gateway->renames == NULL || gateway->history == NULL || gateway->insight == NULL || gateway->news == NULL ||

@@ -26,7 +26,7 @@ static void open_world(struct world *world) {
     test_author_init(&world->home, 1);
     test_author_init(&world->other, 2);
     world->now_ms = gs_hlc_ms(world->home.clock) + 1000;
-    world->feed = gs_insight_feed_new("home");
+    world->feed = gs_insight_feed_new("home", (struct gs_shard){0});
     assert_non_null(world->feed);
     gs_insight_feed_name(world->feed, &world->home.origin, "home~ab12");
     gs_insight_feed_name(world->feed, &world->other.origin, "other");

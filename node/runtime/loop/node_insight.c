@@ -6,7 +6,7 @@
 
 int gs_node_open_insight(struct gs_node *node) {
     const struct gs_trust_entry *ours = gs_trust_find_key(node->config.core.trust, &node->config.core.keys.public_key);
-    struct gs_insight_feed *feed = gs_insight_feed_new(ours != NULL ? ours->region : "");
+    struct gs_insight_feed *feed = gs_insight_feed_new(ours != NULL ? ours->region : "", node->config.core.shard);
     if (feed == NULL) {
         return GS_ENOMEM;
     }

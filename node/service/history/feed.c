@@ -2,6 +2,8 @@
 
 #include "node/model/actor.h"
 
+#include "node/model/internal_types.h"
+#include "node/model/ownership.h"
 #include "node/runtime/gateway/cursor.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -21,11 +23,19 @@ bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place) 
     return ok;
 }
 
+/* Only an aggregate's own shard accepts its id as a filter, so that feed includes the events that it shares with
+ * another successor. */
+static bool is_of_this_shard(const struct gs_feed *feed, const struct gs_event *event) {
+    return gs_event_is_owned(feed->look->past.shard, event) ||
+           (feed->id.length > 0 && !gs_type_is_internal(feed->type));
+}
+
 static bool is_wanted(const struct gs_feed *feed) {
     const struct gs_event *event = &feed->record.events[feed->place.event];
     return (feed->actor.length == 0 || gs_actor_has_name(event->actor, feed->actor)) &&
            (feed->subject.length == 0 || gs_actor_owns_event(event->actor, event->detached, feed->subject)) &&
-           (feed->known == NULL || gs_causal_token_seq(feed->known, &feed->record.head.origin) < event->seq);
+           (feed->known == NULL || gs_causal_token_seq(feed->known, &feed->record.head.origin) < event->seq) &&
+           is_of_this_shard(feed, event);
 }
 
 static bool covers(const void *context, struct gs_slice type, struct gs_slice id) {

@@ -4,6 +4,7 @@
  * the candidate records, and the cursor is the next event to examine. A page also has a limit on records, so an empty
  * page need not be the last. */
 #include "node/model/actor.h"
+#include "node/model/ownership.h"
 #include "node/service/handlers.h"
 #include "node/service/history/feed.h"
 #include "node/service/request/query.h"
@@ -47,7 +48,8 @@ static int show_event(struct search *search, uint32_t number, struct gs_fault *f
     const struct gs_past_filter filter = {.covers = covers, .context = search};
     size_t length = search->out->length;
     bool shown = false;
-    if (!is_wanted(&search->question, &search->record.events[number])) {
+    const struct gs_event *event = &search->record.events[number];
+    if (!is_wanted(&search->question, event) || !gs_event_is_owned(search->look->past.shard, event)) {
         return 0;
     }
     int error = gs_past_event_write(&search->look->past, &search->record, number, NULL, &filter, search->out, &shown);

@@ -4,6 +4,7 @@
  * The event names what it cancels, and can itself be rolled back; where nothing is to change, the request is refused.
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
  * other aggregates share an event with them: those are not rolled back. */
+#include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/retry.h"
 #include "node/service/handlers.h"
@@ -245,6 +246,27 @@ static int answer_event(struct gs_request *request, struct gs_response *response
     return error;
 }
 
+/* An event from before a split can have changed aggregates of several successors. The problem does not name the other
+ * aggregate, because the token may not cover it. */
+static int check_shards(const struct rollback *rollback, struct gs_fault *fault) {
+    const struct gs_shard own = rollback->look.past.shard;
+    const char *field = rollback->plan.picks ? "/events" : rollback->goal.has_time ? "/to" : "/toVersion";
+    for (uint32_t i = 0; i < rollback->plan.count; i++) {
+        const struct gs_cancelled *event = &rollback->plan.cancelled[i];
+        for (uint32_t j = 0; j < event->other_count; j++) {
+            const struct gs_read_key *other = &event->others[j];
+            if (gs_is_foreign(own, other->aggregate_type, other->aggregate_id)) {
+                fault->shard.count = own.count;
+                return gs_problem_set(&fault->problem, GS_ECROSSSHARD, field,
+                                      "the event of version %" PRIu64 " also changed an aggregate that is now in shard "
+                                      "%u; correct each aggregate with a new write instead",
+                                      event->version, gs_shard_of(other->aggregate_id, own.count));
+            }
+        }
+    }
+    return 0;
+}
+
 static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_rollback_plan *plan = &rollback->plan;
     gs_rollback_plan_close(plan);
@@ -258,6 +280,7 @@ static int make_plan(struct rollback *rollback, struct gs_fault *fault) {
         error = gs_problem_set(&fault->problem, GS_EROLLEDBACK, rollback->goal.has_time ? "/to" : "/toVersion",
                                "the aggregate has no events after that point");
     }
+    error = error != 0 ? error : check_shards(rollback, fault);
     return error == GS_EGONE ? gs_look_gone(&rollback->look, rollback->type, rollback->id, fault) : error;
 }
 

@@ -17,6 +17,8 @@
       or compensation. After 20 seconds it is rejected with `overloaded`. Those changes can be applied twice if the
       regions are separated or quarantine each other's events, or if one of them runs version 0.2.
 
+      After a split, the response is `cross_shard` if a canceled event also changed an aggregate of another shard.
+
       A region that runs version 0.2 waits only 6 seconds for a competing rollback.
 
       If several regions accepted the same grant concurrently, it counts once. To cancel it, list all of those events.
@@ -57,7 +59,7 @@
       "204":
         description: An earlier request with the same `Idempotency-Key` wrote an event that is no longer in the history.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [not_found, gone, already_rolled_back, wrong_season, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
+    x-problems: [not_found, gone, cross_shard, already_rolled_back, wrong_season, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Rollback:

@@ -18,6 +18,7 @@ struct gs_journal_change {
     struct gs_slice type, id; /* both point into the enclosing gs_journal_record */
     uint32_t event;           /* the event's index in the record */
     uint32_t part;            /* the change's index in the event */
+    bool is_foreign;          /* the aggregate belongs to another shard, so no live query receives the change */
 };
 
 struct gs_journal_record {
@@ -53,7 +54,7 @@ const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal
 /* Caches a summary of which aggregates `record` changed, and hashes their names with the key of `recent`. `ret_summary`
  * is borrowed until the next call. Returns 0, GS_ENOMEM, or a decoding error if the record's list of versions is
  * damaged. */
-int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_past_record *record,
-                   const struct gs_journal_record **ret_summary);
+int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, struct gs_shard own,
+                   const struct gs_past_record *record, const struct gs_journal_record **ret_summary);
 
 #endif

@@ -42,7 +42,7 @@ static int load(struct gs_scan *scan, uint64_t position, const struct gs_journal
         return 0;
     }
     int error = gs_tail_record(&hub->tail, position, &record);
-    error = error == 0 ? gs_journal_add(&hub->journal, &hub->recent, record, ret_summary) : error;
+    error = error == 0 ? gs_journal_add(&hub->journal, &hub->recent, hub->tail.past.shard, record, ret_summary) : error;
     scan->work += error == 0 ? (uint64_t)(*ret_summary)->change_count * RECORD_WORK : 0;
     return error;
 }
@@ -250,7 +250,7 @@ static int scan_record(struct gs_scan *scan) {
     uint64_t bits = scan->query->hash_bits;
     for (uint32_t index = progress->index; index < record->change_count; index++, scan->work++) {
         const struct gs_journal_change *change = &record->changes[index];
-        if ((bits & (gs_hash_bit(change->hash) | gs_hash_bit(change->type_hash))) != 0 &&
+        if ((bits & (gs_hash_bit(change->hash) | gs_hash_bit(change->type_hash))) != 0 && !change->is_foreign &&
             gs_live_query_wants(scan->query, change->hash, change->type_hash, change->type, change->id) &&
             !gs_live_progress_has(progress, record, change)) {
             return examine(scan, index);

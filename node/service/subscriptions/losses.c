@@ -75,6 +75,7 @@ int gs_losses_collect(struct gs_queue *queue) {
 int gs_losses_store(struct gs_queue *queue) {
     struct gs_problem problem = {0};
     bool is_stale = queue->stored_position <= queue->floor && queue->reach.position > queue->stored_position;
+    is_stale = is_stale || queue->stores_foreign;
     return queue->ours && is_stale ? gs_queue_store(queue, GS_QUEUE_PLACE, (struct gs_slice){0}, &problem) : 0;
 }
 

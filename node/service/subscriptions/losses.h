@@ -10,8 +10,8 @@
  * count of lost events (reach.gone). Leased events stay. Also updates `parked_since_ms` and `floor` of the queue, which
  * must have a read transaction. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
 int gs_losses_collect(struct gs_queue *queue);
-/* Stores the subscription's position if the stored one is no longer in the log. Otherwise a restarted node could not
- * determine which removed events matched. Returns the errors of gs_queue_store. */
+/* Stores the subscription's position if the stored one is no longer in the log, or names events of another shard.
+ * Otherwise a restarted node could not determine which removed events matched. Returns the errors of gs_queue_store. */
 int gs_losses_store(struct gs_queue *queue);
 /* The shortest retention among the subscription's types, or GS_RETENTION_FOREVER. `retention` may be NULL. */
 uint64_t gs_losses_retention_ms(const struct gs_queue_settings *settings, const struct gs_retention *retention);

@@ -7,6 +7,7 @@ subscriptions_lib = static_library(
     'member.c',
     'metrics.c',
     'backlog.c',
+    'foreign.c',
     'losses.c',
     'paused.c',
     'queue.c',

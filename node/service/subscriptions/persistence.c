@@ -3,6 +3,7 @@
 #include "node/service/subscriptions/queue.h"
 
 #include "node/base/clock.h"
+#include "node/service/subscriptions/foreign.h"
 #include "node/service/subscriptions/member.h"
 #include "node/service/subscriptions/regions.h"
 
@@ -91,7 +92,7 @@ static int take_over(struct gs_queue *queue, struct gs_slice state, const struct
         read.count = 0; /* their keys have moved */
     }
     gs_work_close(&read);
-    return error;
+    return error != 0 ? error : gs_queue_drop_foreign(queue);
 }
 
 int gs_queue_read_state(const struct gs_queue *queue, struct gs_buffer *document, struct gs_slice *ret_state) {
@@ -153,7 +154,7 @@ int gs_queue_load(struct gs_queue *queue) {
 }
 
 void gs_queue_unload(struct gs_queue *queue) {
-    queue->loaded = queue->ours = queue->written = false;
+    queue->loaded = queue->ours = queue->written = queue->stores_foreign = false;
     gs_arena_close(&queue->arena);
     queue->settings = (struct gs_queue_settings){0};
     gs_reach_close(&queue->reach);
@@ -277,6 +278,7 @@ int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_sl
     }
     queue->ours = queue->written = true;
     queue->work.parked_changed = false;
+    queue->stores_foreign = false;
     queue->stored_position = queue->reach.position;
     return 0;
 }

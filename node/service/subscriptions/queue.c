@@ -1,6 +1,7 @@
 #include "node/service/subscriptions/queue.h"
 
 #include "node/base/clock.h"
+#include "node/model/ownership.h"
 #include "node/service/subscriptions/losses.h"
 
 #include <sodium.h>
@@ -126,7 +127,8 @@ static int read_named(struct gs_queue *queue, uint64_t position, struct gs_past_
 static bool is_wanted(const struct gs_queue *queue, const struct gs_reach *reach, const struct gs_past_record *record,
                       uint64_t event) {
     return !gs_reach_has(reach, &record->head.origin, record->events[event].seq) &&
-           gs_queue_settings_want(&queue->settings, &record->events[event]) && is_of_selected_region(queue, record);
+           gs_queue_settings_want(&queue->settings, &record->events[event]) && is_of_selected_region(queue, record) &&
+           gs_event_is_owned(queue->past.shard, &record->events[event]);
 }
 
 static int skip_removed(struct gs_queue *queue) {

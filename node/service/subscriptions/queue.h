@@ -51,6 +51,7 @@ struct gs_queue {
     /* false if the subscription was loaded from another region's data, and this region has not stored its own yet */
     bool ours;
     bool written;         /* this process has stored the subscription since it loaded it */
+    bool stores_foreign;  /* the stored state still names events that another shard delivers (foreign.h) */
     uint64_t loaded_hash; /* the hash of this region's stored data of the subscription when it was loaded */
     struct gs_arena arena;
     struct gs_queue_settings settings; /* in the arena */

@@ -1,6 +1,7 @@
 #include "node/service/subscriptions/regions.h"
 
 #include "node/base/clock.h"
+#include "node/service/subscriptions/foreign.h"
 #include "node/service/subscriptions/member.h"
 
 #include <stdlib.h>
@@ -160,5 +161,5 @@ int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settin
     }
     free(cursor);
     free(sources);
-    return error;
+    return error != 0 ? error : gs_queue_drop_foreign(queue);
 }

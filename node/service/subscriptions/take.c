@@ -4,6 +4,7 @@
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
 #include "node/runtime/gateway/news.h"
+#include "node/service/subscriptions/foreign.h"
 
 #include <globalstate/json_document.h>
 
@@ -185,12 +186,40 @@ int gs_queues_take(struct gs_queue_call *call, struct gs_queue_take *take) {
     return error;
 }
 
+/* Calls gs_work_done. A lease from before a split exists in every successor, so each of them ignores the failed events
+ * that another one delivers. */
+static int end_lease(struct gs_queue *queue, const char *id, const struct gs_event_name *failed, uint32_t count,
+                     uint32_t *ret_wrong, bool *ret_again) {
+    const struct gs_work_rules rules = {.retries = queue->settings.retries};
+    struct gs_event_name *own = calloc(count + 1, sizeof *own);
+    uint32_t *indexes = calloc(count + 1, sizeof *indexes); /* in `failed` */
+    uint32_t own_count = 0;
+    uint32_t wrong = 0;
+    int error = own == NULL || indexes == NULL ? GS_ENOMEM : 0;
+    for (uint32_t i = 0; error == 0 && i < count; i++) {
+        bool is_foreign = false;
+        if (gs_work_find(&queue->work, &failed[i].origin, failed[i].seq) == NULL) {
+            error = gs_queue_is_foreign(queue, failed[i], &is_foreign);
+        }
+        if (!is_foreign) {
+            indexes[own_count] = i;
+            own[own_count++] = failed[i];
+        }
+    }
+    if (error == 0) {
+        error = gs_work_done(&queue->work, &rules, id, own, own_count, gs_wall_ms(), &wrong, ret_again);
+        *ret_wrong = indexes[wrong];
+    }
+    free(indexes);
+    free(own);
+    return error;
+}
+
 static int finish(struct gs_queue_call *call, struct gs_queue *queue, const char *id,
                   const struct gs_event_name *failed, uint32_t count) {
-    const struct gs_work_rules rules = {.retries = queue->settings.retries};
     uint32_t wrong = 0;
     bool again = false;
-    int error = gs_work_done(&queue->work, &rules, id, failed, count, gs_wall_ms(), &wrong, &again);
+    int error = end_lease(queue, id, failed, count, &wrong, &again);
     if (error == GS_EGONE) {
         return gs_problem_set(call->problem, error, "/lease",
                               "the lease is unknown: it has expired, or it ended before the node was restarted");

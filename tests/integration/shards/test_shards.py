@@ -206,7 +206,8 @@ class Guard(Case):
 
     def test_a_client_cannot_write_the_decision_about_a_fork(self):
         for node in (self.node, self.plain):
-            for request in (("PUT", "/state/gs.fork/" + OWN, {"decision": 1}), ("POST", "/events", event(OWN, "gs.fork"))):
+            for request in (("PUT", "/state/gs.fork/" + OWN, {"decision": 1}),
+                            ("POST", "/events", event(OWN, "gs.fork"))):
                 response = node.call(*request)
                 self.assertEqual(response.status, 400, response)
                 self.assertIn("reserved", response.json["detail"])
