@@ -30,6 +30,7 @@ int gs_cli_events(int argc, char **argv);
 int gs_cli_watch(int argc, char **argv);
 int gs_cli_backup(int argc, char **argv);
 int gs_cli_restore(int argc, char **argv);
+int gs_cli_split(int argc, char **argv);
 int gs_cli_verify(int argc, char **argv);
 int gs_cli_salvage(int argc, char **argv);
 int gs_cli_erase(int argc, char **argv);

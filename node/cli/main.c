@@ -35,6 +35,7 @@ static const struct {
     {"action", gs_cli_action, "call an action, with its arguments as a JSON object"},
     {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
+    {"split", gs_cli_split, "split a cluster into more shards"},
     {"player-id", gs_cli_player_id, "print the player id of a token's sub claim"},
     {"ban", gs_cli_ban, "reject a subject's requests in every region"},
     {"unban", gs_cli_unban, "lift a ban in every region"},

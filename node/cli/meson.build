@@ -58,6 +58,7 @@ globalstate_exe = executable(
     'schema_watch.c',
     'serve.c',
     'shards.c',
+    'split.c',
     'status.c',
     'subject_path.c',
     'sync.c',
@@ -75,6 +76,6 @@ globalstate_exe = executable(
   ) + generate_sources + [commit_source] + sanitizer_sources,
   c_args: ['-DGS_VERSION="' + meson.project_version() + '"'],
   include_directories: root_include,
-  dependencies: [sheet, runtime, websocket, http, auth, script, backup, curl, zlib, sodium],
+  dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium],
   install: true,
 )

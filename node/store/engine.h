@@ -36,6 +36,10 @@ struct gs_store_engine {
 
     /* Opens the store at `location`. gs_store_open describes the errors. */
     int (*open)(const char *location, struct gs_store **ret_store, struct gs_problem *problem);
+    /* Checks that a store exists at `location`, without creating or migrating it. `*ret_is_current` is false if a
+     * migration is pending. Returns GS_ENOTFOUND without a `problem`, or an error of `open`. NULL if the engine writes
+     * nothing to a disk. */
+    int (*find)(const char *location, bool *ret_is_current, struct gs_problem *problem);
     /* Allows the database server to release a store's lock if the session becomes idle. This applies to stores opened
      * afterward, which the process must therefore probe regularly. NULL if the engine's locks cannot outlive the
      * machine that holds them. */

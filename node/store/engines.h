@@ -23,6 +23,9 @@ int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_pro
 /* The database file at `path`; errors as gs_store_open. */
 int gs_sqlite_open(const char *path, struct gs_store **ret_store, struct gs_problem *problem);
 
+int gs_sqlite_find(const char *path, bool *ret_is_current, struct gs_problem *problem);
+int gs_postgres_find(const char *url, bool *ret_is_current, struct gs_problem *problem);
+
 /* The method `dump`, by VACUUM INTO. GS_EIO, GS_ECORRUPT. */
 int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem);
 

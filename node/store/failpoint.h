@@ -3,7 +3,8 @@
  * nothing.
  *
  * A name says what is about to be done, or has been: "append.before", "append.after". All of them are listed in
- * tests/integration/storage/kill_points.py, and a run says which it never came by. */
+ * tests/integration/storage/kill_points.py, and a run says which it never came by. The exception is
+ * "split.step", which tests/integration/growth/test_split_commands.py uses. */
 #ifndef GS_NODE_STORE_FAILPOINT_H
 #define GS_NODE_STORE_FAILPOINT_H
 

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 /* The file has the format of a note but is not in the directory of notes, where an unreadable file prevents a start. */
-#define NAME "last-backup"
+#define NAME GS_NOTE_LAST_BACKUP
 
 enum { DECIMAL = 10, TEXT_SIZE = 24, READABLE_BY_ALL = 0644 };
 

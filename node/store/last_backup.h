@@ -10,6 +10,8 @@
 
 #include <stdint.h>
 
+#define GS_NOTE_LAST_BACKUP "last-backup"
+
 /* Records `made_ms` as the time of the region's last backup, where its processes can read it. Returns 0, or else
  * GS_EIO, GS_ESTORE or GS_ENOMEM with `problem` set. */
 int gs_last_backup_write(const char *url, const char *data_dir, uint64_t made_ms, struct gs_problem *problem);

@@ -251,6 +251,7 @@ def will_declare(status):
 class Cluster:
     """Regions that trust and know each other. `network` (forwarder.Network) puts forwarders between them."""
     is_new = True
+    successors, owns_witness = (), True  # see splitting.py
 
     def __init__(self, program, regions=REGIONS, network=None, start=True, node_type=Node, **settings):
         self.program, self.network, self.extra = os.path.abspath(program), network, settings
@@ -306,25 +307,33 @@ class Cluster:
         finally:
             self.close()
 
+    def all_nodes(self):
+        """The nodes of this cluster and of its successors."""
+        return [*self, *(node for successor in self.successors for node in successor.all_nodes())]
+
     def print_logs(self):
-        for node in self:
-            print(f"--- the log of {node.region}\n{node.log()[-3000:]}", file=sys.stderr)
+        for node in self.all_nodes():
+            name = os.path.relpath(node.directory, self.directory)
+            print(f"--- the log of {name}\n{node.log()[-3000:]}", file=sys.stderr)
         self.check_logs()  # the test's own failure must not hide these
 
     def check_logs(self):
         """No node has said something that only a broken one says."""
-        for node in self:
+        for node in self.all_nodes():
             for line in node.log().splitlines():
                 if any(mark in line for mark in (*SANITIZER_MARKS, "a commit failed", "input/output error")):
                     raise AssertionError(f"{node.region}'s log: {line}\n{node.log()[-6000:]}")
 
     def close(self):
         try:
-            _kill(getattr(self, "nodes", {}).values())
+            with contextlib.ExitStack() as stack:
+                for successor in self.successors:
+                    stack.callback(successor.close)
+                _kill(getattr(self, "nodes", {}).values())
         finally:
             if self.network is not None:
                 self.network.close()
-            for directory in (self.directory, self.witness):
+            for directory in (self.directory, self.witness) if self.owns_witness else (self.directory,):
                 shutil.rmtree(directory, ignore_errors=True)
                 _directories.discard(directory)
 

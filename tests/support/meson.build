@@ -49,6 +49,8 @@ globalstate_failpoints = executable(
     'failpoint.c',
     '../../node/runtime/jobs/removal_round.c',
     '../../node/runtime/loop/node.c',
+    '../../node/split/sealed_files.c',
+    '../../node/split/steps.c',
     '../../node/store/postgres/append.c',
     '../../node/store/postgres/keep.c',
     '../../node/store/postgres/project.c',
@@ -66,7 +68,7 @@ globalstate_failpoints = executable(
   c_args: ['-DGS_FAILPOINTS'],
   link_args: ['-Wl,--wrap=gs_core_new'],
   include_directories: root_include,
-  dependencies: [sheet, runtime, websocket, http, auth, script, backup, curl, zlib, sodium, libpq, sqlite],
+  dependencies: [sheet, runtime, websocket, http, auth, script, backup, split, curl, zlib, sodium, libpq, sqlite],
 )
 
 # A state for scripts to look into, from JSON.

@@ -26,10 +26,11 @@ MAY_INCLUDE = {
     "history": "base model script core store",
     "verdicts": "base model script core store history",
     "backup": "core store history",
+    "split": "model core store",
     "runtime": "base model script insight core store cache history verdicts",
     "service": "base model auth insight dashboard core store history runtime",
     "front": "base service",
-    "cli": "base model script auth sheet core store history backup runtime service front",
+    "cli": "base model script auth sheet core store history backup split runtime service front",
 }
 
 # Headers that only their own folder may include.

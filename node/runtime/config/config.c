@@ -323,6 +323,15 @@ static int check_environment(struct gs_problem *problem) {
     return 0;
 }
 
+static int find_flag(const char *name) {
+    for (int i = 0; i < SETTING_COUNT; i++) {
+        if (strcmp(name, settings[i].flag) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
 static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], bool *ret_development,
                       struct gs_problem *problem) {
     for (int i = 0; i < argc; i++) {
@@ -334,12 +343,7 @@ static int read_flags(int argc, char **argv, const char *values[SETTING_COUNT], 
             *ret_development = true;
             continue;
         }
-        int found = -1;
-        for (int j = 0; j < SETTING_COUNT; j++) {
-            if (strncmp(argv[i], "--", 2) == 0 && strcmp(argv[i] + 2, settings[j].flag) == 0) {
-                found = j;
-            }
-        }
+        const int found = strncmp(argv[i], "--", 2) == 0 ? find_flag(argv[i] + 2) : -1;
         if (found < 0) {
             return gs_problem_set(problem, GS_EINVAL, argv[i],
                                   "unknown flag; `globalstate serve --help` lists the flags");
@@ -811,12 +815,35 @@ static void identify_log(const char *values[SETTING_COUNT]) {
                     has_shard ? (int)shard.index : -1);
 }
 
-int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
-    const char *values[SETTING_COUNT];
+static void read_environment(const char *values[SETTING_COUNT]) {
     for (int i = 0; i < SETTING_COUNT; i++) {
         const char *value = getenv(settings[i].name);
         values[i] = value != NULL && value[0] != '\0' ? value : settings[i].fallback;
     }
+}
+
+bool gs_serve_config_has_flag(const char *name) {
+    return find_flag(name) >= 0;
+}
+
+int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *config, struct gs_problem *problem) {
+    const char *values[SETTING_COUNT];
+    read_environment(values);
+    int error = read_flags(argc, argv, values, &config->is_development, problem);
+    error = error != 0 ? error : read_shard(optional(values, SHARD), config, problem);
+    config->cluster = values[CLUSTER];
+    config->key_file = values[KEY_FILE];
+    config->database_url = config->database_url != NULL ? config->database_url : values[DATABASE_URL];
+    if (error == 0 &&
+        gs_serve_config_set_data_dir(config, config->data_dir != NULL ? config->data_dir : values[DATA_DIR]) != 0) {
+        error = gs_problem_set(problem, GS_ENOMEM, settings[DATA_DIR].name, "out of memory");
+    }
+    return error;
+}
+
+int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem) {
+    const char *values[SETTING_COUNT];
+    read_environment(values);
     struct gs_serve_config config = {0};
     int error = read_flags(argc, argv, values, &config.is_development, problem);
     if (error == 0 && config.is_development) {

@@ -93,6 +93,12 @@ struct gs_serve_config {
 /* Reads the environment and the arguments after `serve`. 0; GS_EINVAL with the setting in `problem->field`; 1 if
  * `--help` was asked for and printed. Calls gs_log_identify, even if it fails. */
 int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_config, struct gs_problem *problem);
+/* For a command on a stopped node: reads only the store, data directory, cluster, shard and key file, and requires no
+ * setting. `config` is zeroed, except that `database_url` and `data_dir` may override the settings. The caller closes
+ * it in any case. Returns the results of gs_serve_config_read. */
+int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *config, struct gs_problem *problem);
+/* True if a setting has the flag `--name`. */
+bool gs_serve_config_has_flag(const char *name);
 /* Logs the settings whose names or accepted values probably have stray characters. */
 void gs_serve_config_warn(const struct gs_serve_config *config);
 /* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */

@@ -1,3 +1,4 @@
+#include "node/store/engines.h"
 #include "node/store/migration.h"
 #include "node/store/postgres/fence.h"
 #include "node/store/postgres/impl.h"
@@ -54,6 +55,28 @@ int gs_pg_schema_check(struct gs_pg_link *link) {
     long version = 0;
     int error = read_version(link, &version);
     return error == GS_EVERSION ? 0 : error;
+}
+
+int gs_postgres_find(const char *url, bool *ret_is_current, struct gs_problem *problem) {
+    struct gs_pg_link link = {.conn = NULL};
+    long version = 0;
+    int error = gs_pg_link_open(&link, url, "globalstate");
+    error = error != 0 ? error : gs_pg_session_check(&link);
+    error = error != 0 ? error : read_version(&link, &version);
+    gs_pg_link_close(&link);
+    if (error != 0) {
+        /* libpq has no code for a server that target_session_attrs rejects. */
+        const bool is_read_only = strstr(link.trouble, "read-only") != NULL || strstr(link.trouble, "writable") != NULL;
+        return gs_problem_set(problem, error, NULL, "PostgreSQL: %s",
+                              is_read_only
+                                  ? "the server is read-only; if it is a replica, let it catch up and then promote it"
+                                  : link.trouble);
+    }
+    if (version == 0) {
+        return GS_ENOTFOUND;
+    }
+    *ret_is_current = version == (long)gs_postgresql_migration_count;
+    return 0;
 }
 
 static int make_schema(struct gs_pg_link *link) {

@@ -1,5 +1,9 @@
+#include "node/store/engines.h"
 #include "node/store/migration.h"
 #include "node/store/sqlite/impl.h"
+
+#include <errno.h>
+#include <unistd.h>
 
 /* The first column of the first row of `sql`. SQLITE_OK or an SQLite error. */
 static int query_int(sqlite3 *db, const char *sql, int64_t *ret_value) {
@@ -53,6 +57,25 @@ int gs_sqlite_check_schema(sqlite3 *db, const char *path, struct gs_problem *pro
             (long long)version, gs_sqlite_migration_count);
     }
     return 0;
+}
+
+/* A read-only connection would leave the -wal and -shm files behind. */
+int gs_sqlite_find(const char *path, bool *ret_is_current, struct gs_problem *problem) {
+    sqlite3 *db = NULL;
+    int64_t version = 0;
+    if (access(path, F_OK) != 0 && errno == ENOENT) {
+        return GS_ENOTFOUND;
+    }
+    int result = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, gs_sqlite_buffering_vfs());
+    result = result == SQLITE_OK ? schema_version(db, &version) : result;
+    int error =
+        result == SQLITE_OK ? gs_sqlite_check_schema(db, path, problem) : gs_sqlite_problem(problem, db, path, result);
+    (void)sqlite3_close(db); /* without statements it cannot be busy */
+    error = error == 0 && version == 0 ? GS_ENOTFOUND : error;
+    if (error == 0) {
+        *ret_is_current = version == (int64_t)gs_sqlite_migration_count;
+    }
+    return error;
 }
 
 static int record_migration(sqlite3 *db, const struct gs_migration *migration) {
