@@ -8,6 +8,7 @@
  *     store.db        SQLite: the database            store.dump   PostgreSQL: the schema global_state, by pg_dump
  *     audit.db        SQLite: the audit log
  *     notes/          the node's notes
+ *     notes.requests/ the files of old idempotency keys, if there are any
  *
  * It contains events, including players' data, but no secrets. Back up the region's key, the token secrets and the
  * trust file separately.
@@ -34,6 +35,7 @@
 #define GS_NODE_BACKUP_BACKUP_H
 
 #include "gossip/trust.h"
+#include "node/store/conversion.h"
 
 #include <globalstate/memory.h>
 
@@ -71,17 +73,26 @@ int gs_backup_make(const struct gs_backup_location *from, const char *path, cons
  * `ret_backup` lists the defects found. */
 int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_problem *problem);
 
+/* The suffix of the names under which a conversion preserves files of the data directory. */
+#define GS_BEFORE_RESTORE ".before-restore"
+
 struct gs_restore_options {
     const char *region; /* The region to restore. If it is "", the node's metadata files (notes) are not restored. */
     bool has_at;
     uint64_t at_ms;
-    const char *timeline; /* With `has_at`, the timeline to join, or NULL to start a new one. */
+    const char *timeline;             /* With `has_at`, the timeline to join, or NULL to start a new one. */
+    struct gs_copy_progress progress; /* Receives the progress of a conversion. */
     char ret_timeline[40];
     uint64_t ret_dropped; /* The number of records discarded as later than `at_ms`. */
+    bool ret_has_notes;   /* The backup's notes were restored. */
+    bool ret_converts;    /* A conversion has begun. It is also set on failure, and the database is then unfinished. */
+    bool ret_has_old_store;   /* The conversion found an embedded store in the data directory. */
+    uint64_t ret_left_behind; /* By how many records that store's log is longer than the backup's. */
 };
 /* Verifies a backup and restores it to an empty location. An error leaves nothing behind, except possibly a PostgreSQL
  * schema. Returns GS_EBUSY if a store exists, GS_ECORRUPT if the backup is damaged (`problem` names the first defect),
- * GS_EINVAL if the engine differs or the log cannot be truncated at that time, GS_EIO or GS_ESTORE. */
+ * GS_EINVAL if it cannot be converted to the engine of `to` (convert.h) or the log cannot be truncated at that time,
+ * GS_EIO or GS_ESTORE. */
 int gs_backup_restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options *back,
                       struct gs_problem *problem);
 

@@ -1,5 +1,7 @@
 #include "node/backup/manifest.h"
 
+#include "node/backup/files.h"
+
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 #include <globalstate/text.h>
@@ -17,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { FORMAT = 1, HASH_SIZE = 16, DEPTH_MAX = 8, MANIFEST_BYTES_MAX = 256 * 1024 * 1024, FILES_MAX = 8192 };
+enum { FORMAT = 1, HASH_SIZE = 16, DEPTH_MAX = 8, MANIFEST_BYTES_MAX = 256 * 1024 * 1024, FILES_MAX = 1 << 20 };
 
 static const char manifest_name[] = "manifest.json";
 
@@ -106,15 +108,6 @@ static int write_file(struct writing *writing, const char *name) {
     return error;
 }
 
-static int sync_folder(const char *path) {
-    int file = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int result = file >= 0 ? fsync(file) : -1;
-    if (file >= 0) {
-        close(file);
-    }
-    return result == 0 ? 0 : GS_EIO;
-}
-
 /* `below` is "" or the name of a folder within. */
 static int write_files(struct writing *writing, const char *below) {
     char path[PATH_MAX];
@@ -140,9 +133,7 @@ static int write_files(struct writing *writing, const char *below) {
         }
     }
     closedir(files);
-    return error == 0 && sync_folder(path) != 0
-               ? gs_problem_set(writing->problem, GS_EIO, NULL, "%s cannot be synced: %s", path, strerror(errno))
-               : error;
+    return error != 0 ? error : gs_backup_sync_folder(path, writing->problem);
 }
 
 /* The checksum is of the canonical encoding: white space and the order of members do not matter. */
@@ -166,7 +157,7 @@ static int store_text(const char *folder, const struct gs_buffer *text) {
     if (file >= 0) {
         close(file);
     }
-    return stored ? sync_folder(folder) : GS_EIO;
+    return stored ? gs_backup_sync_folder(folder, NULL) : GS_EIO;
 }
 
 int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_problem *problem) {

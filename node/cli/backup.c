@@ -8,6 +8,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/cli/progress.h"
 #include "node/history/past.h"
 #include "node/store/engine.h"
 #include "node/store/last_backup.h"
@@ -171,6 +172,44 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
     return 0;
 }
 
+static void explain_conversion(const struct gs_backup_location *to, const struct gs_restore_options *back, bool json) {
+    if (!back->has_at && !back->ret_has_notes) {
+        (void)gs_cli_fail("restore", "warning: sync jobs, fork records and quarantined batches were not restored, "
+                                     "because GS_REGION is unset or is not the backup's region");
+    }
+    if (!back->has_at && back->ret_left_behind > 0) {
+        (void)gs_cli_fail("restore",
+                          "warning: the SQLite store in %s has %" PRIu64
+                          " more records than the backup. Unless other regions have them, back up the stopped node and "
+                          "restore that backup into another database",
+                          to->data_dir, back->ret_left_behind);
+    }
+    if (!json && back->ret_has_old_store) {
+        gs_print("The SQLite store is still in %s, and erasures no longer reach it. When the node runs on PostgreSQL, "
+                 "delete globalstate.db*, audit.db* and notes" GS_BEFORE_RESTORE " there.\n",
+                 to->data_dir);
+    }
+}
+
+static int restore(const char *path, const struct gs_backup_location *to, struct gs_restore_options back,
+                   const char *at, bool json) {
+    struct gs_progress display = {.json = json};
+    struct gs_problem problem = {0};
+    back.progress = (struct gs_copy_progress){.report = gs_progress_report, .context = &display};
+    if (gs_backup_restore(path, to, &back, &problem) != 0) {
+        gs_progress_interrupt(&display);
+        return gs_cli_fail(
+            "restore", "%s%s", problem.detail,
+            back.ret_converts
+                ? ". No node serves the unfinished database; remove the cause and run globalstate restore again"
+                : "");
+    }
+    if (back.ret_converts) {
+        explain_conversion(to, &back, json);
+    }
+    return print_restored(path, &back, at, json);
+}
+
 int gs_cli_restore(int argc, char **argv) {
     const char *store = NULL, *data_dir = NULL, *at = NULL, *timeline = NULL, *path = NULL;
     char buffer[PATH_MAX];
@@ -205,9 +244,6 @@ int gs_cli_restore(int argc, char **argv) {
             "restore", "--timeline requires --at, and must be the name that the restore of the first region printed");
     }
     struct gs_backup_location to;
-    struct gs_problem problem = {0};
     find_place(store, data_dir, buffer, &to);
-    return gs_backup_restore(path, &to, &back, &problem) != 0
-               ? gs_cli_fail("restore", "%s", problem.detail)
-               : print_restored(path, &back, at, options[JSON].count > 0);
+    return restore(path, &to, back, at, options[JSON].count > 0);
 }

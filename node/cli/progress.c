@@ -7,6 +7,7 @@
 #include <globalstate/json_document.h>
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 enum { WIDTH = 30, REDRAW_MS = 200, PLAIN_STEP_PERCENT = 10 };
@@ -76,6 +77,25 @@ void gs_progress_finish(struct gs_progress *progress, uint64_t done) {
         draw(progress, done, percent, gs_mono_ms());
     }
     if (progress->terminal) {
+        fputc('\n', stderr);
+    }
+}
+
+void gs_progress_report(void *context, const char *stage, const char *unit, uint64_t done, uint64_t total) {
+    struct gs_progress *progress = context;
+    if (progress->what == NULL || strcmp(progress->what, stage) != 0) {
+        gs_progress_start(progress, stage, unit, total, progress->json);
+    }
+    if (done < progress->total) {
+        gs_progress_update(progress, done);
+    } else if (progress->total > 0) {
+        gs_progress_finish(progress, done);
+        progress->total = 0;
+    }
+}
+
+void gs_progress_interrupt(const struct gs_progress *progress) {
+    if (progress->terminal && progress->total > 0) {
         fputc('\n', stderr);
     }
 }

@@ -23,4 +23,9 @@ void gs_progress_start(struct gs_progress *progress, const char *what, const cha
 void gs_progress_update(struct gs_progress *progress, uint64_t done);
 void gs_progress_finish(struct gs_progress *progress, uint64_t done);
 
+/* Shows work in several stages, as gs_copy_progress.report. `context` is a gs_progress in which only `json` is set. */
+void gs_progress_report(void *context, const char *stage, const char *unit, uint64_t done, uint64_t total);
+/* Ends the line of a stage that a failure has interrupted. */
+void gs_progress_interrupt(const struct gs_progress *progress);
+
 #endif

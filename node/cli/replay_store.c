@@ -1,51 +1,23 @@
 #include "node/cli/replay_store.h"
 
+#include "node/backup/log_copy.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/progress.h"
 #include "node/runtime/recovery/recovery.h"
+#include "node/store/audit/copy.h"
+#include "node/store/engine.h"
 
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { COMMIT_BYTES = 4 * 1024 * 1024 };
-
-struct copying {
-    struct gs_store *to;
-    struct gs_buffer records;
-    uint32_t count;
-    uint64_t copied;
-    struct gs_progress progress;
-};
-
-static int flush(struct copying *copying) {
-    if (copying->count == 0) {
-        return 0;
-    }
-    int error = copying->records.failed != 0
-                    ? copying->records.failed
-                    : copying->to->methods->append(
-                          copying->to, gs_slice_make(copying->records.bytes, copying->records.length), copying->count);
-    copying->records.length = 0;
-    copying->count = 0;
-    return error;
-}
-
-static int copy_record(void *context, uint64_t position, struct gs_slice record) {
-    struct copying *copying = context;
-    (void)position;
-    gs_buffer_append(&copying->records, record.bytes, record.length);
-    copying->count++;
-    copying->copied++;
-    gs_progress_update(&copying->progress, copying->copied);
-    return copying->records.length >= COMMIT_BYTES ? flush(copying) : 0;
-}
 
 static int count_record(void *context, uint64_t position, struct gs_slice record) {
     (void)record;
@@ -149,8 +121,31 @@ static int compare(struct gs_store *from, struct gs_store *to, const struct gs_t
     return same ? 0 : 1;
 }
 
-static int copy_log(struct gs_store *from, struct gs_store *to, bool json, uint64_t *ret_records) {
-    uint64_t total = 0;
+/* The audit log of an embedded store is expected in the store's folder, as in a data directory. */
+static struct gs_audit_location locate_audit(const char *url, char buffer[PATH_MAX]) {
+    const char *file = gs_store_file(url);
+    return (struct gs_audit_location){
+        .url = url, .directory = file != NULL && realpath(file, buffer) != NULL ? dirname(buffer) : NULL};
+}
+
+static int copy_audit(const struct gs_replay_store *replay, const struct gs_copy_progress *progress,
+                      struct gs_problem *problem) {
+    char buffers[2][PATH_MAX];
+    const struct gs_audit_location from = locate_audit(replay->from, buffers[0]);
+    const struct gs_audit_location to = locate_audit(replay->into, buffers[1]);
+    if (from.directory != NULL && to.directory != NULL && strcmp(from.directory, to.directory) == 0) {
+        return 0;
+    }
+    const int error = gs_audit_copy(from, to, progress, problem);
+    if (error == GS_EBUSY) {
+        (void)gs_cli_fail("replay", "warning: %s", problem->detail);
+    }
+    return error == GS_EBUSY ? 0 : error;
+}
+
+/* The checkpoint is not copied, because the comparison must show that the log alone produces the state. */
+static int copy_store(const struct gs_replay_store *replay, struct gs_store *from, struct gs_store *to,
+                      uint64_t *ret_records) {
     uint64_t present = 0;
     if (from->log_base.position > 0) {
         return gs_cli_fail("replay",
@@ -162,22 +157,19 @@ static int copy_log(struct gs_store *from, struct gs_store *to, bool json, uint6
     if (error == 0 && present > 0) {
         return gs_cli_fail("replay", "the destination store is not empty: it has %" PRIu64 " records", present);
     }
-    if (error == 0) {
-        error = from->methods->replay(from, count_record, &total);
+    struct gs_history_reader *reader = NULL;
+    error = error != 0 ? error : from->methods->open_history(from, &reader);
+    if (error != 0) {
+        return gs_cli_fail("replay", "%s", gs_error_message(error));
     }
-    struct copying copying = {.to = to};
-    gs_progress_start(&copying.progress, "replaying", "records", total, json);
-    if (error == 0) {
-        error = from->methods->replay(from, copy_record, &copying);
-    }
-    if (error == 0) {
-        error = flush(&copying);
-    }
-    gs_progress_finish(&copying.progress, copying.copied);
-    gs_buffer_close(&copying.records);
-    *ret_records = copying.copied;
-    return error == 0 ? 0
-                      : gs_cli_fail("replay", "after %" PRIu64 " records: %s", copying.copied, gs_error_message(error));
+    struct gs_progress display = {.json = replay->json};
+    const struct gs_copy_progress progress = {.report = gs_progress_report, .context = &display};
+    struct gs_problem problem = {0};
+    error = gs_log_copy(reader, to, &progress, ret_records, &problem);
+    error = error != 0 ? error : copy_audit(replay, &progress, &problem);
+    reader->methods->close(reader);
+    gs_progress_interrupt(&display);
+    return error == 0 ? 0 : gs_cli_fail("replay", "%s", problem.detail);
 }
 
 int gs_replay_store(const struct gs_replay_store *replay) {
@@ -196,7 +188,7 @@ int gs_replay_store(const struct gs_replay_store *replay) {
         status = gs_cli_fail("replay", "%s", problem.detail);
     }
     if (status == 0) {
-        status = copy_log(from, to, replay->json, &records);
+        status = copy_store(replay, from, to, &records);
     }
     if (status == 0) { /* a core must be somebody: anybody of the trust file, it signs nothing here */
         memset(&keys, 0, sizeof keys);

@@ -15,7 +15,9 @@
 struct gs_aside_cursor;
 struct gs_aside_removal;
 struct gs_audit_engine;
+struct gs_audit_scan;
 struct gs_books;
+struct gs_conversion_methods;
 struct gs_history_reader;
 struct gs_lease_store;
 struct gs_shared;
@@ -47,6 +49,8 @@ struct gs_store_engine {
     /* Opens the storage of the audit log, for gs_audit_open. */
     int (*open_audit)(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                       struct gs_problem *problem);
+    /* Reads the whole audit log without changing it, for gs_audit_copy. NULL if the engine writes nothing to a disk. */
+    int (*scan_audit)(const char *url, const char *directory, struct gs_audit_scan *scan);
     /* Opens a history reader on a store that another process may be writing, for gs_store_look. NULL if the engine does
      * not support this. */
     int (*look)(const char *location, struct gs_history_reader **ret_reader);
@@ -76,6 +80,8 @@ struct gs_store_engine {
      * taken. Only engines with a database server have this method. */
     int (*check_dump)(const char *path, struct gs_problem *problem);
     const char *occupied; /* for a server: the error message for a restore into a database that has a store */
+    /* NULL if the engine cannot load the backups of another one. See conversion.h. */
+    const struct gs_conversion_methods *conversion;
 };
 
 /* The engine that `url` names. NULL if there is none; `problem`, which may be NULL, then lists the valid forms. */

@@ -38,6 +38,8 @@ int gs_postgres_load(const char *url, const char *from, struct gs_problem *probl
 #define GS_POSTGRES_OCCUPIED \
     "the database already has a schema global_state; use an empty database or rename the schema"
 
+extern const struct gs_conversion_methods gs_postgres_conversion;
+
 int gs_sqlite_strip_asides(const char *path, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
 int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor);
 

@@ -16,6 +16,7 @@ static const struct gs_store_engine engines[] = {
         .open = gs_sqlite_open,
         .find = gs_sqlite_find,
         .open_audit = gs_audit_sqlite_open,
+        .scan_audit = gs_audit_sqlite_scan,
         .look = gs_sqlite_look,
         .strip_asides = gs_sqlite_strip_asides,
         .dump = gs_sqlite_dump,
@@ -29,6 +30,7 @@ static const struct gs_store_engine engines[] = {
         .open = gs_postgres_open,
         .find = gs_postgres_find,
         .open_audit = gs_audit_postgres_open,
+        .scan_audit = gs_audit_postgres_scan,
         .look = gs_postgres_look,
         .open_books = gs_postgres_open_books,
         .expire_idle_locks = gs_postgres_expire_idle_locks,
@@ -40,6 +42,7 @@ static const struct gs_store_engine engines[] = {
         .load = gs_postgres_load,
         .check_dump = gs_postgres_check_dump,
         .occupied = GS_POSTGRES_OCCUPIED,
+        .conversion = &gs_postgres_conversion,
     },
     {.name = "memory", .prefixes = {"memory:"}, .open = gs_memory_open, .open_audit = gs_audit_sqlite_open},
 };

@@ -16,6 +16,7 @@ struct gs_audit_row {
     bool summed;
     uint64_t last_ms;
     uint64_t count;
+    uint64_t number; /* 0 lets the engine choose. In a copy, all rows have numbers, which ascend. */
     uint8_t text[];
 };
 
@@ -62,6 +63,16 @@ int gs_audit_sqlite_open(const char *url, const char *directory, struct gs_audit
 /* The table audit_log. Connects when there is something to do. */
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem);
+
+/* A read of all stored rows, in ascending order of their numbers. */
+struct gs_audit_scan {
+    /* The row and its texts are borrowed. A non-zero result ends the scan, which returns it. */
+    int (*visit)(struct gs_audit_scan *scan, const struct gs_audit_row *row);
+    uint64_t last_number; /* set before the first visit */
+};
+/* gs_store_engine.scan_audit. GS_ECORRUPT, GS_EIO, GS_ESTORE. */
+int gs_audit_sqlite_scan(const char *url, const char *directory, struct gs_audit_scan *scan);
+int gs_audit_postgres_scan(const char *url, const char *directory, struct gs_audit_scan *scan);
 
 /* True if the query also returns rows with the count 0. */
 bool gs_audit_query_has_references(const struct gs_audit_query *query);

@@ -95,7 +95,7 @@ static void put_sum(const struct gs_audit_row *row, struct gs_buffer *json) {
 static void put_entry(const struct gs_audit_row *row, struct gs_buffer *rows) {
     const struct gs_audit_entry *entry = &row->kept;
     const char *kind = gs_audit_kind_name(entry->kind);
-    gs_pg_copy_row(rows, 11);
+    gs_pg_copy_row(rows, row->number > 0 ? 13 : 11);
     gs_pg_put_time(rows, entry->time_ms);
     gs_pg_put_time(rows, row->last_ms);
     gs_pg_put_text(rows, gs_slice_make(kind, strlen(kind)));
@@ -148,8 +148,35 @@ static bool is_hopeless(const struct gs_pg_link *link) {
            strncmp(link->sqlstate, "23", 2) == 0;
 }
 
+/* The primary key rejects a list that is sent again. */
+static int write_numbered(struct postgres_engine *engine, const struct gs_audit_row *first) {
+    struct gs_buffer rows = {0};
+    for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
+        put_entry(row, &rows);
+        gs_pg_put_int8(&rows, row->number);
+        if (row->summed) {
+            gs_pg_put_int8(&rows, row->kept.time_ms / GS_AUDIT_MINUTE_MS);
+        } else {
+            gs_pg_put_null(&rows);
+        }
+    }
+    int error = connect(engine);
+    if (error == 0) {
+        error = gs_pg_copy(&engine->link,
+                           "COPY audit_log (time, last, kind, subject, address, action, target, status, code, "
+                           "request_id, count, number, minute) FROM STDIN (FORMAT binary); "
+                           "SELECT setval(pg_get_serial_sequence('audit_log', 'number'), max(number)) FROM audit_log",
+                           &rows);
+    }
+    gs_buffer_close(&rows);
+    return error;
+}
+
 static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *first, uint64_t batch) {
     struct postgres_engine *engine = engine_of(base);
+    if (first != NULL && first->number > 0) {
+        return write_numbered(engine, first);
+    }
     struct gs_buffer entries = {0};
     struct gs_buffer sums = {0};
     int error = connect(engine);
@@ -289,4 +316,46 @@ int gs_audit_postgres_open(const char *url, const char *directory, struct gs_aud
     engine->url = copy;
     *ret_engine = &engine->base;
     return 0;
+}
+
+static int visit_row(void *context, const PGresult *result) {
+    struct gs_audit_scan *scan = context;
+    const int kind = gs_audit_kind_parse(column(result, 0, 3));
+    if (kind < 0) {
+        return GS_ECORRUPT;
+    }
+    const struct gs_audit_row row = {
+        .number = gs_pg_number(result, 0, 0),
+        .last_ms = gs_pg_number(result, 0, 2),
+        .count = gs_pg_number(result, 0, 11),
+        .summed = !PQgetisnull(result, 0, 12),
+        .kept = {.time_ms = gs_pg_number(result, 0, 1),
+                 .kind = (enum gs_audit_kind)kind,
+                 .subject = column(result, 0, 4),
+                 .address = column(result, 0, 5),
+                 .action = column(result, 0, 6),
+                 .target = column(result, 0, 7),
+                 .status = (int)gs_pg_number4(result, 0, 8),
+                 .code = column(result, 0, 9),
+                 .request_id = column(result, 0, 10)},
+    };
+    scan->last_number = gs_pg_number(result, 0, 13);
+    return scan->visit(scan, &row);
+}
+
+int gs_audit_postgres_scan(const char *url, const char *directory, struct gs_audit_scan *scan) {
+    static const char sql[] =
+        "SELECT number, (extract(epoch FROM time) * 1000)::bigint, (extract(epoch FROM last) * 1000)::bigint, kind, "
+        "subject, address, action, target, status, code, request_id, count, minute, "
+        "(SELECT max(number) FROM audit_log) FROM audit_log ORDER BY number";
+    struct gs_pg_link link = {0};
+    uint64_t count = 0;
+    (void)directory;
+    int error = gs_pg_link_open(&link, url, "globalstate audit");
+    error = error != 0 ? error : gs_pg_session_check(&link);
+    error = error != 0 ? error : gs_pg_link_prepare(&link, "", sql);
+    link.wait_ms = -1; /* the server may sort the whole table first */
+    error = error != 0 ? error : gs_pg_each_row(&link, "", visit_row, scan, &count);
+    gs_pg_link_close(&link);
+    return error;
 }

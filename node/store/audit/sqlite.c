@@ -100,6 +100,9 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
     int result = sqlite3_exec(engine->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
     (void)batch;
     for (const struct gs_audit_row *row = first; row != NULL && result == SQLITE_OK; row = row->next) {
+        if (row->number > 0) {
+            engine->last_number = (int64_t)row->number - 1;
+        }
         result = row->summed ? write_sum(engine, row) : write_single(engine, row);
     }
     result = result == SQLITE_OK ? gs_audit_packs_write(&engine->packs) : result;

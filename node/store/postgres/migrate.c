@@ -53,7 +53,8 @@ static int read_version(struct gs_pg_link *link, long *ret_version) {
 
 int gs_pg_schema_check(struct gs_pg_link *link) {
     long version = 0;
-    int error = read_version(link, &version);
+    int error = gs_pg_check_finished(link);
+    error = error != 0 ? error : read_version(link, &version);
     return error == GS_EVERSION ? 0 : error;
 }
 

@@ -19,6 +19,15 @@ int gs_pg_trouble(struct gs_postgres *postgres, int error) {
     return error;
 }
 
+int gs_pg_problem(struct gs_postgres *postgres, int error, struct gs_problem *problem) {
+    if (error != 0) {
+        (void)gs_pg_trouble(postgres, error);
+        gs_problem_set(problem, error, postgres->is_migration_blocked ? GS_MIGRATION_BLOCKED : NULL, "PostgreSQL: %s",
+                       postgres->base.trouble);
+    }
+    return error;
+}
+
 /* The log as it is found, against what was acknowledged and what was under way. The first time there is neither. */
 static int reconcile(struct gs_postgres *postgres, bool *ret_pending) {
     struct gs_vector found = {0};
@@ -56,6 +65,9 @@ static int prepare_writer(struct gs_postgres *postgres, bool *ret_pending) {
     if (error == GS_EBUSY) {
         /* Another node that took the lease while we were away has raised the epoch: we do not come back. */
         return postgres->epoch > 0 && gs_pg_lease_is_own(postgres) ? GS_ESTORE : GS_EBUSY;
+    }
+    if (error == 0) {
+        error = postgres->is_converting ? gs_pg_begin_conversion(postgres) : gs_pg_check_finished(&postgres->link);
     }
     if (error == 0) {
         error = gs_pg_migrate(&postgres->link);
@@ -181,19 +193,26 @@ static struct gs_postgres *postgres_new(const char *url) {
     return postgres;
 }
 
-int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
+static int open_store(const char *url, bool is_converting, struct gs_store **ret_store, struct gs_problem *problem) {
     struct gs_postgres *postgres = postgres_new(url);
     if (postgres == NULL) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory to open the store");
     }
+    postgres->is_converting = is_converting;
     int error = gs_pg_connect(postgres, NULL);
     if (error != 0) {
-        (void)gs_pg_trouble(postgres, error);
-        gs_problem_set(problem, error, postgres->is_migration_blocked ? GS_MIGRATION_BLOCKED : NULL, "PostgreSQL: %s",
-                       postgres->base.trouble);
+        (void)gs_pg_problem(postgres, error, problem);
         postgres_close(&postgres->base);
         return error;
     }
     *ret_store = &postgres->base;
     return 0;
+}
+
+int gs_postgres_open(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
+    return open_store(url, false, ret_store, problem);
+}
+
+int gs_postgres_open_unfinished(const char *url, struct gs_store **ret_store, struct gs_problem *problem) {
+    return open_store(url, true, ret_store, problem);
 }

@@ -270,7 +270,7 @@ static int move_position(struct gs_pg_projector *projector, uint64_t position) {
     return error;
 }
 
-static int write_slice(struct gs_pg_slice *slice, uint64_t position) {
+int gs_pg_slice_send(struct gs_pg_slice *slice) {
     struct gs_pg_link *link = &slice->projector->link;
     const struct {
         const char *sql;
@@ -284,34 +284,36 @@ static int write_slice(struct gs_pg_slice *slice, uint64_t position) {
          &slice->events},
         {"COPY event_versions (position, list) FROM STDIN (FORMAT binary)", &slice->versions},
     };
+    int error = make_partitions(slice);
+    for (size_t i = 0; i < sizeof copies / sizeof copies[0] && error == 0; i++) {
+        error = gs_pg_copy(link, copies[i].sql, copies[i].rows);
+    }
+    return error != 0 ? error : update_aggregates(slice);
+}
+
+static int write_slice(struct gs_pg_slice *slice, uint64_t position) {
+    struct gs_pg_link *link = &slice->projector->link;
     /* The log is rebuilt into these tables whenever they are lost, so their commits need not wait for the disk. */
     int error = gs_pg_link_command(link, "BEGIN; SET LOCAL synchronous_commit = off");
     if (error == 0) {
         error = move_position(slice->projector, position);
     }
-    if (error == 0) {
-        error = make_partitions(slice);
-    }
-    for (size_t i = 0; i < sizeof copies / sizeof copies[0] && error == 0; i++) {
-        error = gs_pg_copy(link, copies[i].sql, copies[i].rows);
-    }
-    if (error == 0) {
-        error = update_aggregates(slice);
-    }
+    error = error != 0 ? error : gs_pg_slice_send(slice);
     GS_FAILPOINT("project.commit");
     return error == 0 ? gs_pg_link_command(link, "COMMIT") : error;
 }
 
 /* The tables were emptied to be written again, and the log does not have all that was in them. */
 static int seed(struct gs_pg_projector *projector) {
-    struct gs_pg_slice slice = {.projector = projector};
     if (projector->position > 0 || projector->next_aggregate > 1 || projector->base.position == 0) {
         return 0;
     }
-    int error = gs_pg_slice_seed(&slice);
-    error = error == 0 ? write_slice(&slice, 0) : error;
-    gs_pg_slice_close(&slice);
-    return error;
+    int error = gs_pg_link_command(&projector->link,
+                                   "BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL synchronous_commit = off");
+    error = error != 0 ? error : move_position(projector, 0);
+    error = error != 0 ? error : gs_pg_seed_aggregates(projector);
+    GS_FAILPOINT("project.commit");
+    return error != 0 ? error : gs_pg_link_command(&projector->link, "COMMIT");
 }
 
 static int project_slice(struct gs_pg_projector *projector, bool *ret_more) {

@@ -73,8 +73,12 @@ bool gs_pg_has_month(const struct gs_buffer *months, int month);
 struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice);
 void gs_pg_slice_close(struct gs_pg_slice *slice);
 
-/* postgres/reindex.c: fills a slice with the aggregates whose first events are gone, as they were when the log goes on.
- * Takes memory for all of them. GS_ECORRUPT (a kept state), GS_ENOMEM, GS_ESTORE. */
-int gs_pg_slice_seed(struct gs_pg_slice *slice);
+/* postgres/project.c: writes the rows of a slice in the open transaction. GS_ESTORE, GS_EIO, GS_ENOMEM. */
+int gs_pg_slice_send(struct gs_pg_slice *slice);
+
+/* postgres/reindex.c: fills the empty table `aggregates` with the aggregates whose first events were removed, as they
+ * were where the log continues. The open transaction must have repeatable reads, because checkpoints replace states.
+ * GS_ECORRUPT (a state), GS_ENOMEM, GS_ESTORE, GS_EIO. */
+int gs_pg_seed_aggregates(struct gs_pg_projector *projector);
 
 #endif

@@ -186,10 +186,13 @@ static const struct {
      GS_PG_WRITER},
 
     {"projected", "SELECT position FROM projection", GS_PG_PROJECTOR},
-    {"oldest_states",
-     GS_PG_WITH_PIECES(
-         "SELECT DISTINCT ON (type, id) version, position, updated, hash, state, type, id, body FROM aggregate_states "
-         "ORDER BY type, id, version"),
+    /* Of the given changes, those that their aggregate's oldest state includes. */
+    {"counted_changes",
+     "SELECT a.number, a.version, a.vector, c.origin, count(*), min(c.previous) FROM unnest($1::text[], $2::text[], "
+     "$3::bigint[], $4::bigint[], $5::bigint[]) AS c(type, id, position, origin, previous) CROSS JOIN LATERAL "
+     "(SELECT * FROM aggregates WHERE type = c.type AND id = c.id LIMIT 1) AS a "
+     "WHERE c.position <= (SELECT s.position FROM aggregate_states s WHERE s.type = c.type AND s.id = c.id "
+     "ORDER BY s.version LIMIT 1) GROUP BY 1, 2, 3, 4 ORDER BY 1",
      GS_PG_PROJECTOR},
     {"next_aggregate", "SELECT coalesce(max(number), 0) + 1 FROM aggregates", GS_PG_PROJECTOR},
     {"origins", "SELECT number, origin FROM origins ORDER BY number", GS_PG_PROJECTOR | GS_PG_READER},

@@ -1,0 +1,176 @@
+#include "node/backup/data_files.h"
+
+#include "node/backup/files.h"
+#include "node/backup/timeline.h"
+#include "node/core/closing/confirm.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const char keys_folder[] = "notes.requests";
+static const char self_note[] = "self"; /* This note identifies the incarnation, which a copy must never continue. */
+
+static int put_note(void *context, const char *name, struct gs_slice bytes) {
+    bool of_original = strcmp(name, self_note) == 0 || strcmp(name, GS_NOTE_UNCONFIRMED) == 0;
+    return of_original ? 0 : gs_notes_put(context, name, bytes);
+}
+
+/* `from` may be NULL or absent. */
+static int copy_notes(const char *from, const char *to, struct gs_problem *problem) {
+    if (mkdir(to, 0700) != 0 && errno != EEXIST) {
+        return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", to, strerror(errno));
+    }
+    return from != NULL && access(from, F_OK) == 0 ? gs_notes_visit(from, put_note, (void *)to, problem) : 0;
+}
+
+/* With GS_STANDBY the notes are in the database, and those in the data directory may be outdated. */
+int gs_data_files_copy_notes(const char *url, const char *directory, const char *to, struct gs_problem *problem) {
+    struct gs_shared *shared = NULL;
+    struct gs_shared_state state = {0};
+    if (gs_shared_open(url, GS_SHARED_OBSERVER, &shared) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    int error = shared != NULL ? shared->methods->read_state(shared, &state, problem) : 0;
+    error = error != 0 ? error : copy_notes(state.is_complete ? NULL : directory, to, problem);
+    if (error == 0 && state.in_use) {
+        error = shared->methods->visit_notes(shared, put_note, (void *)to, problem);
+    }
+    gs_shared_close(shared);
+    return error;
+}
+
+int gs_data_files_save_notes(const char *data_dir, struct gs_problem *problem) {
+    char notes[PATH_MAX], part[PATH_MAX], saved[PATH_MAX];
+    int error = gs_backup_path(data_dir, "notes", notes, problem);
+    error = error != 0 ? error : gs_backup_path(data_dir, "notes" GS_BEFORE_RESTORE ".part", part, problem);
+    error = error != 0 ? error : gs_backup_path(data_dir, "notes" GS_BEFORE_RESTORE, saved, problem);
+    if (error != 0 || access(saved, F_OK) == 0) {
+        return error;
+    }
+    error = copy_notes(notes, part, problem);
+    if (error == 0 && rename(part, saved) != 0) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot rename %s: %s", part, strerror(errno));
+    }
+    return error;
+}
+
+typedef int (*key_file_fn)(void *context, const char *path, const char *name, struct gs_problem *problem);
+
+/* A complete file is named TIME-NUMBER, in hexadecimal. */
+static int visit_key_files(const char *parent, key_file_fn visit, void *context, struct gs_problem *problem) {
+    char folder[PATH_MAX], path[PATH_MAX];
+    int error = gs_backup_path(parent, keys_folder, folder, problem);
+    if (error != 0 || access(folder, F_OK) != 0) {
+        return error;
+    }
+    DIR *files = opendir(folder);
+    if (files == NULL) {
+        return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", folder, strerror(errno));
+    }
+    for (const struct dirent *entry = readdir(files); error == 0 && entry != NULL; entry = readdir(files)) {
+        if (entry->d_name[strspn(entry->d_name, "0123456789abcdef-")] == '\0') {
+            error = gs_backup_path(folder, entry->d_name, path, problem);
+            error = error != 0 ? error : visit(context, path, entry->d_name, problem);
+        }
+    }
+    closedir(files);
+    return error;
+}
+
+static int copy_key_file(void *context, const char *path, const char *name, struct gs_problem *problem) {
+    const char *folder = context;
+    char part[PATH_MAX], to[PATH_MAX];
+    int error = gs_backup_path(folder, name, to, problem);
+    error = error != 0 ? error : gs_backup_path(folder, "part", part, problem);
+    if (error != 0 || access(to, F_OK) == 0) {
+        return error;
+    }
+    (void)mkdir(folder, 0700); /* the copy reports a failure */
+    (void)unlink(part);
+    error = gs_backup_copy_file(path, part, problem);
+    if (error != 0) {
+        return access(path, F_OK) != 0 && errno == ENOENT ? 0 : error; /* a running node removes expired files */
+    }
+    return rename(part, to) == 0 ? gs_backup_sync_folder(folder, problem)
+                                 : gs_problem_set(problem, GS_EIO, NULL, "cannot rename %s: %s", part, strerror(errno));
+}
+
+int gs_data_files_copy_keys(const char *from, const char *to, struct gs_problem *problem) {
+    char folder[PATH_MAX];
+    const int error = gs_backup_path(to, keys_folder, folder, problem);
+    return error != 0 ? error : visit_key_files(from, copy_key_file, folder, problem);
+}
+
+static int upload_key_file(void *context, const char *path, const char *name, struct gs_problem *problem) {
+    struct gs_shared *shared = context;
+    struct stat status = {0};
+    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    const bool is_open = file >= 0 && fstat(file, &status) == 0;
+    const size_t size = (size_t)status.st_size;
+    void *bytes = is_open && size > 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, file, 0) : MAP_FAILED;
+    int error = 0;
+    if (bytes != MAP_FAILED) {
+        error = shared->methods->put_file(shared, name, strtoull(name, NULL, 16), gs_slice_make(bytes, size), problem);
+        (void)munmap(bytes, size);
+    } else if (!is_open || size > 0) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "%s: %s", path, strerror(errno));
+    }
+    if (file >= 0) {
+        close(file);
+    }
+    return error;
+}
+
+static int remove_note(void *context, const char *name, struct gs_slice bytes) {
+    (void)bytes;
+    return gs_notes_remove(context, name);
+}
+
+int gs_data_files_restore(const char *path, const char *data_dir, const struct gs_backup *backup,
+                          struct gs_restore_options *back, struct gs_problem *problem) {
+    char from[PATH_MAX], notes[PATH_MAX];
+    bool same = !back->has_at && back->region[0] != '\0' && strcmp(back->region, backup->region) == 0;
+    int error = gs_backup_path(path, "notes", from, problem);
+    error = error != 0 ? error : gs_backup_path(data_dir, "notes", notes, problem);
+    error = error != 0 ? error : gs_data_files_copy_keys(path, data_dir, problem);
+    back->ret_has_notes = same;
+    error = error != 0 ? error : gs_notes_visit(notes, remove_note, notes, problem);
+    if (error == 0 && same) {
+        error = copy_notes(from, notes, problem);
+    }
+    if (error == 0 && !back->has_at) {
+        (void)snprintf(back->ret_timeline, sizeof back->ret_timeline, "%s", backup->timeline);
+    }
+    return error == 0 && back->ret_timeline[0] != '\0'
+               ? gs_timeline_write(&(struct gs_note_place){.directory = notes}, back->ret_timeline, problem)
+               : error;
+}
+
+/* The dump of a region with standbys has the original's notes. Any process may start first, so the restored notes
+ * replace them in the database. A region with standbys also needs them there if the original had no standbys. */
+int gs_data_files_share(const struct gs_backup_location *to, struct gs_problem *problem) {
+    struct gs_note_place place = {0};
+    struct gs_shared_state state = {0};
+    char notes[PATH_MAX];
+    uint32_t count = 0;
+    if (gs_shared_open(to->store, GS_SHARED_WRITER, &place.shared) != 0) {
+        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    }
+    int error = place.shared != NULL ? place.shared->methods->read_state(place.shared, &state, problem) : 0;
+    if (error == 0 && place.shared != NULL && (state.in_use || to->has_standbys)) {
+        error = gs_backup_path(to->data_dir, "notes", notes, problem);
+        error = error != 0 ? error : gs_note_place_clear(&place, problem);
+        error = error != 0 ? error : gs_shared_add_notes(place.shared, notes, &count, problem);
+        error = error != 0 ? error : place.shared->methods->begin(place.shared, true, problem);
+        error = error != 0 ? error : visit_key_files(to->data_dir, upload_key_file, place.shared, problem);
+    }
+    gs_shared_close(place.shared);
+    return error;
+}

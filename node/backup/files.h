@@ -1,0 +1,18 @@
+/* File operations of backups and restores. Functions that can fail fill in `problem`, which may be NULL. */
+#ifndef GS_NODE_BACKUP_FILES_H
+#define GS_NODE_BACKUP_FILES_H
+
+#include <globalstate/error.h>
+
+#include <limits.h>
+
+/* GS_EINVAL if the path is too long. */
+int gs_backup_path(const char *folder, const char *name, char ret_path[PATH_MAX], struct gs_problem *problem);
+/* Removes a folder with at most one level of subfolders, as a backup has. */
+void gs_backup_remove_folder(const char *path);
+/* Copies to a new file, and syncs it to disk. GS_EBUSY if `to` exists, GS_EIO. */
+int gs_backup_copy_file(const char *from, const char *to, struct gs_problem *problem);
+/* Makes the names in a folder durable. GS_EIO. */
+int gs_backup_sync_folder(const char *path, struct gs_problem *problem);
+
+#endif
