@@ -151,6 +151,7 @@ process_tests = [
   ['backup', files('storage/test_backup.py'), [], 180],
   ['backup_postgres', files('storage/test_backup_postgres.py'), ['OneVersion'], 180],
   ['backup_postgres_versions', files('storage/test_backup_postgres.py'), ['AllVersions'], 600],
+  ['convert', files('growth/test_convert.py'), [], 400],
   ['heal', files('replication/test_heal.py'), [], 180],
   ['import', files('cli/test_import.py'), [], 240],
   ['logs_and_seasons', files('types/test_logs_and_seasons.py'), [], 180],

@@ -94,6 +94,25 @@ class ReleasedData(unittest.TestCase):
                 self.check_store(cluster, cluster["eu-west"],
                                  f"sqlite:{cluster['eu-west'].directory}/data/globalstate.db")
 
+    def test_conversion_to_postgres(self):
+        for release in RELEASES:
+            with self.subTest(release), Postgres() as server, \
+                    Released(PROGRAM, server, release.commit, start=False) as cluster:
+                node, url = cluster["eu-west"], server.create("eu-west")
+                for command in ("backup", "restore"):
+                    done = cluster.run(command, node.directory + "/backup", **node.environment())
+                    self.assertEqual(done.returncode, 0, done)
+                    node.extra.update(DATABASE_URL=url, GS_DATA_DIR=node.directory + "/empty")
+                self.check_store(cluster, node, url)
+                cluster.start()
+                self.check_answers(cluster)
+                cluster.wait_linked()
+                self.check_writes(cluster)
+                for feature in features_of(release, cluster) if release == RELEASES[-1] else ():
+                    with self.subTest(release, feature=type(feature).__name__):
+                        feature.check(self)
+                self.assertNotIn("the checkpoint was discarded", node.log())
+
     def test_a_backup_needs_no_migration(self):
         for release in RELEASES:
             with Postgres() as server, Released(PROGRAM, server, release.commit, start=False) as cluster:
