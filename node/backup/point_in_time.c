@@ -1,5 +1,7 @@
 #include "node/backup/point_in_time.h"
 
+#include "node/store/split.h"
+
 #include <globalstate/error.h>
 
 struct walk {
@@ -51,11 +53,30 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     return error != 0 ? error : walk->records.failed;
 }
 
+/* All successors must have the same records of their predecessor. */
+static int check_split(struct gs_store *store, const struct walk *walk, struct gs_problem *problem) {
+    struct gs_split_state split = {0};
+    const int error = gs_split_read(store, &split);
+    if (error == 0 && split.stage == GS_SPLIT_SEALED) {
+        return gs_problem_set(problem, GS_EINVAL, NULL,
+                              "--at cannot truncate a store that is sealed for a split. Restore it without --at, run "
+                              "globalstate split --unseal, and use a backup of the result");
+    }
+    if (error == 0 && walk->after < split.position) {
+        return gs_problem_set(problem, GS_EINVAL, NULL,
+                              "--at is before the split %s that created this shard. Use a later time, or restore all "
+                              "regions from backups of the cluster before the split",
+                              split.lineage.name);
+    }
+    return error;
+}
+
 int gs_point_in_time_restore(struct gs_store *store, uint64_t at_ms, uint64_t *ret_dropped,
                              struct gs_problem *problem) {
     struct walk walk = {.at_ms = at_ms, .after = store->log_base.position};
     int error = gs_vector_copy(&walk.kept, &store->log_base.heads);
     error = error != 0 ? error : store->methods->replay(store, visit, &walk);
+    error = error == 0 && walk.dropped > 0 ? check_split(store, &walk, problem) : error;
     if (error == 0 && walk.dropped > 0 && (store->log_base.position > 0 || gs_hlc_ms(store->log_base.clock) > at_ms)) {
         error =
             gs_problem_set(problem, GS_EINVAL, NULL,

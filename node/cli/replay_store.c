@@ -8,6 +8,7 @@
 #include "node/runtime/recovery/recovery.h"
 #include "node/store/audit/copy.h"
 #include "node/store/engine.h"
+#include "node/store/split.h"
 
 #include <globalstate/json_document.h>
 
@@ -143,6 +144,21 @@ static int copy_audit(const struct gs_replay_store *replay, const struct gs_copy
     return error == GS_EBUSY ? 0 : error;
 }
 
+/* Without its lineage, the copy of a successor would be served as the predecessor. */
+static int copy_lineage(struct gs_store *from, struct gs_store *to, struct gs_problem *problem) {
+    struct gs_split_state split = {0};
+    int error = gs_split_read(from, &split);
+    if (error == 0 && split.stage != GS_SPLIT_NONE) {
+        return gs_problem_set(
+            problem, GS_EINVAL, NULL,
+            "the store is being split; finish or cancel the split, or use globalstate backup and restore");
+    }
+    if (error == 0 && split.lineage.name[0] != '\0' && to->methods->split != NULL) {
+        error = to->methods->split->write(to, &split);
+    }
+    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "cannot copy the shard: %s", gs_error_message(error));
+}
+
 /* The checkpoint is not copied, because the comparison must show that the log alone produces the state. */
 static int copy_store(const struct gs_replay_store *replay, struct gs_store *from, struct gs_store *to,
                       uint64_t *ret_records) {
@@ -165,7 +181,8 @@ static int copy_store(const struct gs_replay_store *replay, struct gs_store *fro
     struct gs_progress display = {.json = replay->json};
     const struct gs_copy_progress progress = {.report = gs_progress_report, .context = &display};
     struct gs_problem problem = {0};
-    error = gs_log_copy(reader, to, &progress, ret_records, &problem);
+    error = copy_lineage(from, to, &problem);
+    error = error != 0 ? error : gs_log_copy(reader, to, &progress, ret_records, &problem);
     error = error != 0 ? error : copy_audit(replay, &progress, &problem);
     reader->methods->close(reader);
     gs_progress_interrupt(&display);

@@ -8,6 +8,7 @@ import unittest
 
 from features import features_of
 from released import REPEATED, Released, ask, op, patch
+from support.backups import without_incarnations
 from support.cluster import assert_equal_digests, wait_for
 from support.postgres import Postgres
 from support.releases import RELEASES
@@ -36,16 +37,16 @@ def differences(wanted, got, at=""):
 
 
 class ReleasedData(unittest.TestCase):
-    def check_answers(self, cluster):
+    def check_answers(self, cluster, ask=ask):
         for node in cluster:
             wanted = cluster.expected[node.region]
             self.assertGreater(len(wanted), 20)
             found = [line for path, answer in wanted.items() for line in differences(answer, ask(node, path), path)
                      if path != FEED]
             self.assertEqual(found[:5], [], node.region)
-            self.check_feed(node, wanted[FEED]["body"])
+            self.check_feed(node, wanted[FEED]["body"], ask)
 
-    def check_feed(self, node, wanted):
+    def check_feed(self, node, wanted, ask):
         """It goes on: what a newer version writes of itself comes behind what was there, and after a kept cursor."""
         def read():
             """Both pages of one log: after an upgrade, the regions' declarations may arrive between two requests."""
@@ -105,7 +106,7 @@ class ReleasedData(unittest.TestCase):
                     node.extra.update(DATABASE_URL=url, GS_DATA_DIR=node.directory + "/empty")
                 self.check_store(cluster, node, url)
                 cluster.start()
-                self.check_answers(cluster)
+                self.check_answers(cluster, lambda node, path: without_incarnations(ask(node, path)))
                 cluster.wait_linked()
                 self.check_writes(cluster)
                 for feature in features_of(release, cluster) if release == RELEASES[-1] else ():

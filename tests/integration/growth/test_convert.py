@@ -14,7 +14,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from support.backups import reseal
+from support.backups import reseal, without_incarnations
 from support.builders import assign, increment
 from support.cluster import Cluster, assert_equal_digests
 from support.players import succeed
@@ -96,7 +96,7 @@ class Conversion(unittest.TestCase):
         self.assertCountEqual(self.rows(counts), query(store, counts))
 
     def get(self, path):
-        return {name: value for name, value in self.node.call("GET", path).json.items() if name != "requestId"}
+        return without_incarnations({**self.node.call("GET", path).json, "requestId": None})
 
     def check_same(self, before):
         self.node.start()
@@ -117,9 +117,12 @@ class Conversion(unittest.TestCase):
         us.write("hero/ada", assign("/name", "us"))
         us.stop()
         eu.start()
-        eu.write("hero/ada", assign("/name", "eu"), increment("/gold", 5, once="gift"))
+        eu.write("hero/ada", assign("/name", "eu"))
         us.start()
         self.cluster.wait_linked()
+        self.cluster.wait_converged()
+        self.cluster.wait_agreed()
+        eu.write("hero/ada", increment("/gold", 5, once="gift"))
         for name, size in (("patched", 1500), ("large", 400_000)):
             eu.write("hero/" + name, *(assign(f"/t{part}", str(part) * (size // 10)) for part in range(10)))
         for first in range(0, 4500, 500):
