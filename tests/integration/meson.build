@@ -152,6 +152,7 @@ process_tests = [
   ['backup_postgres', files('storage/test_backup_postgres.py'), ['OneVersion'], 180],
   ['backup_postgres_versions', files('storage/test_backup_postgres.py'), ['AllVersions'], 600],
   ['convert', files('growth/test_convert.py'), [], 400],
+  ['inheritance', files('growth/test_inheritance.py'), [], 300],
   ['heal', files('replication/test_heal.py'), [], 180],
   ['import', files('cli/test_import.py'), [], 240],
   ['logs_and_seasons', files('types/test_logs_and_seasons.py'), [], 180],
