@@ -207,7 +207,24 @@ static int erase_regions(const char *const *urls, uint32_t count, const char *to
     return status;
 }
 
-static int erase_aggregate(const char *name, const char *reason, const char *url, const char *token_file, bool json) {
+/* After a split, every shard's log has the aggregate's values. The shard that has already recorded the erasure does not
+ * record it again. */
+static int send_to_all(struct gs_shards *shards, struct gs_region_view *region, const char *path,
+                       const struct gs_buffer *body) {
+    if (gs_shards_select_all(shards) != 0) {
+        return gs_cli_fail("erase", "only one shard has received the erasure, but after a split every shard needs it");
+    }
+    while (gs_shards_next(shards)) {
+        struct gs_buffer value = {0};
+        gs_http_client_name_shard(region->client, shards->current);
+        gs_shards_record(shards, call(region, path, body, &value));
+        gs_buffer_close(&value);
+    }
+    return gs_shards_finish(shards, GS_SHARDS_REPEAT);
+}
+
+static int erase_aggregate(const char *name, const char *reason, const char *url, const char *token_file,
+                           const char *shard, bool json) {
     char path[GS_AGGREGATE_PATH_SIZE];
     struct gs_region_view region = {0};
     struct gs_buffer token = {0};
@@ -223,12 +240,23 @@ static int erase_aggregate(const char *name, const char *reason, const char *url
     if (status == 0 && (body.failed != 0 || gs_region_open(&region, url, (const char *)token.bytes) != 0)) {
         status = gs_cli_fail("erase", "out of memory");
     }
+    struct gs_shards shards = {.command = "erase", .url = url, .token = (const char *)token.bytes, .option = shard};
+    if (status == 0 && shard != NULL) {
+        status = gs_shards_select_one(&shards);
+        gs_http_client_name_shard(region.client, shards.current);
+    }
     status = status != 0 ? status : call(&region, path, &body, &value);
+    if (status == 0 && shard == NULL && is_true(gs_slice_make(value.bytes, value.length), "needsAllShards")) {
+        status = send_to_all(&shards, &region, path, &body);
+    }
     if (status == 0 && json) {
         struct gs_buffer line = {0};
         gs_json_value(&line, NULL, gs_slice_make(value.bytes, value.length));
         gs_cli_print_line(stdout, &line);
     } else if (status == 0) {
+        if (shard != NULL) {
+            gs_shard_print_label(shards.current);
+        }
         gs_print("%s is erased; GET %s reports each region's progress on disk\n", name, path);
     }
     gs_buffer_close(&value);
@@ -254,15 +282,14 @@ int gs_cli_erase(int argc, char **argv) {
         {"store", &store, 1, 0, "with --actor: store of a stopped node, in DATABASE_URL format"},
         {"json", NULL, 1, 0, "print JSON"},
         {"reason", &reason, 1, 0, "with TYPE/ID: the reason, which is retained permanently"},
-        {"shard", &shard, 1, 0,
-         "with --actor and --url: cover only this shard (default: all shards, through the router)"},
+        {"shard", &shard, 1, 0, "with --url: cover only this shard (default: all shards, through the router)"},
         {"hide-actor", NULL, 1, 0, "with --actor and --url: also hide an actor that is not a player"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
     int parsed = gs_options_parse(
         "erase",
-        "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--json]\n"
+        "TYPE/ID [--reason TEXT] [--url URL] [--token-file FILE] [--shard I] [--json]\n"
         "   or: globalstate erase --actor SUBJECT (--url URL… [--token-file FILE] [--shard I] [--hide-actor] | "
         "--store URL) [--json]",
         argc, argv, options, &name, 1, &words);
@@ -274,8 +301,8 @@ int gs_cli_erase(int argc, char **argv) {
         return gs_cli_usage("erase",
                             "TYPE/ID takes one --url, and neither --actor nor --store: the erasure replicates");
     }
-    if (shard != NULL && (name != NULL || store != NULL)) {
-        return gs_cli_usage("erase", "--shard applies only to --actor with --url");
+    if (shard != NULL && store != NULL) {
+        return gs_cli_usage("erase", "--shard applies only to --url");
     }
     struct subject subject = {.name = actor, .hides_actor = options[7].count > 0};
     if (subject.hides_actor && (name != NULL || store != NULL)) {
@@ -283,7 +310,7 @@ int gs_cli_erase(int argc, char **argv) {
     }
     if (name != NULL) {
         return erase_aggregate(name, reason != NULL ? reason : "erased from the command line", urls[0], token_file,
-                               json);
+                               shard, json);
     }
     if (actor == NULL || reason != NULL || (store == NULL) == (options[1].count == 0)) {
         return gs_cli_usage("erase", "give TYPE/ID, or --actor and exactly one of --url and --store");

@@ -175,6 +175,7 @@ core_lib = static_library(
     'state/compact.c',
     'state/erasure.c',
     'state/erasure_repeat.c',
+    'state/foreign_erasure.c',
     'state/expiry.c',
     'state/expiry_grants.c',
     'state/expiry_races.c',

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/core/rules/checks.h"
 #include "node/history/past.h"
+#include "node/model/ownership.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 
@@ -241,7 +242,8 @@ static int take_event(struct walk *walk, const struct gs_event *event, uint32_t 
     struct outcome outcome = {.violations = {.arena = &arena}};
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
-        if (gs_slice_compare(event->changes[i].aggregate_type, backtest->type) == 0) {
+        if (gs_slice_compare(event->changes[i].aggregate_type, backtest->type) == 0 &&
+            !gs_is_foreign(backtest->shard, backtest->type, event->changes[i].aggregate_id)) {
             error = take_change(walk, event, &event->changes[i], index + i, &outcome);
         }
     }

@@ -11,6 +11,7 @@
 #ifndef GS_NODE_HISTORY_BACKTEST_H
 #define GS_NODE_HISTORY_BACKTEST_H
 
+#include "node/base/shard.h"
 #include "node/core/rules/rules.h"
 #include "node/history/pool.h"
 
@@ -46,6 +47,7 @@ struct gs_backtest {
     const struct gs_script_calls *scripts; /* The runner for the schema's check, or NULL to skip the check. */
     const struct gs_origin_name *origins;  /* The region names that checks receive, as in gs_past. */
     uint32_t origin_count;
+    struct gs_shard shard; /* Changes to aggregates of other shards are skipped. */
     /* The inclusive time range. If `since_ms` is 0, it starts at the first retained event. */
     uint64_t since_ms, until_ms;
     uint32_t limit; /* The maximum length of `found`. */

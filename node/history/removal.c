@@ -86,18 +86,26 @@ static int note_gap(struct step *step, uint64_t position) {
     return error;
 }
 
+/* Sets the last version to read. If the index was rebuilt without a foreign aggregate's states, its versions begin at 1
+ * again, and do not reveal the records before the index. */
+static int bound_foreign(struct step *step, const struct gs_erased_state *state, uint64_t *ret_last) {
+    int error = step->walk->version == 0 && step->base.position > 0 ? note_gap(step, GS_SEQ_MAX) : 0;
+    return error != 0 ? error : step->reader->methods->version(step->reader, state->type, state->id, ret_last);
+}
+
 static int read_indexed(struct step *step, const struct gs_erased_state *state) {
     struct gs_removal_walk *walk = step->walk;
     struct gs_history_reader *reader = step->reader;
     struct gs_history_entry entries[ENTRIES_AT_ONCE];
-    const struct gs_history_range range = {.first = walk->version + 1, .last = state->version};
+    struct gs_history_range range = {.first = walk->version + 1, .last = state->version};
     uint32_t count = 0;
     uint64_t position = 0;
-    int error = range.first > range.last ? 0
-                                         : reader->methods->entries(reader, state->type, state->id, &range, entries,
-                                                                    ENTRIES_AT_ONCE, &count);
+    int error = state->is_foreign ? bound_foreign(step, state, &range.last) : 0;
+    if (error == 0 && range.first <= range.last) {
+        error = reader->methods->entries(reader, state->type, state->id, &range, entries, ENTRIES_AT_ONCE, &count);
+    }
     if (error == 0 && count == 0) {
-        error = walk->version < state->version ? note_gap(step, GS_SEQ_MAX) : 0;
+        error = walk->version < range.last ? note_gap(step, GS_SEQ_MAX) : 0;
         walk->aggregate++;
         walk->version = 0;
     }
@@ -179,6 +187,15 @@ int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader 
     gs_buffer_close(&step.record);
     gs_buffer_close(&step.stripped);
     return error;
+}
+
+struct gs_erased_state gs_removal_marker(const struct gs_erased_state *state, char id[GS_ERASURE_ID_SIZE]) {
+    if (!state->is_foreign) {
+        return *state;
+    }
+    return (struct gs_erased_state){.type = gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
+                                    .id = gs_erasure_id(state->type, state->id, id),
+                                    .version = state->version};
 }
 
 int gs_removal_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,

@@ -8,6 +8,7 @@
 #define GS_NODE_HISTORY_REMOVAL_H
 
 #include "gossip/sealed.h"
+#include "node/model/erasure.h"
 #include "node/store/history.h"
 #include "node/store/removal.h"
 
@@ -32,8 +33,12 @@ int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader 
                          const struct gs_erased_state *states, const struct gs_removal *removals, uint32_t count,
                          struct gs_buffer *rewrites);
 
-/* Sets `*ret_complete` to whether the store has removed the values of all indexed versions of an erased aggregate. It
- * is always true for an in-memory store. Returns 0 or an error of the reader. */
+/* Returns the aggregate whose checkpointed state is marked when the removal is complete. That is the erased aggregate
+ * itself, or the gs.erasure record of a foreign one, whose id is written to `id`. */
+struct gs_erased_state gs_removal_marker(const struct gs_erased_state *state, char id[GS_ERASURE_ID_SIZE]);
+
+/* Sets `*ret_complete` to whether the store has removed the values of all indexed versions of an erased aggregate.
+ * `type` and `id` name its marker. It is always true for an in-memory store. Returns 0 or an error of the reader. */
 int gs_removal_is_complete(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
                            bool *ret_complete);
 

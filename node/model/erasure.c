@@ -110,3 +110,9 @@ int gs_erasure_read(struct gs_slice value, struct gs_erasure_record *ret_erasure
     *ret_erasure = erasure;
     return 0;
 }
+
+int gs_erasure_read_state(struct gs_slice state, struct gs_erasure_record *ret_erasure) {
+    return gs_erasure_read(gs_map_get(state, GS_ERASURE_MEMBER), ret_erasure) == 0
+               ? 0
+               : gs_erasure_read(gs_map_get(state, GS_ERASURE_REPEATED_MEMBER), ret_erasure);
+}

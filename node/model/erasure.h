@@ -40,5 +40,7 @@ int gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *a
 /* Decodes an erasure record from the value of the register GS_ERASURE_MEMBER or GS_ERASURE_REPEATED_MEMBER. The result
  * borrows from `value`. Returns 0 or GS_EFORMAT. */
 int gs_erasure_read(struct gs_slice value, struct gs_erasure_record *ret_erasure);
+/* Like gs_erasure_read, for the whole state of a gs.erasure aggregate. It prefers the operator's decision. */
+int gs_erasure_read_state(struct gs_slice state, struct gs_erasure_record *ret_erasure);
 
 #endif

@@ -18,6 +18,9 @@ struct gs_erased_state {
     struct gs_slice type;
     struct gs_slice id;
     uint64_t version;
+    /* The aggregate belongs to another shard, and has no erased state here. `version` is that of its gs.erasure record.
+     */
+    bool is_foreign;
 };
 
 struct gs_removal_methods {

@@ -2,6 +2,7 @@
 
 #include "node/history/rollback_plan.h"
 #include "node/model/op_properties.h"
+#include "node/model/ownership.h"
 #include "node/verdicts/evaluate.h"
 #include "node/verdicts/violation_record.h"
 
@@ -213,6 +214,10 @@ int gs_compensation_command(const struct gs_compensation *compensation, struct g
                             struct gs_problem *problem) {
     const struct gs_event *event = compensation->event;
     const struct gs_violating_event *violating = compensation->violating;
+    if (gs_event_has_foreign(compensation->past->shard, event)) {
+        return gs_problem_set(problem, GS_ECROSSSHARD, NULL,
+                              "the event also changed aggregates that a split has moved to another shard");
+    }
     struct gs_write *write = NULL;
     struct gs_write_change *changes = NULL;
     struct gs_command *command =

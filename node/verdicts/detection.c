@@ -1,5 +1,6 @@
 #include "node/verdicts/detection.h"
 
+#include "node/model/ownership.h"
 #include "node/verdicts/evaluate.h"
 #include "node/verdicts/violation_record.h"
 
@@ -88,7 +89,10 @@ static int validate_late(struct run *run, const struct gs_logged_event *late) {
     gs_evaluator_clear(&run->evaluator);
     int error = validate(run, late, true);
     for (uint32_t i = 0; error == 0 && i < late->event->change_count; i++) {
-        error = validate_overtaken(run, &late->event->changes[i]);
+        const struct gs_event_change *change = &late->event->changes[i];
+        if (!gs_is_foreign(run->past->shard, change->aggregate_type, change->aggregate_id)) {
+            error = validate_overtaken(run, change);
+        }
     }
     gs_evaluator_clear(&run->evaluator);
     return error;

@@ -1,6 +1,7 @@
 #include "node/verdicts/evaluate.h"
 
 #include "node/core/rules/checks.h"
+#include "node/model/ownership.h"
 #include "node/model/render/render.h"
 #include "node/script/script.h"
 #include "node/verdicts/past_gains.h"
@@ -268,6 +269,9 @@ static int evaluate_change(struct gs_evaluator *evaluator, const struct gs_event
     bool overtaken = !is_next || gs_sweep_may_be_overtaken(evaluator->sweep, writer, change);
     if (change->delta.count == 0 || (!overtaken && exclusion.count == 0)) {
         return 0;
+    }
+    if (gs_is_foreign(evaluator->past->shard, change->aggregate_type, change->aggregate_id)) {
+        return 0; /* its owner validates it */
     }
     const struct gs_rules *rules = NULL;
     struct gs_survivors *survivors = NULL;

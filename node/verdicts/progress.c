@@ -1,5 +1,8 @@
 #include "node/verdicts/progress.h"
 
+#include "node/model/ownership.h"
+#include "node/verdicts/evaluate.h"
+
 enum { PROGRESS_VERSION = 1 };
 
 static void write_cursor(const struct gs_sweep_cursor *cursor, struct gs_buffer *out) {
@@ -60,7 +63,25 @@ static int read_cursor(struct gs_reader *reader, struct gs_sweep *sweep) {
     return error;
 }
 
-/* A violation whose event is no longer stored is left out. */
+/* Progress that was saved before a split also has findings about foreign aggregates. */
+static int copy_own_findings(struct gs_shard own, const struct gs_event *event, struct gs_slice findings,
+                             struct gs_buffer *out) {
+    struct gs_rule_finding finding;
+    struct gs_reader reader;
+    gs_reader_init(&reader, findings.bytes, findings.length);
+    for (const uint8_t *start = reader.at; gs_rule_finding_read(&reader, &finding); start = reader.at) {
+        if (finding.change >= event->change_count) {
+            return GS_EFORMAT;
+        }
+        const struct gs_event_change *change = &event->changes[finding.change];
+        if (!gs_is_foreign(own, change->aggregate_type, change->aggregate_id)) {
+            gs_buffer_append(out, start, (size_t)(reader.at - start));
+        }
+    }
+    return reader.error != 0 ? GS_EFORMAT : out->failed;
+}
+
+/* A violation is left out if its event is no longer stored, or if only other shards have to record it. */
 static int read_violation(struct gs_reader *reader, const struct gs_past *past, struct gs_past_record *record,
                           struct gs_violation_set *violation_set) {
     struct gs_violating_event violating = {0};
@@ -82,8 +103,10 @@ static int read_violation(struct gs_reader *reader, const struct gs_past *past, 
     }
     violating.clock = logged.event->clock;
     violating.position = record->position;
-    gs_buffer_append(&violating.findings, findings.bytes, findings.length);
-    error = violating.findings.failed != 0 ? GS_ENOMEM : gs_violation_set_add(violation_set, &violating, logged.event);
+    error = copy_own_findings(past->shard, logged.event, findings, &violating.findings);
+    if (error == 0 && (findings.length == 0 || violating.findings.length > 0)) {
+        error = gs_violation_set_add(violation_set, &violating, logged.event);
+    }
     gs_buffer_close(&violating.findings);
     return error;
 }

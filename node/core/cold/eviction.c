@@ -168,7 +168,9 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
 }
 
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state) {
-    return !gs_cold_is_off(core) && state->marks.known && !is_permanent(state->type);
+    /* Only the record has the name of an erased foreign aggregate. */
+    const bool is_needed = core->config.is_successor && gs_slice_is(state->type, GS_ERASURE_TYPE);
+    return !gs_cold_is_off(core) && state->marks.known && !is_permanent(state->type) && !is_needed;
 }
 
 int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {

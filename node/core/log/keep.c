@@ -10,6 +10,7 @@
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
+#include "node/core/state/foreign_erasure.h"
 #include "node/core/state/idempotency.h"
 
 #include <globalstate/parts.h>
@@ -345,6 +346,7 @@ int gs_keep_done(struct gs_core *core, int error) {
         core->keep->is_inherited = false;
     }
     core->truncation->low = error == 0 && core->keep->low > 0 ? core->keep->low : core->truncation->low;
+    gs_foreign_erasures_note_checkpoint(core);
     int failed = 0;
     for (uint32_t i = 0; gs_erasures_exist(core) && failed == 0 && i < core->keep->undo.count; i++) {
         failed = core->keep->undo.cells[i]->erased ? gs_erasure_kept(core, core->keep->undo.cells[i]) : 0;

@@ -19,6 +19,7 @@
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry_races.h"
+#include "node/core/state/strip.h"
 
 #include <string.h>
 
@@ -85,6 +86,9 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     }
     if (error == 0) {
         error = gs_expiry_precede(core, head, events);
+    }
+    if (error == 0 && core->config.is_successor) {
+        error = gs_strip_foreign(core, events, head->count, &arena, &bytes);
     }
     if (error == 0) {
         error = gs_events_admit(core, origin, head, events);

@@ -54,6 +54,9 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     if (gs_aggregate_is_erased(cell->aggregate) && gs_erasure_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
+    if (core->config.is_successor && gs_erasure_follow_record(core, cell) != 0) {
+        return GS_ENOMEM;
+    }
     if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0 ||
         gs_actions_follow(core, cell) != 0) {
         return GS_ENOMEM;

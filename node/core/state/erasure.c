@@ -17,7 +17,7 @@ enum { LOOKUPS_MAX = 4096 };
 
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     const struct gs_cell *cell = core->erasures->all.count > 0 ? gs_cell_find(core, type, id) : NULL;
-    return cell != NULL && cell->erased;
+    return cell != NULL ? cell->erased : core->config.is_successor && gs_foreign_erasure_has(core, type, id);
 }
 
 bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
@@ -87,11 +87,22 @@ static int mark(struct gs_core *core, struct gs_cell *cell) {
     return push(&core->erasures->all, cell);
 }
 
-int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell) {
+static int request_checkpoint(struct gs_core *core, struct gs_cell *cell) {
     struct gs_erased_cells *unkept = &core->erasures->unkept;
-    int error = cell->erased ? 0 : mark(core, cell);
     bool is_listed = unkept->count > 0 && unkept->cells[unkept->count - 1] == cell;
-    return error != 0 || !cell->behind || is_listed ? error : push(unkept, cell);
+    return !cell->behind || is_listed ? 0 : push(unkept, cell);
+}
+
+int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell) {
+    int error = cell->erased ? 0 : mark(core, cell);
+    return error != 0 ? error : request_checkpoint(core, cell);
+}
+
+int gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell) {
+    bool is_foreign = false;
+    int error =
+        gs_slice_is(gs_cell_type(cell), GS_ERASURE_TYPE) ? gs_foreign_erasure_follow(core, cell, &is_foreign) : 0;
+    return is_foreign ? request_checkpoint(core, cell) : error;
 }
 
 int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
@@ -140,11 +151,24 @@ static int report_start(struct gs_core *core, struct gs_update *update) {
     struct gs_erasures *erasures = core->erasures;
     int error = 0;
     erasures->has_started = true;
+    gs_foreign_erasures_note_checkpoint(core);
     for (uint32_t i = 0; error == 0 && i < erasures->all.count; i++) {
         error = gs_erasure_kept(core, erasures->all.cells[i]);
     }
     for (uint32_t i = 0; error == 0 && i < erasures->cut_count; i++) {
         error = report(&update->erased, &update->erased_count, &update->erased_capacity, erasures->cut[i].name);
+    }
+    return error;
+}
+
+static int report_foreign(struct gs_core *core, struct gs_update *update) {
+    struct gs_slice name;
+    int error = 0;
+    while (error == 0 && gs_foreign_erasures_take_unreported(core, &name)) {
+        error = report(&update->erased, &update->erased_count, &update->erased_capacity, name);
+    }
+    while (error == 0 && gs_foreign_erasures_take_removable(core, &name)) {
+        error = report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity, name);
     }
     return error;
 }
@@ -164,7 +188,7 @@ int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
         error = report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity,
                        erasures->kept.cells[--erasures->kept.count]->entry.key);
     }
-    return error;
+    return error == 0 && core->config.is_successor ? report_foreign(core, update) : error;
 }
 
 void gs_erasures_close(struct gs_core *core) {
@@ -173,6 +197,7 @@ void gs_erasures_close(struct gs_core *core) {
     free(erasures->unkept.cells);
     free(erasures->kept.cells);
     free(erasures->cut);
+    gs_foreign_erasures_close(core);
     gs_vector_close(&erasures->horizon);
     gs_arena_close(&erasures->arena);
 }

@@ -35,7 +35,7 @@ struct gs_cut_erasure {
 
 /* Functions that return an int return 0 or GS_ENOMEM. */
 
-/* True if the aggregate has been erased. */
+/* True if the aggregate, which may be foreign, has been erased. */
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* True if the log has a gs.erase event for the aggregate. */
 bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
@@ -50,6 +50,8 @@ int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, s
 /* Marks an aggregate as erased, and queues it for the next checkpoint if necessary. Call it when the aggregate's state
  * in memory has become the erased state. */
 int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell);
+/* Call in a successor when a cell was restored or changed, because it may record the erasure of a foreign aggregate. */
+int gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell);
 /* Call at startup for a checkpointed aggregate that no longer exists and is not loaded. Marks it as erased if `leaf`,
  * its hash in the digest, is the hash of the erased state. */
 int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);

@@ -5,6 +5,7 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/foreign_erasure.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 
@@ -55,6 +56,7 @@ struct gs_erasures {
      * with the removed records bound its size. */
     struct gs_cut_erasure *cut;
     uint32_t cut_count, cut_capacity;
+    struct gs_foreign_erasures foreign;
     struct gs_arena arena;
 };
 

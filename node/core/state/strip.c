@@ -2,19 +2,18 @@
 
 #include "gossip/sealed.h"
 #include "node/core/replica.h"
-#include "node/core/state/cells.h"
 #include "node/core/state/private.h"
 
 struct finding {
     const struct gs_core *core;
+    bool (*is_erased)(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
     struct gs_removal last; /* signed again only for another aggregate */
 };
 
 static const struct gs_removal *find(void *context, const struct gs_event_change *change) {
     struct finding *finding = context;
     const struct gs_core *core = finding->core;
-    const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-    if (cell == NULL || !cell->erased) {
+    if (!finding->is_erased(core, change->aggregate_type, change->aggregate_id)) {
         return NULL;
     }
     if (gs_slice_compare(finding->last.id, change->aggregate_id) != 0 ||
@@ -26,12 +25,41 @@ static const struct gs_removal *find(void *context, const struct gs_event_change
 }
 
 int gs_strip_record(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out, bool *ret_changed) {
-    struct finding finding = {.core = core};
+    struct finding finding = {.core = core, .is_erased = gs_erasure_has};
     bool changed = false;
-    if (core->erasures->all.count > 0 &&
+    if ((core->erasures->all.count > 0 || core->erasures->foreign.by_name.count > 0) &&
         gs_record_strip(record, &(struct gs_strip){.find = find, .context = &finding}, out, &changed) == GS_ENOMEM) {
         return GS_ENOMEM;
     }
     *ret_changed = changed;
     return 0;
+}
+
+static bool has_erased_foreign(const struct gs_core *core, const struct gs_event *events, uint32_t count) {
+    for (uint32_t i = 0; core->erasures->foreign.by_name.count > 0 && i < count; i++) {
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
+            if (gs_foreign_erasure_has(core, events[i].changes[j].aggregate_type, events[i].changes[j].aggregate_id)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int gs_strip_foreign(const struct gs_core *core, const struct gs_event *events, uint32_t count, struct gs_arena *arena,
+                     struct gs_slice *record) {
+    if (!has_erased_foreign(core, events, count)) {
+        return 0;
+    }
+    struct finding finding = {.core = core, .is_erased = gs_foreign_erasure_has};
+    struct gs_buffer out = {0};
+    bool changed = false;
+    int error = gs_record_strip(*record, &(struct gs_strip){.find = find, .context = &finding}, &out, &changed);
+    if (error == 0 && changed) {
+        const void *copy = gs_arena_copy(arena, out.bytes, out.length);
+        *record = copy != NULL ? gs_slice_make(copy, out.length) : *record;
+        error = copy != NULL ? 0 : GS_ENOMEM;
+    }
+    gs_buffer_close(&out);
+    return error;
 }

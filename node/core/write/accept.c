@@ -2,10 +2,12 @@
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
+#include "node/core/log/priors.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
 
@@ -64,6 +66,11 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
     gs_clocks_note_own_event(core, event->clock);
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         struct gs_cell *cell = gs_cell_get(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id);
+        if (cell == NULL &&
+            gs_core_is_foreign(core, event->changes[i].aggregate_type, event->changes[i].aggregate_id)) {
+            gs_priors_note_unknown(core); /* a repeated erasure */
+            continue;
+        }
         error = cell == NULL ? GS_ENOMEM : gs_cell_apply(core, cell, event, &event->changes[i].delta);
         if (error == 0) {
             cell->warm->last_own_seq = event->seq;

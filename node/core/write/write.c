@@ -11,6 +11,7 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/home/home.h"
 #include "node/core/log/group.h"
+#include "node/core/log/priors.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
@@ -19,6 +20,7 @@
 #include "node/core/show/report.h"
 #include "node/core/snapshot/left_behind.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/turns/turns.h"
@@ -229,6 +231,11 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
         const struct gs_write_change *change = &write->changes[i];
         struct gs_cell *cell = prepared->cells[i];
         cell = cell != NULL ? cell : gs_cell_get(core, change->aggregate_type, change->aggregate_id);
+        if (cell == NULL && gs_core_is_foreign(core, change->aggregate_type, change->aggregate_id)) {
+            gs_priors_note_unknown(core); /* an erasure, which takes effect through its record */
+            versions[i] = 0;
+            continue;
+        }
         if (cell == NULL) {
             return GS_ENOMEM;
         }

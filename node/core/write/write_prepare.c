@@ -396,10 +396,12 @@ int gs_write_check(const struct gs_write *write, struct gs_problem *problem) {
     return error != 0 ? error : check_reserved(write, problem);
 }
 
+/* A foreign aggregate can only be erased (state/foreign_erasure.h). */
 static int check_owned(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {
     for (uint32_t i = 0; core->config.is_successor && i < write->change_count; i++) {
         const struct gs_slice id = write->changes[i].aggregate_id;
-        if (gs_core_is_foreign(core, write->changes[i].aggregate_type, id)) {
+        if (write->changes[i].kind != GS_WRITE_ERASE &&
+            gs_core_is_foreign(core, write->changes[i].aggregate_type, id)) {
             return gs_problem_set(problem, GS_EINVAL, "aggregateId", "the id %.*s belongs to shard %u", (int)id.length,
                                   (const char *)id.bytes, (unsigned)gs_shard_of(id, core->config.shard.count));
         }

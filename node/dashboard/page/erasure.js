@@ -5,7 +5,7 @@ import { InvalidInput, ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { count, time } from "./format.js";
 import { isPlayerId } from "./players.js";
-import { callAll, reachable } from "./shard.js";
+import { callAll, named, reachable } from "./shard.js";
 
 /** @typedef {{type: string, id: string}} Aggregate */
 
@@ -64,20 +64,37 @@ export const erase = ({ type, id }, player) => ask({
     isPlayerId(id) && h("p", { class: "warn" }, `The ID is a player ID. If this person signs up again, no ${type} can be created under it.`),
     id.includes("::") && isPlayerId(id.split("::")[0] ?? "") && h("p", null, "If an account points to this aggregate, delete the account afterward, so that the person can sign up again."),
     player && playerOption(`Also hide ${player} as the actor of all earlier events and requests. The signed log keeps the actor until retention, and the player's other aggregates and token are not affected.`),
-    !player && shard.count > 1 && h("p", null, "This erases one aggregate in one shard. To erase the data of a subject's events in all shards, run ", h("code", null, "globalstate erase --actor"), " against each region's router."),
+    !player && shard.count > 1 && h("p", null, "This erases one aggregate. To erase the data of a subject's events in all shards, run ", h("code", null, "globalstate erase --actor"), " against each region's router."),
     h("label", null, `Enter ${id} to confirm`, h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" }))],
   act: async ({ reason, form, options }) => {
     if (form.get("confirm") !== id) throw new InvalidInput(`Enter the ID ${id} to confirm the erasure.`);
     // The subject goes first, because an erased aggregate no longer names its player. Players' events have no data to remove, so one request per shard is enough.
     if (player && form.has("player")) await callAll("POST", `/subjects/${encodeURIComponent(player)}/erase`, {}, options);
-    return call("POST", `/state/${at(type, id)}/erase`, { reason }, options);
+    const path = `/state/${at(type, id)}/erase`, decision = await call("POST", path, { reason }, options);
+    if (decision.needsAllShards) await callAll("POST", path, { reason }, options);
+    return decision;
   },
 });
 
-/** @param {any} progress  of GET …/erase */
+/** The progress in this region. After a split it covers all shards, and `missing` lists those that do not confirm the erasure. @param {string} path @param {AbortSignal} signal */
+async function readProgress(path, signal) {
+  const progress = await get(path, signal);
+  if (!progress.needsAllShards || !shard.isRouter) return progress;
+  const parts = await Promise.all(reachable().map((index) => call("GET", path, undefined, { signal, shard: index }).catch(() => null)));
+  return {
+    ...progress, missing: reachable().filter((index) => !parts[index]),
+    status: parts.every((part) => part?.status === "completed") ? "completed" : "running",
+    eventsLeftOnDisk: Math.max(...parts.map((part) => part?.eventsLeftOnDisk ?? 0)),
+  };
+}
+
+/** @param {any} progress  of `readProgress` */
 const details = (progress) => [
   progress.erasedAt && h("p", null, `Erased${progress.erasedBy ? ` by ${progress.erasedBy}` : ""} at ${time(progress.erasedAt)}. Reason: `, h("bdi", null, progress.reason)),
   h("p", { role: "status" }, progress.status === "completed" ? `The removal from disk is complete in ${progress.region}.` : `The removal from disk is running in ${progress.region}.`),
+  progress.needsAllShards && (!shard.isRouter || progress.missing.length > 0) && h("p", { class: "warn" },
+    shard.isRouter ? `The erasure is not confirmed by ${named(progress.missing)}.` : `This covers only shard ${shard.index}.`,
+    " After a split, every shard needs the erasure. Run ", h("code", null, "globalstate erase"), " against the router."),
   progress.status === "completed" && progress.eventsLeftOnDisk > 0 && h("p", { class: "warn" },
     `The operations of ${count(progress.eventsLeftOnDisk, "event")} stay in the signed log until retention removes them, because the type was not personal when they were written.`)];
 
@@ -92,7 +109,7 @@ export async function erased(root, signal, { type, id }) {
   let completed = false;
   await every(POLL_MS, signal, async () => {
     if (completed) return;
-    const progress = await get(`/state/${at(type, id)}/erase`, signal);
+    const progress = await readProgress(`/state/${at(type, id)}/erase`, signal);
     completed = progress.status === "completed";
     draw(progress);
   });

@@ -51,7 +51,7 @@ export function selector(hash) {
 }
 
 /** @param {number[]} indexes */
-const named = (indexes) => (indexes.length === 0 ? "no shard" : `${indexes.length === 1 ? "shard" : "shards"} ${list(indexes.map(String))}`);
+export const named = (indexes) => (indexes.length === 0 ? "no shard" : `${indexes.length === 1 ? "shard" : "shards"} ${list(indexes.map(String))}`);
 
 /**
  * Sends a request to every reachable shard, and resolves to the responses in order. If some shards fail, the error names

@@ -12,14 +12,16 @@ enum { LEDGER_ROWS_AT_ONCE = 32, LEDGER_BYTES_AT_ONCE = 256 * 1024 };
 
 /* Sets the version to that of the newest checkpointed state, or to 0 if nothing is left to remove. */
 static int find_version(struct gs_history_reader *reader, struct gs_erased_state *state) {
+    char id[GS_ERASURE_ID_SIZE];
+    const struct gs_erased_state marker = gs_removal_marker(state, id);
     struct gs_kept_state kept = {0};
     uint64_t removed = 0;
     state->version = 0;
     if (reader->methods->removed_version == NULL) {
         return 0;
     }
-    int error = reader->methods->removed_version(reader, state->type, state->id, &removed);
-    error = error != 0 ? error : reader->methods->state(reader, state->type, state->id, GS_SEQ_MAX, &kept);
+    int error = reader->methods->removed_version(reader, marker.type, marker.id, &removed);
+    error = error != 0 ? error : reader->methods->state(reader, marker.type, marker.id, GS_SEQ_MAX, &kept);
     state->version = error == 0 && kept.version > removed ? kept.version : 0;
     gs_buffer_close(&kept.state);
     return error == GS_ENOTFOUND ? 0 : error;
@@ -120,7 +122,9 @@ int gs_removal_round_read(struct gs_removal_round *round) {
 
 static int drop_states(struct gs_removal_round *round, struct gs_store *store) {
     bool more = false;
-    int error = store->methods->removal->drop_older(store, &round->states[round->next_state], &more);
+    struct gs_erased_state state = round->states[round->next_state];
+    state.version = state.is_foreign ? GS_SEQ_MAX : state.version; /* no state of a foreign aggregate stays */
+    int error = store->methods->removal->drop_older(store, &state, &more);
     round->next_state += error == 0 && !more ? 1 : 0;
     round->stage = round->next_state == round->count ? GS_STAGE_PIECES : round->stage;
     return error;
@@ -166,6 +170,15 @@ static int write_records(struct gs_removal_round *round, struct gs_store *store)
     return error == GS_ENOTFOUND || error == GS_EINVAL ? GS_EBUSY : error;
 }
 
+static int mark_complete(const struct gs_removal_round *round, struct gs_store *store) {
+    struct gs_erased_state markers[GS_ROUND_AGGREGATES] = {0};
+    char ids[GS_ROUND_AGGREGATES][GS_ERASURE_ID_SIZE];
+    for (uint32_t i = 0; i < round->count; i++) {
+        markers[i] = gs_removal_marker(&round->states[i], ids[i]);
+    }
+    return store->methods->removal->mark(store, markers, round->count);
+}
+
 int gs_removal_round_write(struct gs_removal_round *round, struct gs_store *store) {
     int error = 0;
     switch (round->stage) {
@@ -183,7 +196,7 @@ int gs_removal_round_write(struct gs_removal_round *round, struct gs_store *stor
         return error;
     case GS_STAGE_MARK:
         GS_FAILPOINT("removal.mark");
-        error = store->methods->removal->mark(store, round->states, round->count);
+        error = mark_complete(round, store);
         round->stage = error == 0 ? GS_STAGE_DONE : round->stage;
         return error;
     default:

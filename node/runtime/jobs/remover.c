@@ -4,6 +4,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/base/table.h"
+#include "node/model/ownership.h"
 #include "node/runtime/jobs/removal_round.h"
 
 #include <sodium.h>
@@ -63,12 +64,14 @@ static void continue_in(struct gs_remover *remover, uint64_t ms) {
     }
 }
 
-static struct gs_erased_state state_of(const struct item *item) {
+static struct gs_erased_state state_of(const struct item *item, struct gs_shard own) {
     const struct gs_slice name = item->entry.key;
     const size_t type_length = (size_t)((const uint8_t *)memchr(name.bytes, '/', name.length) - name.bytes);
-    return (struct gs_erased_state){.type = gs_slice_make(name.bytes, type_length),
+    struct gs_erased_state state = {.type = gs_slice_make(name.bytes, type_length),
                                     .id = gs_slice_make(name.bytes + type_length + 1, name.length - type_length - 1),
                                     .version = item->stored_version};
+    state.is_foreign = gs_is_foreign(own, state.type, state.id);
+    return state;
 }
 
 /* Takes the item. A newer report of the same aggregate makes it unnecessary. */
@@ -116,7 +119,7 @@ static void begin_round(struct gs_remover *remover) {
         remover->first = item->next;
         gs_table_remove(&remover->queued, &item->entry);
         remover->items[remover->item_count++] = item;
-        round->states[round->count++] = state_of(item);
+        round->states[round->count++] = state_of(item, remover->config.shard);
     }
 }
 

@@ -12,12 +12,15 @@
  *   5. It overwrites their entries in Redis. While Redis is unavailable, other aggregates pass through stages 1 to 4.
  *   6. It marks their erased states as removed, which completes the erasure in this region.
  *
+ * For an aggregate of another shard, its gs.erasure record takes the place of the erased state.
+ *
  * Reads run on the thread pool. Writes run on the store thread in short transactions between commits. Every stage can
  * be repeated, and the core reports all erased aggregates at each start, so the job resumes after a crash. The queue
  * holds each erased aggregate at most once. All functions are called on the loop. */
 #ifndef GS_NODE_RUNTIME_JOBS_REMOVER_H
 #define GS_NODE_RUNTIME_JOBS_REMOVER_H
 
+#include "node/base/shard.h"
 #include "node/cache/redis.h"
 #include "node/history/pool.h"
 #include "node/store/shared.h"
@@ -33,6 +36,7 @@ struct gs_remover_config {
     const struct gs_note_place *notes;
     const struct gs_key_pair *keys;
     const gs_cluster *cluster;
+    struct gs_shard shard;
     struct gs_redis *redis; /* NULL if no Redis cache is configured */
     /* True if no metadata file and no row of a reporting table is waiting to be written. */
     bool (*writers_are_idle)(void *context);

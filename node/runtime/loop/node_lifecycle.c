@@ -122,6 +122,7 @@ static int open_remover(struct gs_node *node, struct gs_problem *problem) {
                                                                .notes = &node->shared.notes,
                                                                .keys = &node->config.core.keys,
                                                                .cluster = &node->config.core.cluster,
+                                                               .shard = node->config.core.shard,
                                                                .redis = gs_loader_redis(node->loader),
                                                                .writers_are_idle = writers_are_idle,
                                                                .context = node});

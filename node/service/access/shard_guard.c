@@ -91,6 +91,10 @@ static int check_aggregates(struct gs_request *request, struct gs_fault *fault) 
         gs_shard_tally_add_prefix(&tally, segments[1], gs_query_text(request, "prefix"));
         return gs_shard_tally_check(&tally, "prefix", fault);
     }
+    if ((route->handle == gs_handle_erase_state || route->handle == gs_handle_get_erasure) &&
+        gs_gateway_is_successor(request->service->gateway)) {
+        return 0; /* the log also has values of foreign aggregates */
+    }
     const bool in_path = has_aggregate_in_path(route);
     const struct gs_slice id = in_path ? segments[2] : gs_query_text(request, "id");
     if (gs_id_valid(id)) {

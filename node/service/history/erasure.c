@@ -13,6 +13,7 @@
 #include "node/history/erased_events.h"
 #include "node/history/removal.h"
 #include "node/model/erasure.h"
+#include "node/model/ownership.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -47,9 +48,7 @@ static int read_record(const struct gs_view *view, struct gs_buffer *value, stru
         return GS_ENOMEM;
     }
     struct gs_slice state = gs_map_get(gs_slice_make(value->bytes, value->length), "state");
-    bool found = gs_erasure_read(gs_map_get(state, GS_ERASURE_MEMBER), ret_record) == 0 ||
-                 gs_erasure_read(gs_map_get(state, GS_ERASURE_REPEATED_MEMBER), ret_record) == 0;
-    return found ? 0 : GS_ENOTFOUND;
+    return gs_erasure_read_state(state, ret_record) == 0 ? 0 : GS_ENOTFOUND;
 }
 
 /* Appends the members of a decision. `at_ms` is 0 if its event has not arrived. */
@@ -71,6 +70,9 @@ static int begin_response(struct gs_request *request, struct gs_response *respon
     response->status = 200;
     gs_json_object(&response->body, NULL);
     write_record(&record, &response->body);
+    if (gs_gateway_is_successor(request->service->gateway)) {
+        gs_json_bool(&response->body, "needsAllShards", true);
+    }
     gs_buffer_close(&value);
     return error == GS_ENOMEM ? gs_fault_set(fault, error) : 0;
 }
@@ -141,11 +143,15 @@ int gs_handle_erase_state(struct gs_request *request, struct gs_response *respon
 static int answer_progress(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice type = request->target.segments[1];
     struct gs_slice id = request->target.segments[2];
+    const struct gs_erased_state state = {
+        .type = type, .id = id, .is_foreign = gs_is_foreign(request->service->shard, type, id)};
+    char record_id[GS_ERASURE_ID_SIZE];
+    const struct gs_erased_state marker = gs_removal_marker(&state, record_id);
     struct gs_look look = {0};
     uint64_t left = 0;
     bool complete = false;
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : gs_removal_is_complete(look.past.reader, type, id, &complete);
+    error = error != 0 ? error : gs_removal_is_complete(look.past.reader, marker.type, marker.id, &complete);
     gs_look_close(&look);
     error = error != 0 ? error : gs_erased_count_events(gs_gateway_history(request->service->gateway), type, id, &left);
     if (error != 0) {
@@ -188,6 +194,7 @@ struct listing {
 static bool is_wanted(const struct gs_request *request, const struct gs_erasure_record *record) {
     struct gs_slice type = gs_query_text(request, "type");
     return gs_principal_covers(request->principal, record->type, record->id) &&
+           !gs_is_foreign(request->service->shard, record->type, record->id) &&
            record->at_ms >= gs_query_time(request, "since", 0) &&
            (type.length == 0 || gs_slice_compare(type, record->type) == 0);
 }

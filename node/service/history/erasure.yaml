@@ -45,6 +45,9 @@
       The request needs neither the aggregate's home nor any other region to be reachable. It also succeeds if this
       region has no such aggregate, because another region may have written it. The request is idempotent, and a
       repetition returns the first decision. The node's own types, which begin with `gs.`, cannot be erased.
+
+      After a split, every shard's log has the aggregate's earlier events. Each shard then accepts the request for any
+      id, and the response has `needsAllShards`. Send the request to every shard, with the `Shard` header.
     parameters:
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
@@ -116,6 +119,9 @@ Erasure:
     reason: {type: string}
     erasedBy: {type: string, description: "The subject that requested the erasure. Empty if its event was lost and a region repeated it."}
     erasedAt: {$ref: "#/components/schemas/Time"}
+    needsAllShards: &needsAllShards
+      type: boolean
+      description: Present and true after a split. The response covers one shard, and every shard needs the erasure.
 ErasureProgress:
   type: object
   description: "`reason`, `erasedBy` and `erasedAt` are absent until the `gs.erase` event itself has arrived."
@@ -128,6 +134,7 @@ ErasureProgress:
     erasedBy: {type: string}
     erasedAt: {$ref: "#/components/schemas/Time"}
     region: {$ref: "#/components/schemas/Region"}
+    needsAllShards: *needsAllShards
     status:
       type: string
       enum: [running, completed]

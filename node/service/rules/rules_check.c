@@ -109,6 +109,7 @@ static int read_origins(struct gs_request *request, struct gs_backtest_job *job,
     }
     if (error == 0) {
         backtest->pool = look.pool;
+        backtest->shard = look.past.shard;
         backtest->origin_count = look.past.origin_count;
         backtest->origins =
             gs_arena_copy(&job->arena, look.past.origins, look.past.origin_count * sizeof *look.past.origins);
