@@ -215,7 +215,7 @@ int gs_compensation_command(const struct gs_compensation *compensation, struct g
     const struct gs_event *event = compensation->event;
     const struct gs_violating_event *violating = compensation->violating;
     if (gs_event_has_foreign(compensation->past->shard, event)) {
-        return gs_problem_set(problem, GS_ECROSSSHARD, NULL,
+        return gs_problem_set(problem, GS_EINVAL, NULL,
                               "the event also changed aggregates that a split has moved to another shard");
     }
     struct gs_write *write = NULL;

@@ -22,8 +22,8 @@ struct gs_compensation {
 
 /* Builds the write command that reverts a violating event and records the violation. The command borrows nothing, and
  * will fail with GS_EVERSIONCONFLICT if an aggregate has changed since its history was read. Errors that set `problem`:
- * GS_ENOTFOUND (too many events have followed the violating one), GS_EOVERFLOW, GS_ETYPE, GS_ECROSSSHARD. Other errors:
- * GS_EGONE, GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+ * GS_ENOTFOUND (too many events have followed the violating one), GS_EOVERFLOW, GS_ETYPE, GS_EINVAL (it spans shards).
+ * Other errors: GS_EGONE, GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
 int gs_compensation_command(const struct gs_compensation *compensation, struct gs_command **ret_command,
                             struct gs_problem *problem);
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { browser, confirm, eventually, fail, heading, leave, look, request, see, settings, submit, tell, visit } from "./harness.mjs";
 
-const { node, single, ids, token } = settings;
+const { node, single, ids, split, splitIds, token } = settings;
 const statuses = (path) => Promise.all([0, 1, 2].map(async (shard) =>
   (await fetch(`${node}${path}?shard=${shard}`, { headers: { Authorization: `Bearer ${token}` } })).status));
 const name = (shard, value) => request("PATCH", `/state/player/${ids[shard]}`, { ops: [{ op: "set", path: "/name", value }] });
@@ -70,11 +70,29 @@ async function withoutTheRouter() {
   await leave(page);
 }
 
+async function eraseAfterASplit() {
+  const [whole, partial] = splitIds.map((id) => `/state/player/${id}`);
+  await request("PUT", whole, { name: "Eve" }, split);
+  await request("POST", `${partial}/erase`, { reason: "only in its owner" }, split);
+  const page = await visit(`${split}/?shard=0#token=${token}`);
+  await selected(page, 0);
+  await page.goto(`${split}/?shard=0#${whole}`);
+  await page.getByRole("button", { name: "Erase" }).click();
+  await page.getByRole("dialog").getByLabel(`Enter ${splitIds[0]} to confirm`).fill(splitIds[0]);
+  await confirm(page, "Erase permanently", "ticket 4711");
+  await see(page, "The removal from disk is complete");
+  assert.equal((await request("GET", `${whole}/erase?shard=1`, undefined, split)).status, "completed");
+  await page.goto(`${split}/?shard=0#${partial}`);
+  await see(page, "The erasure is not confirmed by shard 1");
+  await leave(page);
+}
+
 for (const shard of [0, 1, 2]) await name(shard, `Ada of ${shard}`);
 const page = await visit(`${node}/?shard=0#token=${token}`);
 await selected(page, 0);
 for (const scenario of [browse, banWhileOneIsDown, applySchema, overviewWhileTheSelectedOneIsDown]) await scenario(page).catch(fail);
 await leave(page);
 await withoutTheRouter().catch(fail);
+await eraseAfterASplit().catch(fail);
 await browser.close();
 process.exit(0);
