@@ -59,6 +59,7 @@ globalstate_exe = executable(
     'serve.c',
     'shards.c',
     'split.c',
+    'split_check.c',
     'status.c',
     'subject_path.c',
     'sync.c',

@@ -3,6 +3,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/files.h"
 #include "node/cli/options.h"
+#include "node/cli/split_check.h"
 #include "node/model/split_setting.h"
 #include "node/runtime/config/config.h"
 #include "node/split/steps.h"
@@ -130,10 +131,21 @@ static int parse_step(const char *seal, const char *become, struct task *task) {
 int gs_cli_split(int argc, char **argv) {
     struct task task = {.name = NULL};
     const char *seal = NULL, *become = NULL;
+    struct gs_split_check_options check = {.count = NULL};
+    enum { CHECK = UNSEAL + 1, JSON };
     struct gs_option options[] = {
         [SEAL] = {"seal", &seal, 1, 0, "seal a stopped region's store for a split into this number of shards"},
         [BECOME] = {"become", &become, 1, 0, "make a sealed store, or a copy of one, the shard J/M"},
         [UNSEAL] = {"unseal", NULL, 1, 0, "cancel the split; safe only before any successor has started"},
+        [CHECK] = {"check", &check.count, 1, 0,
+                   "preview a split into this number of shards; exit with 1 if recent events would span shards, or 2 "
+                   "on errors"},
+        [JSON] = {"json", NULL, 1, 0, "with --check: print JSON"},
+        {"url", &check.url, 1, 0, "with --check: a running node, or the router (default http://127.0.0.1:8087)"},
+        {"token-file", &check.token_file, 1, 0,
+         "with --check: file containing a JWT that can read all states and events"},
+        {"events", &check.events, 1, 0,
+         "with --check: how many of each shard's newest events to examine (default 100000)"},
         {"split", &task.name, 1, 0, "name of the split, which the first region's --seal printed"},
         {"store", &task.store, 1, 0, "the store (default: DATABASE_URL, else globalstate.db in the data directory)"},
         {"data-dir", &task.data_dir, 1, 0, "the node's data directory (default: GS_DATA_DIR, else ./data)"},
@@ -142,13 +154,26 @@ int gs_cli_split(int argc, char **argv) {
     uint32_t words = 0;
     const int settings = gather_settings(argc, argv, options);
     const int parsed =
-        gs_options_parse("split", "(--seal M [--split NAME] | --become J/M --split NAME | --unseal) [FLAGS OF serve]",
+        gs_options_parse("split",
+                         "(--seal M [--split NAME] | --become J/M --split NAME | --unseal) [FLAGS OF serve]\n"
+                         "   or: globalstate split --check M [--url URL] [--token-file FILE] [--events N] [--json]",
                          argc - settings, argv + settings, options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    if (options[SEAL].count + options[BECOME].count + options[UNSEAL].count != 1) {
-        return gs_cli_usage("split", "specify exactly one of --seal, --become and --unseal");
+    if (options[SEAL].count + options[BECOME].count + options[UNSEAL].count + options[CHECK].count != 1) {
+        return gs_cli_usage("split", "specify exactly one of --check, --seal, --become and --unseal");
+    }
+    check.json = options[JSON].count > 0;
+    if (check.count != NULL) {
+        return settings > 0 || task.name != NULL || task.store != NULL || task.data_dir != NULL
+                   ? gs_cli_usage(
+                         "split",
+                         "--check reads a running node, and takes only --url, --token-file, --events and --json")
+                   : gs_split_check(&check);
+    }
+    if (check.json || check.url != NULL || check.token_file != NULL || check.events != NULL) {
+        return gs_cli_usage("split", "--url, --token-file, --events and --json apply only to --check");
     }
     const int status = parse_step(seal, become, &task);
     return status != 0 ? status : run_with_settings(&task, settings, argv);
