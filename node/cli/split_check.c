@@ -1,5 +1,6 @@
 #include "node/cli/split_check.h"
 
+#include "gossip/batch.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/items.h"

@@ -200,7 +200,7 @@ class Erasure(unittest.TestCase):
                 self.assertEqual(erase_command(cluster, router.url, "--actor", actor).returncode, 0)
                 wait_for("the subject's data is removed", lambda: not any(map(marks_in_files, nodes)), PATIENCE)
 
-                self.ok(other, "PUT", f"/subjects/{actor}2/ban", {"reason": "makes shard 0 fail"})
+                self.ok(other, "POST", f"/subjects/{actor}2/ban", {"reason": "makes shard 0 fail"})
                 cluster.write(cluster.token_file, token(actor + "2"))
                 done = erase_command(cluster, router.url, "hero/" + LATE)
                 self.assertEqual(done.returncode, 1, done)

@@ -3,6 +3,7 @@
 usage: test_split_violations.py GLOBALSTATE
 """
 import sys
+import tempfile
 import unittest
 
 from support.builders import change, increment, transaction
@@ -12,7 +13,7 @@ from support.shard_cluster import id_in
 from support.splitting import split
 
 PROGRAM = sys.argv.pop(1)
-EU, US, AP = REGIONS
+EU, US, _ = REGIONS
 PATIENCE = 120
 SCHEMA = {"fields": {"/n": {"type": "counter", "max": 10}}, "onRemoteBreach": "compensate"}
 
@@ -33,11 +34,12 @@ class Violations(unittest.TestCase):
     def violate(self, cluster, *events):
         """Two separated regions write the same events, each of which is a list of ids."""
         cluster.network.cut(EU, US)
-        for node in (cluster[EU], cluster[US]):
+        for node in cluster:
             for ids in events:
                 self.gain(node, *ids)
 
     def declare(self, cluster):
+        cluster.wait_agreed(PATIENCE)
         self.assertIn(cluster[EU].call("PUT", "/schema/pot", SCHEMA).status, (200, 201))
         cluster.wait_converged(PATIENCE)
 
@@ -71,18 +73,19 @@ class Violations(unittest.TestCase):
                 self.assertEqual((result["events"], result["breaches"]), (8, 3), result)
 
     def test_violations_that_were_found_but_not_yet_recorded(self):
-        """A drained region writes no record, so the violations are in its saved progress at the split."""
+        """A region records the violations of its earlier incarnation only when that is closed."""
         alone, shared = pair("alone"), pair("shared")
-        with Cluster(PROGRAM, network=Network(), GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000") as cluster:
+        with Cluster(PROGRAM, (EU, US), Network(), GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="3600000") as cluster:
             self.declare(cluster)
-            cluster.network.cut(EU, AP)
             self.violate(cluster, alone[:1], alone[1:], shared)
-            wait_for("the drain", lambda: cluster[US].call("POST", "/cluster/drain", {"to": AP}).status == 200, PATIENCE)
+            cluster[US].kill()
+            cluster[US].extra["GS_WITNESS_DIR"] = tempfile.mkdtemp(dir=cluster.witness)  # as after a reboot
+            cluster[US].start()
             cluster.network.heal()
             wait_for("the findings are saved", lambda: cluster[US].files_with(b"max of /n"), PATIENCE)
             self.assertEqual(violations(cluster[US]), [])
+            cluster.extra["GS_CLOSE_AFTER"] = "1000"
             for index, shard in enumerate(split(cluster, 2)):
-                self.assertEqual(shard[US].call("DELETE", "/cluster/drain").status, 200)
                 self.assert_recorded(shard, {alone[index]: "compensated", shared[index]: "flagged"})
 
 

@@ -69,10 +69,12 @@ export type Entries = { total: Count; season?: Count; entries: Entry[]; next?: C
 export type Entry = { rank?: Count; member?: string; score?: Int; key?: string; index?: Count; id?: string; time?: Time;
     value?: unknown };
 export type EraseRequest = { reason: string };
-export type Erasure = { aggregateType: Name; aggregateId: Name; reason: string; erasedBy: string; erasedAt: Time };
+export type Erasure = { aggregateType: Name; aggregateId: Name; reason: string; erasedBy: string; erasedAt: Time;
+    needsAllShards?: boolean };
 export type ErasureList = { items: Erasure[]; next: string | null };
 export type ErasureProgress = { aggregateType: Name; aggregateId: Name; reason?: string; erasedBy?: string;
-    erasedAt?: Time; region: Region; status: "running" | "completed"; eventsLeftOnDisk: Count };
+    erasedAt?: Time; region: Region; needsAllShards?: boolean; status: "running" | "completed"; eventsLeftOnDisk: Count
+    };
 export type Event = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
     vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; ops: Ops; data: Free;
     metadata?: Free; once?: ChangeName; alreadyApplied?: AlreadyApplied; unchanged?: boolean };
@@ -226,7 +228,7 @@ export type SchemaSet = { aggregateType: Name; schema: Schema; dryRun: boolean; 
     | "access_removal_unsafe" | "access_rule_shared_map"; region: Region; detail: string }>; contradictions: Array<{
     aggregateId: Name; violations: Violation[] }> };
 export type Schemas = { items: Array<{ aggregateType: Name; schema: Schema }> };
-export type Shard = { index: number; count: number };
+export type Shard = { index: number; count: number; split?: string };
 export type Signature = "valid" | "invalid" | "unknown_key";
 export type Sizes = { [key: string]: Count };
 export type Stability = { aggregateType: Name; aggregateId: Name; vectorClock: VectorClock; heldBackBy: Array<{
