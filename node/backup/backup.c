@@ -37,7 +37,7 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
         return error;
     }
     struct gs_verify verify = {.reader = reader, .trust = trust, .progress = on_progress};
-    error = gs_verify_checkpoint(reader, &report, &verify.checkpoint_low);
+    error = gs_verify_checkpoint(&verify, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     error = error != 0 ? error : gs_verify_run(&verify, &report);
     reader->methods->end(reader);

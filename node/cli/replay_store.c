@@ -67,10 +67,16 @@ static int add_to_digest(void *context, struct gs_slice type, struct gs_slice id
     return 0;
 }
 
-static int take_digest(struct gs_store *store, const struct gs_trust *trust, const struct gs_key_pair *keys,
-                       struct digest *ret_digest, struct gs_vector *ret_applied, struct gs_problem *problem) {
-    struct gs_core_config config = {
-        .trust = trust, .keys = *keys, .idempotency_ms = 86400000, .idempotency_max = 1, .max_skew_ms = UINT64_MAX / 2};
+static int take_digest(struct gs_store *store, const struct gs_split_state *split, const struct gs_trust *trust,
+                       const struct gs_key_pair *keys, struct digest *ret_digest, struct gs_vector *ret_applied,
+                       struct gs_problem *problem) {
+    struct gs_core_config config = {.trust = trust,
+                                    .keys = *keys,
+                                    .idempotency_ms = 86400000,
+                                    .idempotency_max = 1,
+                                    .max_skew_ms = UINT64_MAX / 2,
+                                    .shard = split->shard,
+                                    .is_successor = gs_lineage_is_successor(&split->lineage)};
     struct gs_recovery_report report;
     struct gs_core *core = NULL;
     int error = gs_recover_cluster(store, &config.cluster);
@@ -93,9 +99,11 @@ static int compare(struct gs_store *from, struct gs_store *to, const struct gs_t
     struct digest digests[2] = {0};
     struct gs_vector applied[2] = {0};
     struct gs_problem problem = {0};
-    int error = take_digest(from, trust, keys, &digests[0], &applied[0], &problem);
+    struct gs_split_state split;
+    int error = gs_split_read(from, &split);
+    error = error != 0 ? error : take_digest(from, &split, trust, keys, &digests[0], &applied[0], &problem);
     if (error == 0) {
-        error = take_digest(to, trust, keys, &digests[1], &applied[1], &problem);
+        error = take_digest(to, &split, trust, keys, &digests[1], &applied[1], &problem);
     }
     bool same = error == 0 && memcmp(digests[0].words, digests[1].words, sizeof digests[0].words) == 0 &&
                 digests[0].aggregates == digests[1].aggregates && gs_vector_equal(&applied[0], &applied[1]);

@@ -85,7 +85,7 @@ static int verify_reader(struct gs_history_reader *reader, const struct gs_trust
                                .context = &progress};
     uint64_t last = 0;
     uint64_t indexed = 0;
-    int error = gs_verify_checkpoint(reader, &report, &verify.checkpoint_low);
+    int error = gs_verify_checkpoint(&verify, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     if (error == 0) {
         error = reader->methods->extent(reader, &last, &indexed);

@@ -97,6 +97,7 @@ core_lib = static_library(
     'log/base.c',
     'log/checkpoint.c',
     'log/commit.c',
+    'log/foreign_rows.c',
     'log/group.c',
     'log/keep.c',
     'log/keep_queue.c',

@@ -3,6 +3,7 @@
 #include "gossip/run.h"
 #include "gossip/sealed.h"
 #include "node/base/table.h"
+#include "node/model/ownership.h"
 
 #include <globalstate/aggregate.h>
 
@@ -31,6 +32,7 @@ struct aggregate {
     uint32_t gap_count;
     uint64_t newest_kept; /* the version of its newest checkpointed state, intact or not */
     uint64_t low_version; /* its version at gs_verify.checkpoint_low */
+    bool is_foreign;      /* its states may be outdated or deleted, so its events are only counted */
     uint8_t key[];
 };
 
@@ -114,14 +116,14 @@ static int is_dropped(const struct run *run, uint64_t position, gs_hlc clock, bo
 }
 
 /* The version that the first event made of which the log still knows; 0: the index does not say. */
-static int find_first(struct run *run, const struct gs_event_change *change, bool dropped, struct gs_slice list,
+static int find_first(struct run *run, const struct gs_event_change *change, bool from_list, struct gs_slice list,
                       uint64_t *ret_version) {
     struct gs_history_reader *reader = run->verify->reader;
     const struct gs_history_range all = {.first = 0, .last = UINT64_MAX};
     struct gs_history_entry first;
     uint32_t count = 0;
     *ret_version = 0;
-    if (dropped) {
+    if (from_list) {
         return gs_version_number_read(&list, ret_version) == GS_ENOMEM ? GS_ENOMEM : 0;
     }
     if (run->position > run->report->indexed) { /* the index ends before all of the aggregate's retained events */
@@ -145,6 +147,9 @@ static int begin_late(struct run *run, struct aggregate *aggregate, const struct
     }
     aggregate->first = first;
     aggregate->version = first - 1;
+    if (aggregate->is_foreign) {
+        return 0;
+    }
     uint64_t oldest = aggregate->kept_count > 0 ? aggregate->kept[aggregate->kept_count - 1] : 0;
     if (oldest < aggregate->version) {
         find(run, "%.*s: its events up to version %" PRIu64 " were removed, and no checkpoint covers them",
@@ -195,9 +200,10 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
     run->report->aggregates++;
     *ret_aggregate = aggregate;
     uint64_t first = 0;
-    int error = list_kept(run, aggregate, change);
+    aggregate->is_foreign = gs_is_foreign(run->verify->scope, type, id);
+    int error = aggregate->is_foreign ? 0 : list_kept(run, aggregate, change);
     if (error == 0 && gs_base_floor(&run->base, type) > 0) {
-        error = find_first(run, change, dropped, list, &first);
+        error = find_first(run, change, dropped || aggregate->is_foreign, list, &first);
     }
     return error == 0 ? begin_late(run, aggregate, change, first) : error;
 }
@@ -321,7 +327,7 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
             error = dropped && !counted ? count_dropped(run->report, events[i].clock) : 0;
             counted = true;
             error = error == 0 ? get_aggregate(run, &events[i].changes[j], dropped, list, &aggregate) : error;
-            if (error == 0 && ++aggregate->version > aggregate->begin) {
+            if (error == 0 && ++aggregate->version > aggregate->begin && !aggregate->is_foreign) {
                 error = gs_aggregate_apply(aggregate->state, &events[i].changes[j].delta);
             }
             error = error == 0 && dropped ? add_gap(aggregate) : error;
@@ -516,7 +522,7 @@ static int check_aggregates(struct run *run) {
          entry = gs_table_next(&run->aggregates, entry)) {
         const struct aggregate *aggregate = (const struct aggregate *)entry;
         error = check_entries(run, aggregate);
-        if (aggregate->newest_kept < aggregate->low_version) {
+        if (!aggregate->is_foreign && aggregate->newest_kept < aggregate->low_version) {
             find(run, "the checkpoint of %.*s is missing or outdated: it must include version %" PRIu64,
                  (int)entry->key.length, (const char *)entry->key.bytes, aggregate->low_version);
         }

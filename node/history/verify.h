@@ -7,6 +7,7 @@
 #define GS_NODE_HISTORY_VERIFY_H
 
 #include "gossip/trust.h"
+#include "node/base/shard.h"
 #include "node/store/history.h"
 
 enum { GS_VERIFY_NAMED_MAX = 1000 /* findings that are named; all are counted */ };
@@ -38,6 +39,7 @@ struct gs_verify {
     struct gs_history_reader *reader; /* between begin and end */
     const struct gs_trust *trust;     /* NULL: signatures are not checked */
     uint64_t checkpoint_low; /* checkpointed states must include all events up to this position; 0: not checked */
+    struct gs_shard scope;   /* of the checkpoint; for aggregates outside it, only the log and the index are checked */
     /* Called after each record. */
     void (*progress)(void *context, uint64_t done);
     void *context;

@@ -60,7 +60,8 @@ static int check_kept(struct gs_history_reader *reader, const struct gs_log_span
     return 0;
 }
 
-int gs_verify_checkpoint(struct gs_history_reader *reader, struct gs_verify_report *report, uint64_t *ret_low) {
+int gs_verify_checkpoint(struct gs_verify *verify, struct gs_verify_report *report) {
+    struct gs_history_reader *reader = verify->reader;
     struct checkpoint checkpoint = {0};
     struct gs_base base = {0};
     uint64_t last = 0, indexed = 0;
@@ -79,6 +80,7 @@ int gs_verify_checkpoint(struct gs_history_reader *reader, struct gs_verify_repo
         report->findings++;
         gs_buffer_printf(&report->named, "%s\n", checkpoint.damage.detail);
     }
-    *ret_low = checkpoint.low;
+    verify->checkpoint_low = checkpoint.low;
+    verify->scope = checkpoint.manifest.scope;
     return 0;
 }

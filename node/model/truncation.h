@@ -15,6 +15,7 @@
 #define GS_NODE_MODEL_TRUNCATION_H
 
 #include "gossip/vector.h"
+#include "node/base/shard.h"
 #include "node/model/retention.h"
 
 #include <globalstate/hlc.h>
@@ -30,6 +31,7 @@ struct gs_truncation {
     uint64_t low;                         /* nor anything after this position */
     uint64_t now_ms;                      /* wall clock */
     uint32_t turn;                        /* counts steps, so that every type gets its turn */
+    struct gs_shard scope;                /* aggregates that are foreign to it need no states */
 };
 
 /* What a step did. Zero-initialise. */

@@ -36,6 +36,7 @@ runtime_lib = static_library(
     'jobs/key_fetcher.c',
     'jobs/key_source.c',
     'jobs/note_writer.c',
+    'jobs/pruner.c',
     'jobs/purger.c',
     'jobs/removal_round.c',
     'jobs/remover.c',

@@ -54,6 +54,7 @@ store_lib = static_library(
     'notes.c',
     'open.c',
     'shared.c',
+    'state_sweep.c',
     'audit/audit.c',
     'audit/blocks.c',
     'audit/copy.c',

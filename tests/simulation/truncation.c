@@ -64,7 +64,10 @@ static uint64_t count_events(const struct sim_disk *disk, struct gs_slice type, 
     return count;
 }
 
-static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor) {
+static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
+    if (!needs_state) {
+        return 0;
+    }
     struct cutting *cutting = context;
     const struct sim_disk *disk = &cutting->node->disk;
     uint64_t gone = count_events(disk, type, id, floor);

@@ -301,6 +301,7 @@ static void skip_foreign(struct gs_core *core, const struct gs_keep_state *state
     const uint64_t before = core->keep->restored.found_sum;
     gs_manifest_check_state(&core->keep->restored, state);
     core->keep->sum_change -= core->keep->restored.found_sum - before;
+    core->keep->has_foreign_states = true;
 }
 
 int gs_checkpoint_read_states(struct gs_core *core, const struct gs_keep_state *states, uint32_t count) {

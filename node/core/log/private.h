@@ -16,10 +16,11 @@ struct gs_keeping {
     struct gs_cell *behind_newest;
     struct gs_cell *far[GS_KEEP_STATES]; /* aggregates with many events since their last checkpoint */
     uint32_t far_count;
-    uint64_t idempotency; /* the number of the last idempotency entry in a checkpoint */
-    uint64_t ledger;      /* the number of the last conflict ledger entry in a checkpoint */
-    bool under_way;       /* a checkpoint is being stored */
-    bool is_inherited;    /* see gs_keep_is_inherited */
+    uint64_t idempotency;    /* the number of the last idempotency entry in a checkpoint */
+    uint64_t ledger;         /* the number of the last conflict ledger entry in a checkpoint */
+    bool under_way;          /* a checkpoint is being stored */
+    bool has_foreign_states; /* the store had states of other shards at startup */
+    bool is_inherited;       /* see gs_keep_is_inherited */
     /* The log position up to which the checkpoint that is being stored includes all events; 0 if that checkpoint has no
      * attestation. */
     uint64_t low;

@@ -5,6 +5,7 @@
 #include "node/core/peers/removal_time.h"
 #include "node/core/replica.h"
 #include "node/core/rules/judging.h"
+#include "node/core/state/foreign.h"
 #include "node/model/retention.h"
 #include "node/model/truncation.h"
 
@@ -83,6 +84,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     truncation->retention = &request->retention;
     truncation->low = gs_judging_truncation_limit(core);
     truncation->now_ms = gs_removal_time_ms(core);
+    truncation->scope = gs_core_scope(core);
     truncation->turn = core->truncation->turn++;
     core->truncation->under_way = true;
     core->truncation->next_mono_ms = core->mono_ms; /* until it is done: when it began */

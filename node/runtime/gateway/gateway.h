@@ -83,6 +83,7 @@ struct gs_node_status {
     uint32_t peer_count;
     uint64_t verified_ago_ms;  /* since a comparison with a peer last came to an end; UINT64_MAX: none yet */
     struct gs_lineage lineage; /* zeroed until the store has been opened */
+    bool has_foreign_states;   /* the store may still have states of other shards */
     bool store_ok;
     uint64_t store_went_back;                         /* how often the store had lost acknowledged records */
     struct gs_breaker store_breaker, history_breaker; /* of writes; of reads of the past */

@@ -12,6 +12,7 @@
 #include "node/runtime/jobs/book_keeper.h"
 #include "node/runtime/jobs/insight_keeper.h"
 #include "node/runtime/jobs/note_writer.h"
+#include "node/runtime/jobs/pruner.h"
 #include "node/runtime/jobs/purger.h"
 #include "node/runtime/jobs/remover.h"
 #include "node/runtime/jobs/rewriter.h"
@@ -50,6 +51,7 @@ struct gs_node {
     struct gs_remover *remover;
     struct gs_healer *healer;
     struct gs_sweeper sweeper;
+    struct gs_pruner pruner;
     char damage[GS_PROBLEM_DETAIL_MAX]; /* why there is no core: its log must be healed first; empty: that is not so */
     bool needs_snapshot;                /* there is no core, and only a snapshot can replace the damaged checkpoint */
     struct gs_evacuator *evacuator;     /* owned; replicates the log before that, once it is found intact; or NULL */

@@ -43,6 +43,7 @@ static void finish(struct gs_node *node) {
     gs_wake_end(&node->wake);
     gs_healer_free(node->healer);
     gs_sweeper_close(&node->sweeper);
+    gs_pruner_close(&node->pruner);
     gs_evacuator_free(node->evacuator);
     gs_stager_free(node->stager);
     gs_purger_free(node->purger);

@@ -318,6 +318,7 @@ static void on_store_closed_for_reload(void *context) {
     node->store_closing = false;
     gs_healer_reset(node->healer);
     gs_sweeper_close(&node->sweeper);
+    gs_pruner_close(&node->pruner);
     gs_evacuator_free(node->evacuator);
     node->evacuator = NULL;
     if (node->closing > 0) {

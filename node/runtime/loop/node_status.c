@@ -21,6 +21,7 @@ void gs_node_on_status(uv_timer_t *timer) {
     struct gs_transport_stats links = {0};
     if (node->core != NULL) {
         gs_core_get_stats(node->core, &status.core);
+        status.has_foreign_states = gs_pruner_is_pending(&node->pruner, node->core);
         status.peers_alive = status.core.peers;
         status.peer_count = gs_core_peer_lags(node->core, status.peers, GS_NODE_PEERS_SHOWN);
         gs_node_share_room(node, &status.core);
@@ -71,5 +72,6 @@ void gs_node_on_status(uv_timer_t *timer) {
     gs_node_look_after_log(node);
     if (status.store_ok && node->store != NULL && node->core != NULL && !node->stopping) {
         gs_sweeper_tick(&node->sweeper, node->store, status.loads.rebuilt);
+        gs_pruner_tick(&node->pruner, node->store, node->core);
     }
 }

@@ -12,21 +12,6 @@ enum {
     STEP_BYTES = 256 * 1024
 };
 
-struct page {
-    struct gs_arena names;
-    struct gs_state_key keys[GS_STATE_PAGE_KEYS];
-    uint32_t count;
-};
-
-static int add_key(void *context, const struct gs_state_key *key) {
-    struct page *page = context;
-    struct gs_state_key *copy = &page->keys[page->count++];
-    *copy = *key;
-    copy->type.bytes = gs_arena_copy(&page->names, key->type.bytes, key->type.length);
-    copy->id.bytes = gs_arena_copy(&page->names, key->id.bytes, key->id.length);
-    return copy->type.bytes != NULL && copy->id.bytes != NULL ? 0 : GS_ENOMEM;
-}
-
 static int check_state(struct gs_store *store, const struct gs_state_key *key, size_t *bytes) {
     bool dropped = false;
     int error = store->methods->state_sweep->drop_if_damaged(store, key, bytes, &dropped);
@@ -42,11 +27,10 @@ static int check_state(struct gs_store *store, const struct gs_state_key *key, s
 /* Runs on the store's thread. The last key of a page begins the next page, which shows whether it has a successor. */
 static int step(struct gs_store *store, void *context) {
     struct gs_sweeper *sweeper = context;
-    const struct gs_state_sweep_methods *methods = store->methods->state_sweep;
-    struct page page = {.count = 0};
+    struct gs_state_page page = {.count = 0};
     uint32_t at = 0;
     size_t bytes = 0;
-    int error = methods != NULL ? methods->list(store, &sweeper->next, add_key, &page) : 0;
+    int error = gs_state_page_read(store, &sweeper->next, &page);
     for (uint32_t checked = 0; error == 0 && at + 1 < page.count && checked < STEP_STATES && bytes < STEP_BYTES; at++) {
         const struct gs_state_key *key = &page.keys[at];
         if (gs_slice_compare(key->id, key[1].id) == 0 && gs_slice_compare(key->type, key[1].type) == 0) {

@@ -1,6 +1,7 @@
 #include "node/store/log/truncate.h"
 
 #include "node/base/table.h"
+#include "node/model/ownership.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -176,7 +177,8 @@ static int carry_out(struct step *step) {
         const struct touched *touched = (const struct touched *)entry;
         struct gs_slice type = gs_slice_make(touched->key, touched->type_length);
         struct gs_slice id = gs_slice_make(touched->key + type.length + 1, entry->key.length - type.length - 1);
-        error = step->engine->cut(step->engine->context, type, id, step->at);
+        error = step->engine->cut(step->engine->context, type, id, step->at,
+                                  !gs_is_foreign(step->truncation->scope, type, id));
     }
     for (uint32_t i = 0; error == 0 && i < step->drop_count; i++) {
         error = step->engine->drop(step->engine->context, step->drops[i]);

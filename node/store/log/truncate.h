@@ -19,8 +19,8 @@ struct gs_truncate_engine {
      */
     int (*read)(void *context, uint64_t after, uint32_t max, gs_store_record_fn visit, void *visit_context);
     /* Takes an aggregate's events up to position `floor` out of the index, and the kept states before the oldest that
-     * has all of these. GS_ECORRUPT: there is none, as it should not be. */
-    int (*cut)(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor);
+     * has all of these. GS_ECORRUPT: there is none, and `needs_state` is true. It is false for a foreign aggregate. */
+    int (*cut)(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state);
     /* Removes the record at `position`, which is there, with its version list. */
     int (*drop)(void *context, uint64_t position);
     int (*set_base)(void *context, const struct gs_base *base);

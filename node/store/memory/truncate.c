@@ -16,7 +16,7 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
     return result;
 }
 
-static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor) {
+static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct gs_memory_data *data = context;
     struct gs_memory_aggregate *aggregate = gs_memory_find(data, type, id);
     uint64_t gone = 0;
@@ -27,6 +27,7 @@ static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t
         gone++;
     }
     int error = gs_memory_drop_states(data, type, id, aggregate->dropped + gone);
+    error = needs_state ? error : 0;
     if (error == 0) {
         aggregate->dropped += gone;
         aggregate->count -= gone;

@@ -1,15 +1,26 @@
 /* Implements node/store/state_sweep.h, on the connection that appends. The sweep never opens that connection. */
 #include "node/store/state_sweep.h"
+#include "node/model/ownership.h"
+#include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
+
+static int run(struct gs_store *store, const char *name, const struct gs_pg_parameters *parameters,
+               PGresult **ret_rows) {
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    if (postgres->failed || postgres->link.conn == NULL) {
+        return GS_ESTORE;
+    }
+    return gs_pg_link_run(&postgres->link, name, parameters, ret_rows) == 0 ? 0 : gs_pg_trouble(postgres, GS_ESTORE);
+}
+
+static struct gs_slice text_at(const PGresult *rows, int row, int column) {
+    return gs_slice_make(PQgetvalue(rows, row, column), (size_t)PQgetlength(rows, row, column));
+}
 
 /* `limit` is the fourth parameter, unless it is 0. */
 static int query(struct gs_store *store, const char *name, const struct gs_state_key *key, uint64_t limit,
                  PGresult **ret_rows) {
-    struct gs_postgres *postgres = gs_postgres_of(store);
     struct gs_pg_parameters parameters = {.count = 0};
-    if (postgres->failed || postgres->link.conn == NULL) {
-        return GS_ESTORE;
-    }
     const struct gs_slice names[] = {key->type, key->id};
     for (int i = 0; i < 2; i++) {
         gs_pg_add_bytes(&parameters, names[i].length > 0 ? (const void *)names[i].bytes : "", names[i].length);
@@ -18,17 +29,72 @@ static int query(struct gs_store *store, const char *name, const struct gs_state
     if (limit > 0) {
         gs_pg_add_number(&parameters, limit);
     }
-    return gs_pg_link_run(&postgres->link, name, &parameters, ret_rows) == 0 ? 0 : gs_pg_trouble(postgres, GS_ESTORE);
+    return run(store, name, &parameters, ret_rows);
 }
 
 static int list(struct gs_store *store, const struct gs_state_key *from, gs_state_key_fn visit, void *context) {
     PGresult *rows = NULL;
     int error = query(store, "state_keys", from, GS_STATE_PAGE_KEYS, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
-        const struct gs_state_key key = {.type = gs_slice_make(PQgetvalue(rows, i, 0), (size_t)PQgetlength(rows, i, 0)),
-                                         .id = gs_slice_make(PQgetvalue(rows, i, 1), (size_t)PQgetlength(rows, i, 1)),
-                                         .version = gs_pg_number(rows, i, 2)};
+        const struct gs_state_key key = {
+            .type = text_at(rows, i, 0), .id = text_at(rows, i, 1), .version = gs_pg_number(rows, i, 2)};
         error = visit(context, &key);
+    }
+    PQclear(rows);
+    return error;
+}
+
+static int drop(struct gs_store *store, const struct gs_state_key *keys, uint32_t count) {
+    struct gs_buffer types = {0}, ids = {0}, versions = {0};
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *deleted = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        gs_pg_put_text(&types, keys[i].type);
+        gs_pg_put_text(&ids, keys[i].id);
+        gs_pg_put_int8(&versions, keys[i].version);
+    }
+    int error = gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
+    error = error != 0 ? error : gs_pg_add_array(&parameters, &versions, count, GS_PG_OID_INT8);
+    error = error != 0 ? error : run(store, "sweep_states", &parameters, &deleted);
+    PQclear(deleted);
+    gs_buffer_close(&types);
+    gs_buffer_close(&ids);
+    gs_buffer_close(&versions);
+    return error;
+}
+
+static int drop_conflicts(struct gs_store *store, struct gs_shard own, const PGresult *rows) {
+    struct gs_buffer numbers = {0};
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *deleted = NULL;
+    uint32_t count = 0;
+    for (int i = 0; i < PQntuples(rows); i++) {
+        if (gs_is_foreign(own, text_at(rows, i, 0), text_at(rows, i, 1))) {
+            gs_pg_put_int8(&numbers, gs_pg_number(rows, i, 2));
+            count++;
+        }
+    }
+    if (count == 0) {
+        return 0;
+    }
+    int error = gs_pg_add_array(&parameters, &numbers, count, GS_PG_OID_INT8);
+    error = error != 0 ? error : run(store, "sweep_conflicts", &parameters, &deleted);
+    PQclear(deleted);
+    gs_buffer_close(&numbers);
+    return error;
+}
+
+static int drop_foreign_conflicts(struct gs_store *store, struct gs_shard own, uint64_t *number, bool *ret_done) {
+    struct gs_pg_parameters parameters = {.count = 0};
+    PGresult *rows = NULL;
+    gs_pg_add_number(&parameters, *number);
+    gs_pg_add_number(&parameters, GS_STATE_PAGE_KEYS);
+    int error = run(store, "conflict_keys", &parameters, &rows);
+    error = error != 0 ? error : drop_conflicts(store, own, rows);
+    if (error == 0) {
+        *ret_done = PQntuples(rows) == 0;
+        *number = *ret_done ? *number : gs_pg_number(rows, PQntuples(rows) - 1, 2);
     }
     PQclear(rows);
     return error;
@@ -37,7 +103,6 @@ static int list(struct gs_store *store, const struct gs_state_key *from, gs_stat
 static int drop_if_damaged(struct gs_store *store, const struct gs_state_key *key, size_t *bytes, bool *ret_dropped) {
     struct gs_kept_state kept = {0};
     PGresult *row = NULL;
-    PGresult *deleted = NULL;
     int error = query(store, "older_state", key, 0, &row);
     if (error == 0 && PQntuples(row) == 1) {
         error = gs_pg_kept_state(row, key->type, key->id, &kept);
@@ -46,10 +111,10 @@ static int drop_if_damaged(struct gs_store *store, const struct gs_state_key *ke
     gs_buffer_close(&kept.state);
     PQclear(row);
     const bool is_damaged = error == GS_ECORRUPT;
-    error = is_damaged ? query(store, "drop_state", key, 0, &deleted) : error;
-    PQclear(deleted);
+    error = is_damaged ? drop(store, key, 1) : error;
     *ret_dropped = is_damaged && error == 0;
     return error;
 }
 
-const struct gs_state_sweep_methods gs_postgres_state_sweep = {.list = list, .drop_if_damaged = drop_if_damaged};
+const struct gs_state_sweep_methods gs_postgres_state_sweep = {
+    .list = list, .drop_if_damaged = drop_if_damaged, .drop = drop, .prepare_pruning = drop_foreign_conflicts};

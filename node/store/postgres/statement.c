@@ -119,7 +119,18 @@ static const struct {
      "ORDER BY type, id, version LIMIT $4::bigint",
      GS_PG_WRITER},
     {"older_state", GS_PG_WITH_PIECES(GS_PG_STATE), GS_PG_WRITER},
-    {"drop_state", "DELETE FROM aggregate_states WHERE type = $1::text AND id = $2::text AND version = $3::bigint",
+    /* The subquery makes one index lookup for each key, whatever the table's statistics are. */
+    {"sweep_states",
+     "DELETE FROM aggregate_states WHERE ctid = ANY (ARRAY (SELECT (SELECT s.ctid FROM aggregate_states s WHERE "
+     "s.type = n.type AND s.id = n.id AND s.version = n.version) FROM unnest($1::text[], $2::text[], $3::bigint[]) "
+     "AS n(type, id, version))) RETURNING set_config('synchronous_commit', 'off', true)",
+     GS_PG_WRITER},
+    {"conflict_keys",
+     "SELECT aggregate_type, aggregate_id, number FROM conflicts WHERE number > $1::bigint ORDER BY number "
+     "LIMIT $2::bigint",
+     GS_PG_WRITER},
+    {"sweep_conflicts",
+     "DELETE FROM conflicts WHERE number = ANY ($1::bigint[]) RETURNING set_config('synchronous_commit', 'off', true)",
      GS_PG_WRITER},
     /* One that is there is written only if it is damaged. */
     {"add_piece",
@@ -147,20 +158,21 @@ static const struct {
      "INSERT INTO log_base (position, hash, base) VALUES ($1::bigint, $2::bytea, $3::bytea) "
      "ON CONFLICT (only_row) DO UPDATE SET position = excluded.position, hash = excluded.hash, base = excluded.base",
      GS_PG_WRITER},
-    /* Aggregates whose events up to a position leave: how many of them there are, and how many have no kept state with
-     * all of these. */
+    /* Aggregates whose events up to a position leave: how many of them there are, and how many need but lack a state
+     * with all of these. */
     {"cut",
-     "WITH gone AS MATERIALIZED (SELECT a.number, a.type, a.id, coalesce((SELECT e.version - 1 FROM event_store e "
-     "WHERE "
+     "WITH gone AS MATERIALIZED (SELECT a.number, a.type, a.id, needs_state, "
+     "coalesce((SELECT e.version - 1 FROM event_store e WHERE "
      "e.aggregate = a.number AND e.position > $3::bigint ORDER BY e.version LIMIT 1), a.version) AS version FROM "
-     "unnest($1::text[], $2::text[]) AS named(type, id) JOIN aggregates a ON a.type = named.type AND a.id = named.id), "
+     "unnest($1::text[], $2::text[], $4::bigint[]) AS named(type, id, needs_state) "
+     "JOIN aggregates a ON a.type = named.type AND a.id = named.id), "
      "first AS MATERIALIZED (SELECT gone.*, (SELECT min(s.version) FROM aggregate_states s WHERE s.type = gone.type "
      "AND "
      "s.id = gone.id AND s.version >= gone.version) AS oldest FROM gone), "
      "events AS (DELETE FROM event_store e USING first f WHERE e.aggregate = f.number AND e.version <= f.version), "
      "states AS (DELETE FROM aggregate_states s USING first f WHERE s.type = f.type AND s.id = f.id AND "
      "s.version < f.oldest) "
-     "SELECT count(*), count(*) FILTER (WHERE oldest IS NULL) FROM first",
+     "SELECT count(*), count(*) FILTER (WHERE oldest IS NULL AND needs_state = 1) FROM first",
      GS_PG_WRITER},
     {"drop_records",
      "WITH lists AS (DELETE FROM event_versions WHERE position = ANY($1::bigint[])) "

@@ -13,7 +13,7 @@ enum { READ_BYTES_MAX = 8 * 1024 * 1024 };
 
 struct step {
     struct gs_postgres *postgres;
-    struct gs_buffer types, ids; /* elements of arrays: aggregates to cut … */
+    struct gs_buffer types, ids, needs; /* elements of arrays: aggregates to cut … */
     uint32_t cut_count;
     uint64_t floor;         /* … at this position */
     struct gs_buffer drops; /* and positions of records */
@@ -58,7 +58,8 @@ static int flush_cuts(struct step *step) {
         gs_pg_add_bytes(&parameters, arrays[0].bytes, arrays[0].length);
         gs_pg_add_bytes(&parameters, arrays[1].bytes, arrays[1].length);
         gs_pg_add_number(&parameters, step->floor);
-        error = gs_pg_link_run(link, "cut", &parameters, &result);
+        error = gs_pg_add_array(&parameters, &step->needs, step->cut_count, GS_PG_OID_INT8);
+        error = error != 0 ? error : gs_pg_link_run(link, "cut", &parameters, &result);
     }
     if (error == 0 && (gs_pg_number(result, 0, 0) != step->cut_count || gs_pg_number(result, 0, 1) != 0)) {
         (void)snprintf(link->trouble, sizeof link->trouble,
@@ -69,7 +70,7 @@ static int flush_cuts(struct step *step) {
     PQclear(result);
     gs_buffer_close(&arrays[0]);
     gs_buffer_close(&arrays[1]);
-    step->types.length = step->ids.length = 0;
+    step->types.length = step->ids.length = step->needs.length = 0;
     step->cut_count = 0;
     return error;
 }
@@ -92,12 +93,13 @@ static int flush_drops(struct step *step) {
     return error;
 }
 
-static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor) {
+static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct step *step = context;
     int error = floor != step->floor ? flush_cuts(step) : 0;
     step->floor = floor;
     gs_pg_put_text(&step->types, type);
     gs_pg_put_text(&step->ids, id);
+    gs_pg_put_int8(&step->needs, needs_state ? 1 : 0);
     step->cut_count++;
     return error != 0 ? error : step->types.failed != 0 ? step->types.failed : step->ids.failed;
 }
@@ -171,6 +173,7 @@ int gs_postgres_truncate(struct gs_store *store, const struct gs_truncation *tru
     error = error == 0 ? take_step(&step, truncation, &base, ret_truncated) : error;
     gs_buffer_close(&step.types);
     gs_buffer_close(&step.ids);
+    gs_buffer_close(&step.needs);
     gs_buffer_close(&step.drops);
     if (error != 0) {
         gs_base_close(&base);

@@ -98,7 +98,7 @@ static int find_gone(struct step *step, struct gs_slice type, struct gs_slice id
     return error;
 }
 
-static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor) {
+static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t floor, bool needs_state) {
     struct step *step = context;
     uint64_t number = 0;
     uint64_t gone = 0;
@@ -108,7 +108,7 @@ static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t
     if (error == 0) {
         error = run(step, GS_SQLITE_STATE_FROM, &type, &id, (const uint64_t[]){gone, 0}, 1, &found, &oldest);
     }
-    if (error == 0 && !found) {
+    if (error == 0 && !found && needs_state) {
         error = no_state(step, type, id, gone);
     }
     if (error == 0) {
