@@ -154,6 +154,7 @@ process_tests = [
   ['backup', files('storage/test_backup.py'), [], 180],
   ['backup_postgres', files('storage/test_backup_postgres.py'), ['OneVersion'], 180],
   ['backup_postgres_versions', files('storage/test_backup_postgres.py'), ['AllVersions'], 600],
+  ['foreign_states', files('growth/test_foreign_states.py'), [], 600],
   ['convert', files('growth/test_convert.py'), [], 400],
   ['inheritance', files('growth/test_inheritance.py'), [], 300],
   ['heal', files('replication/test_heal.py'), [], 180],
