@@ -3,10 +3,15 @@
 #include "node/core/write/counted.h"
 #include "node/service/history/look.h"
 
+/* The core does not count the versions of aggregates that a split has moved to another shard. */
+static bool lacks_version(const struct gs_write_result *result, uint32_t change) {
+    return result->seq != 0 && result->changes[change].is_purged && result->changes[change].version == 0;
+}
+
 static bool needs_event(const struct gs_write *write, const struct gs_write_result *result) {
     bool needs = false;
     for (uint32_t i = 0; result->replayed && result->error == 0 && i < write->change_count && !needs; i++) {
-        needs = result->changes[i].stored_ops != NULL;
+        needs = result->changes[i].stored_ops != NULL || lacks_version(result, i);
     }
     return needs;
 }
@@ -49,6 +54,24 @@ static int compare(const struct gs_write *write, const struct gs_event *event, s
     return error;
 }
 
+static int read_versions(const struct gs_write *write, const struct gs_past_record *record,
+                         const struct gs_event *event, struct gs_write_result *result) {
+    struct gs_slice list = gs_slice_make(record->versions.bytes, record->versions.length);
+    struct gs_version_vector vector = {0};
+    uint32_t first = 0;
+    int error = 0;
+    for (const struct gs_event *earlier = record->events; earlier < event; earlier++) {
+        first += earlier->change_count;
+    }
+    for (uint32_t i = 0; error == 0 && i < write->change_count && i < event->change_count; i++) {
+        if (lacks_version(result, i)) {
+            error = gs_version_list_get(list, first + i, &result->changes[i].version, &vector);
+        }
+    }
+    gs_version_vector_close(&vector);
+    return error;
+}
+
 static int find_skipped(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = request->state;
     struct gs_look look = {0};
@@ -62,7 +85,10 @@ static int find_skipped(struct gs_request *request, struct gs_response *response
         }
         const struct gs_event *event = NULL;
         error = gs_replayed_event_load(&look.past, result, &record, &event, &fault->problem);
-        error = event != NULL ? compare(&command->request.write.writes[i], event, result) : error;
+        if (event != NULL) {
+            error = compare(&command->request.write.writes[i], event, result);
+            error = error != 0 ? error : read_versions(&command->request.write.writes[i], &record, event, result);
+        }
     }
     gs_past_record_close(&record);
     gs_look_close(&look);

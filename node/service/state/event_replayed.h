@@ -13,8 +13,9 @@ int gs_replayed_event_load(const struct gs_past *past, const struct gs_write_res
                            struct gs_problem *problem);
 
 /* For each write of the command that was an idempotent retry, records in its result's `skipped` which `once` increments
- * the original write skipped. Then continues with `next`. The log is read only for retries with `once` increments.
- * `skipped` stays NULL if the original event is no longer in this region's log. */
+ * the original write skipped, and adds the missing versions of other shards' aggregates. Then continues with `next`.
+ * The log is read only in these two cases. `skipped` stays NULL if the original event is no longer in this region's
+ * log. */
 int gs_await_replayed_skips(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 
 #endif
