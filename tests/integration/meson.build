@@ -45,6 +45,7 @@ process_tests = [
   ['postgres', files('storage/test_postgres.py'), [], 240],
   ['postgres_kept', files('storage/test_postgres_kept.py'), [], 600],
   ['delivery_recovery', files('live/test_delivery_recovery.py'), [], 400],
+  ['split_readers', files('growth/test_split_readers.py'), [], 400],
   ['shards', files('shards/test_shards.py'), [], 400],
   ['standby', files('standby/test_standby.py'), [], 300],
   ['standby_fitness', files('standby/test_standby_fitness.py'), [], 300],
