@@ -9,6 +9,7 @@
 #include "node/history/verify_checkpoint.h"
 #include "node/store/engine.h"
 #include "node/store/shared.h"
+#include "node/store/split.h"
 #include "node/store/store.h"
 
 #include <errno.h>
@@ -167,6 +168,10 @@ static int settle(const struct gs_backup_location *to, struct gs_restore_options
     error = error != 0 ? error : gs_data_files_share(to, problem);
     if (error == 0 && back->has_at) {
         error = gs_point_in_time_restore(store, back->at_ms, &back->ret_dropped, problem);
+    }
+    /* For a successor that has never run, the backup's files replace those that --become installed. */
+    if (error == 0) {
+        (void)gs_split_finish(store); /* after a failure, the node asks for that step to be repeated */
     }
     if (store != NULL) {
         store->methods->close(store);

@@ -81,6 +81,6 @@ runtime_lib = static_library(
     'snapshot/stager.c',
   ),
   include_directories: [public_include, root_include],
-  dependencies: [system, core, history, verdicts, insight, store_uv, gossip_uv, cache, uv, curl, sodium, threads],
+  dependencies: [system, core, history, split, verdicts, insight, store_uv, gossip_uv, cache, uv, curl, sodium, threads],
 )
-runtime = declare_dependency(link_with: runtime_lib, include_directories: root_include, dependencies: [system, core, history, verdicts, insight, store, store_uv, gossip_uv, cache, uv, curl, threads])
+runtime = declare_dependency(link_with: runtime_lib, include_directories: root_include, dependencies: [system, core, history, split, verdicts, insight, store, store_uv, gossip_uv, cache, uv, curl, threads])

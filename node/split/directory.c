@@ -60,9 +60,10 @@ struct gs_seal_id gs_split_directory_new_id(const struct gs_split_region *region
     return id;
 }
 
-bool gs_split_directory_has_id(const struct gs_split_region *region, const struct gs_seal_id *id) {
+bool gs_split_directory_is_installed(const struct gs_split_region *region, const struct gs_seal_id *id) {
     struct marker marker;
-    return read_marker(region, &marker) && memcmp(&marker.id, id, sizeof *id) == 0;
+    return read_marker(region, &marker) && memcmp(&marker.id, id, sizeof *id) == 0 && marker.is_claimed &&
+           names_shard(&marker, region->state.shard);
 }
 
 bool gs_split_directory_was_sealed(const struct gs_split_region *region) {

@@ -19,8 +19,8 @@ int gs_split_directory_check_source(const struct gs_split_region *region, struct
 int gs_split_directory_check_target(const struct gs_split_region *region, const struct gs_seal_id *id,
                                     struct gs_shard shard, struct gs_problem *problem);
 
-/* True if the directory has the marker of this sealing. */
-bool gs_split_directory_has_id(const struct gs_split_region *region, const struct gs_seal_id *id);
+/* True if --become has installed the files of this sealing in the directory, for the store's current shard. */
+bool gs_split_directory_is_installed(const struct gs_split_region *region, const struct gs_seal_id *id);
 /* True if the last step in the directory sealed or unsealed the store's current shard. */
 bool gs_split_directory_was_sealed(const struct gs_split_region *region);
 

@@ -1,7 +1,7 @@
 # The steps of `globalstate split` on a stopped region.
 split_lib = static_library(
   'gs_split',
-  files('directory.c', 'region.c', 'sealed_files.c', 'steps.c'),
+  files('directory.c', 'region.c', 'sealed_files.c', 'start.c', 'steps.c'),
   include_directories: [public_include, root_include],
   dependencies: [store, sodium],
 )

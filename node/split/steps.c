@@ -87,7 +87,7 @@ static int check_seal(const struct gs_split_region *region, uint32_t count, cons
 static int check_installed(const struct gs_split_region *region, struct gs_problem *problem) {
     struct gs_seal_id id;
     const int error = gs_sealed_files_read_id(region, &id, problem);
-    if (error != 0 || region->sharing.is_complete || gs_split_directory_has_id(region, &id)) {
+    if (error != 0 || region->sharing.is_complete || gs_split_directory_is_installed(region, &id)) {
         return error;
     }
     return gs_problem_set(
@@ -194,7 +194,9 @@ int gs_split_become(struct gs_split_region *region, struct gs_shard shard, const
     error = error != 0 ? error : gs_sealed_files_read_id(region, &id, problem);
     error = error != 0 ? error : gs_split_directory_check_target(region, &id, shard, problem);
     /* If the directory is not writable, this first marker fails while the store can still be unsealed. */
-    error = error != 0 ? error : gs_split_directory_mark(region, &id, problem);
+    if (error == 0 && state->stage == GS_SPLIT_SEALED) {
+        error = gs_split_directory_mark(region, &id, problem);
+    }
     if (error != 0) {
         return error;
     }

@@ -50,6 +50,7 @@ process_tests = [
   ['standby', files('standby/test_standby.py'), [], 300],
   ['standby_fitness', files('standby/test_standby_fitness.py'), [], 300],
   ['standby_database', files('standby/test_standby_database.py'), [], 240],
+  ['split_commands', files('growth/test_split_commands.py'), [globalstate_failpoints], 600],
   ['removal_regions', files('history/test_removal.py'), [globalstate_failpoints, 'Regions'], 600],
   ['removal_one_region', files('history/test_removal.py'), [globalstate_failpoints, 'OneRegion'], 600],
   ['split_erasure', files('growth/test_split_erasure.py'), [], 600],

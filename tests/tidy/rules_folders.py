@@ -27,7 +27,7 @@ MAY_INCLUDE = {
     "verdicts": "base model script core store history",
     "backup": "core store history",
     "split": "model core store",
-    "runtime": "base model script insight core store cache history verdicts",
+    "runtime": "base model script insight core store cache history verdicts split",
     "service": "base model auth insight dashboard core store history runtime",
     "front": "base service",
     "cli": "base model script auth sheet core store history backup split runtime service front",

@@ -3,6 +3,7 @@
 #include "node/model/shard_cluster.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/store_shard.h"
+#include "node/split/start.h"
 
 #include <string.h>
 
@@ -22,7 +23,8 @@ int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_p
     struct gs_node_config *config = &node->config;
     const struct gs_shard_settings settings = {.shard = config->shard, .lineage = config->lineage};
     struct gs_split_state split;
-    const int error = gs_store_shard_bind(store, config->cluster_name, &settings, &split, problem);
+    int error = gs_store_shard_bind(store, config->cluster_name, &settings, &split, problem);
+    error = error != 0 ? error : gs_split_prepare_start(store, &split, config->data_directory, problem);
     if (error != 0) {
         return error;
     }
