@@ -73,10 +73,22 @@ static int run(struct gs_store *store, const char *sql) {
     return report(postgres, error != 0 ? error : gs_pg_link_command(&postgres->link, sql));
 }
 
+/* Deleting large files row by row could exceed the time limit, and would leave their bytes on disk until a vacuum. */
 static int write_state(struct gs_store *store, const struct gs_split_state *state) {
     char sql[GS_SPLIT_ROW_SQL_SIZE];
-    const int error = gs_split_row_format(state, "true", sql);
-    return error != 0 ? error : run(store, sql);
+    struct gs_postgres *postgres = gs_postgres_of(store);
+    int error = gs_split_row_format(state, "true", sql);
+    error = error != 0 ? error : run(store, "BEGIN");
+    if (error != 0) {
+        return error;
+    }
+    error = state->stage == GS_SPLIT_NONE ? gs_pg_clear_tables(&postgres->link, "split_files") : 0;
+    error = error != 0 ? error : gs_pg_link_command(&postgres->link, sql);
+    error = report(postgres, error != 0 ? error : gs_pg_link_command(&postgres->link, "COMMIT"));
+    if (error != 0) {
+        gs_pg_link_close(&postgres->link); /* ends the transaction */
+    }
+    return error;
 }
 
 static int add_part(struct gs_store *store, uint64_t number, const struct gs_split_part *part) {

@@ -110,7 +110,7 @@ class Common:
             node = cluster["eu"]
             self.check_serves(node)
             self.assertEqual(audited(node), entries)
-            self.assertEqual(self.parts(node), 0)
+            wait_for_progress("the sealed files are deleted", lambda: self.parts(node) == 0, 60)
             node.stop()
             self.assertEqual(self.notes(node)["example"], b"kept")
             self.assertTrue(oldest in key_files(node).items())
