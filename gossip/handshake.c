@@ -28,13 +28,14 @@ enum {
     M1_SIZE_MAX = M1_SIZE_MIN + GS_HANDSHAKE_VERSIONS_MAX,
     M2_CLEAR_SIZE = 1 + KEY_SIZE, /* version | ephemeral */
     M2_SIZE = M2_CLEAR_SIZE + SEALED_SIZE,
-    M3_SIZE = SEALED_SIZE
+    M3_SIZE = SEALED_SIZE,
+    LABEL_SIZE = 1 + GS_FAMILY_LABEL_SIZE /* configured | text; precedes the proof between relatives */
 };
 
 static_assert(KEY_SIZE == crypto_scalarmult_BYTES && KEY_SIZE == crypto_scalarmult_SCALARBYTES, "X25519");
 static_assert(KEY_SIZE == crypto_aead_chacha20poly1305_IETF_KEYBYTES, "one key size throughout");
 static_assert((int)KEY_SIZE == (int)GS_LINK_SEED_SIZE, "the seed is the ephemeral secret");
-static_assert((int)M2_SIZE <= (int)GS_LINK_HANDSHAKE_BYTES_MAX, "M2, the longest, fits a frame");
+static_assert(M2_SIZE + LABEL_SIZE <= (int)GS_LINK_HANDSHAKE_BYTES_MAX, "M2, the longest, fits a frame");
 
 struct proof_labels {
     const char *sign, *seal, *mac;
@@ -171,6 +172,8 @@ void gs_handshake_init(struct gs_handshake *handshake, const struct gs_link_conf
     handshake->keys = config->keys;
     handshake->trust = config->trust;
     handshake->cluster = config->cluster;
+    handshake->family = config->family;
+    handshake->relative.is_configured = config->is_configured;
     handshake->versions[0] = GS_HANDSHAKE_VERSION;
     handshake->version_count = 1;
     memcpy(handshake->ephemeral_secret, config->seed, sizeof handshake->ephemeral_secret);
@@ -208,6 +211,45 @@ static uint8_t version_choose(const struct gs_handshake *handshake, const uint8_
     return 0;
 }
 
+static bool is_related(const struct gs_family *family, const uint8_t *cluster) {
+    bool is_known = memcmp(cluster, family->prefix, sizeof family->prefix) == 0;
+    for (size_t i = 0; i < GS_FAMILY_OTHERS; i++) {
+        is_known = is_known || memcmp(cluster, family->others[i].bytes, GS_CLUSTER_SIZE) == 0;
+    }
+    return is_known && family->label[0] != '\0';
+}
+
+static size_t label_size(const struct gs_handshake *handshake) {
+    return handshake->has_labels ? LABEL_SIZE : 0;
+}
+
+/* Writes this side's label if the handshake has labels, and returns the position of the proof. */
+static uint8_t *label_write(struct gs_handshake *handshake, uint8_t *at) {
+    if (handshake->has_labels) {
+        at[0] = handshake->relative.is_configured ? 1 : 0;
+        memcpy(at + 1, handshake->family.label, GS_FAMILY_LABEL_SIZE);
+        transcript_add(handshake, at, LABEL_SIZE);
+    }
+    return at + label_size(handshake);
+}
+
+/* The counterpart of label_write. */
+static const uint8_t *label_read(struct gs_handshake *handshake, const uint8_t *at) {
+    if (handshake->has_labels) {
+        handshake->relative.is_configured = handshake->relative.is_configured || at[0] == 1;
+        memcpy(handshake->relative.label, at + 1, GS_FAMILY_LABEL_SIZE - 1);
+        transcript_add(handshake, at, LABEL_SIZE);
+    }
+    return at + label_size(handshake);
+}
+
+static void reject_relative(struct gs_handshake *handshake) {
+    memcpy(handshake->relative.region, handshake->peer_region, sizeof handshake->relative.region);
+    handshake->met_relative = true;
+    handshake->step = GS_HANDSHAKE_DEAD;
+    gs_handshake_wipe(handshake);
+}
+
 static int receive_m1(struct gs_handshake *handshake, struct gs_slice m1, struct gs_buffer *out) {
     if (m1.length < M1_SIZE_MIN || memcmp(m1.bytes, MAGIC, sizeof MAGIC) != 0) {
         return GS_EHANDSHAKE;
@@ -215,60 +257,77 @@ static int receive_m1(struct gs_handshake *handshake, struct gs_slice m1, struct
     size_t count = m1.bytes[GS_HANDSHAKE_MAGIC_SIZE];
     const uint8_t *versions = m1.bytes + GS_HANDSHAKE_MAGIC_SIZE + 1;
     const uint8_t *cluster = versions + count;
-    if (count < 1 || count > GS_HANDSHAKE_VERSIONS_MAX || m1.length != M1_SIZE_MIN + count ||
-        memcmp(cluster, handshake->cluster.bytes, GS_CLUSTER_SIZE) != 0) {
+    if (count < 1 || count > GS_HANDSHAKE_VERSIONS_MAX || m1.length != M1_SIZE_MIN + count) {
+        return GS_EHANDSHAKE;
+    }
+    handshake->has_labels = memcmp(cluster, handshake->cluster.bytes, GS_CLUSTER_SIZE) != 0;
+    if (handshake->has_labels && !is_related(&handshake->family, cluster)) {
         return GS_EHANDSHAKE;
     }
     handshake->version = version_choose(handshake, versions, count);
     if (handshake->version == 0) {
         return GS_EHANDSHAKE;
     }
-    uint8_t m2[M2_SIZE];
+    uint8_t m2[M2_SIZE + LABEL_SIZE];
+    const size_t length = M2_SIZE + label_size(handshake);
     m2[0] = handshake->version;
     memcpy(m2 + 1, handshake->ephemeral_public, KEY_SIZE);
     transcript_add_head(handshake, m1.length);
     transcript_add(handshake, m1.bytes, m1.length);
-    transcript_add_head(handshake, M2_SIZE);
+    transcript_add_head(handshake, length);
     transcript_add(handshake, m2, M2_CLEAR_SIZE);
+    uint8_t *proof = label_write(handshake, m2 + M2_CLEAR_SIZE);
     if (!agree(handshake, cluster + GS_CLUSTER_SIZE)) {
         return GS_EHANDSHAKE;
     }
-    proof_seal(handshake, &BY_RESPONDER, m2 + M2_CLEAR_SIZE);
-    transcript_add(handshake, m2 + M2_CLEAR_SIZE, SEALED_SIZE);
-    uint8_t *frame = frame_begin(out, M2_SIZE);
+    proof_seal(handshake, &BY_RESPONDER, proof);
+    transcript_add(handshake, proof, SEALED_SIZE);
+    uint8_t *frame = frame_begin(out, length);
     if (frame == NULL) {
         return GS_ENOMEM;
     }
-    memcpy(frame, m2, M2_SIZE);
-    transcript_add_head(handshake, M3_SIZE);
+    memcpy(frame, m2, length);
+    transcript_add_head(handshake, M3_SIZE + label_size(handshake));
     handshake->step = GS_HANDSHAKE_EXPECT_M3;
     return 0;
 }
 
 static int receive_m2(struct gs_handshake *handshake, struct gs_slice m2, struct gs_buffer *out) {
-    if (m2.length != M2_SIZE || memchr(handshake->versions, m2.bytes[0], handshake->version_count) == NULL) {
+    handshake->has_labels = m2.length != M2_SIZE && handshake->family.label[0] != '\0';
+    if (m2.length != M2_SIZE + label_size(handshake) ||
+        memchr(handshake->versions, m2.bytes[0], handshake->version_count) == NULL) {
         return GS_EHANDSHAKE;
     }
     handshake->version = m2.bytes[0];
-    transcript_add_head(handshake, M2_SIZE);
+    transcript_add_head(handshake, m2.length);
     transcript_add(handshake, m2.bytes, M2_CLEAR_SIZE);
-    if (!agree(handshake, m2.bytes + 1) || !proof_open(handshake, &BY_RESPONDER, m2.bytes + M2_CLEAR_SIZE)) {
+    const uint8_t *proof = label_read(handshake, m2.bytes + M2_CLEAR_SIZE);
+    if (!agree(handshake, m2.bytes + 1) || !proof_open(handshake, &BY_RESPONDER, proof)) {
         return GS_EHANDSHAKE;
     }
-    transcript_add(handshake, m2.bytes + M2_CLEAR_SIZE, SEALED_SIZE);
-    transcript_add_head(handshake, M3_SIZE);
-    uint8_t *m3 = frame_begin(out, M3_SIZE);
+    transcript_add(handshake, proof, SEALED_SIZE);
+    transcript_add_head(handshake, M3_SIZE + label_size(handshake));
+    uint8_t *m3 = frame_begin(out, M3_SIZE + label_size(handshake));
     if (m3 == NULL) {
         return GS_ENOMEM;
     }
-    proof_seal(handshake, &BY_INITIATOR, m3);
+    proof_seal(handshake, &BY_INITIATOR, label_write(handshake, m3));
+    if (handshake->has_labels) {
+        reject_relative(handshake);
+        return 0; /* M3 must still be sent; the responder then closes the connection */
+    }
     transcript_add(handshake, m3, M3_SIZE);
     finish(handshake, true);
     return 0;
 }
 
 static int receive_m3(struct gs_handshake *handshake, struct gs_slice m3) {
-    if (m3.length != M3_SIZE || !proof_open(handshake, &BY_INITIATOR, m3.bytes)) {
+    if (m3.length != M3_SIZE + label_size(handshake) ||
+        !proof_open(handshake, &BY_INITIATOR, label_read(handshake, m3.bytes))) {
+        return GS_EHANDSHAKE;
+    }
+    if (handshake->has_labels) {
+        reject_relative(handshake);
         return GS_EHANDSHAKE;
     }
     transcript_add(handshake, m3.bytes, M3_SIZE);

@@ -30,6 +30,8 @@ struct gs_handshake {
     const struct gs_key_pair *keys; /* borrowed */
     const struct gs_trust *trust;   /* borrowed */
     gs_cluster cluster;
+    struct gs_family family;
+    bool has_labels;                             /* the clusters differ, so M2 and M3 have labels and no link results */
     uint8_t versions[GS_HANDSHAKE_VERSIONS_MAX]; /* that we speak, best first */
     uint8_t version_count;
     uint8_t version; /* the one in use, once step is past M2 */
@@ -43,6 +45,8 @@ struct gs_handshake {
     uint8_t receive_key[GS_HANDSHAKE_KEY_SIZE];  /* done */
     bool met_itself;                             /* dead: the peer proved our own key */
     bool met_stranger;                           /* dead: … a key that is not trusted, or revoked */
+    bool met_relative;                           /* dead: `relative` is authentic */
+    struct gs_relative relative;
 };
 
 /* Prepares one side; copies the seed. */

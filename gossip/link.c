@@ -361,3 +361,10 @@ bool gs_link_met_itself(const struct gs_link *link) {
 bool gs_link_met_stranger(const struct gs_link *link) {
     return link->handshake.met_stranger;
 }
+
+bool gs_link_met_relative(const struct gs_link *link, struct gs_relative *ret_relative) {
+    if (link->handshake.met_relative) {
+        *ret_relative = link->handshake.relative;
+    }
+    return link->handshake.met_relative;
+}

@@ -15,6 +15,7 @@
 #ifndef GS_GOSSIP_LINK_H
 #define GS_GOSSIP_LINK_H
 
+#include "gossip/family.h"
 #include "gossip/identity.h"
 #include "gossip/trust.h"
 
@@ -48,6 +49,8 @@ struct gs_link_config {
     const struct gs_key_pair *keys; /* borrowed for the life of the link */
     const struct gs_trust *trust;   /* borrowed until gs_link_set_trust or gs_link_free */
     gs_cluster cluster;
+    struct gs_family family;
+    bool is_configured;              /* see gs_relative */
     uint8_t seed[GS_LINK_SEED_SIZE]; /* uniformly random and never used twice; becomes the ephemeral secret key */
     struct gs_memory *memory;        /* borrowed for the life of the link; NULL: libc */
 };
@@ -98,5 +101,7 @@ bool gs_link_established(const struct gs_link *link);
 bool gs_link_met_itself(const struct gs_link *link);
 /* … because the peer proved a key that is not in the trust set, or is revoked. */
 bool gs_link_met_stranger(const struct gs_link *link);
+/* True if the handshake has ended without a link because the peer is a relative. */
+bool gs_link_met_relative(const struct gs_link *link, struct gs_relative *ret_relative);
 
 #endif

@@ -232,6 +232,10 @@ void gs_transport_set_cluster(struct gs_transport *transport, const gs_cluster *
     transport->config.cluster = *cluster;
 }
 
+void gs_transport_set_family(struct gs_transport *transport, const struct gs_family *family) {
+    transport->family = *family;
+}
+
 void gs_transport_close(struct gs_transport *transport, void (*closed)(void *context), void *context) {
     if (transport == NULL || transport->closing) {
         return;

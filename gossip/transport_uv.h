@@ -12,6 +12,7 @@
 #ifndef GS_GOSSIP_TRANSPORT_UV_H
 #define GS_GOSSIP_TRANSPORT_UV_H
 
+#include "gossip/family.h"
 #include "gossip/identity.h"
 #include "gossip/message.h"
 #include "gossip/trust.h"
@@ -38,6 +39,8 @@ struct gs_transport_callbacks {
      * key was revoked or removed; GS_EBUSY another link to the same key took its place; GS_ESHUTDOWN we dropped it or
      * are closing; GS_EIO, GS_ENOMEM. */
     void (*peer_down)(void *context, uint64_t link_id, int error);
+    /* A handshake with a relative has ended. It may be NULL unless gs_transport_set_family is used. */
+    void (*relative)(void *context, const struct gs_relative *relative);
 };
 
 struct gs_transport_config {
@@ -84,6 +87,8 @@ void gs_transport_pause(struct gs_transport *transport);
 void gs_transport_resume(struct gs_transport *transport);
 /* Replaces the cluster of the configuration. The transport must have no connections: it is paused, or has not run. */
 void gs_transport_set_cluster(struct gs_transport *transport, const gs_cluster *cluster);
+/* Copies the family for later handshakes. At first, the transport has none. */
+void gs_transport_set_family(struct gs_transport *transport, const struct gs_family *family);
 
 /* The port that is listened on (useful with port 0), 0 when none is. */
 uint16_t gs_transport_port(const struct gs_transport *transport);

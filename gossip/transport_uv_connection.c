@@ -51,6 +51,10 @@ static void on_handle_closed(uv_handle_t *handle) {
         gs_seed_lost(connection->seed, connection);
     }
     report_down(connection, connection->down_error);
+    struct gs_relative relative;
+    if (connection->link != NULL && gs_link_met_relative(connection->link, &relative)) {
+        transport->config.callbacks.relative(transport->config.context, &relative);
+    }
     gs_connection_drop_queue(connection);
     gs_link_free(connection->link);
     free(connection);
@@ -311,7 +315,9 @@ void gs_connection_begin(struct gs_connection *connection) {
     struct gs_link_config config = {.role = connection->dialed ? GS_LINK_INITIATOR : GS_LINK_RESPONDER,
                                     .keys = transport->config.keys,
                                     .trust = transport->config.trust,
-                                    .cluster = transport->config.cluster};
+                                    .cluster = transport->config.cluster,
+                                    .family = transport->family,
+                                    .is_configured = connection->seed != NULL && !connection->seed->learned};
     struct gs_buffer out = {.length = 0};
     connection->state = GS_HALF_OPEN;
     (void)uv_tcp_nodelay(&connection->tcp, 1);

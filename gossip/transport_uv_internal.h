@@ -87,6 +87,7 @@ struct gs_seed {
 struct gs_transport {
     struct gs_transport_config config; /* strings in it are not ours after the start */
     uv_tcp_t *listener;                /* owned; NULL: dial only */
+    struct gs_family family;
     uint16_t port;
     struct sockaddr_storage bound; /* where it listens */
     uv_timer_t retry;              /* accepts again after memory or files ran out; also keeps `closed` asynchronous */

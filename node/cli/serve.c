@@ -22,6 +22,7 @@
 #include "node/model/shard_cluster.h"
 #include "node/runtime/config/config.h"
 #include "node/runtime/health/notify.h"
+#include "node/runtime/health/relatives.h"
 #include "node/runtime/loop/node.h"
 #include "node/runtime/recovery/store_shard.h"
 #include "node/script/script.h"
@@ -147,18 +148,37 @@ static int set_profile(struct service *service, const struct gs_trust *trust, st
     return service->lease != NULL ? gs_lease_set_profile(service->lease, &profile, problem) : 0;
 }
 
+/* Besides successors, the family has the shard that began the log, and empty regions that lack GS_SPLIT. */
+static struct gs_family describe_family(const struct service *service) {
+    const char *name = service->config.cluster;
+    const struct gs_shard_settings own = {.shard = service->config.shard, .lineage = service->lineage};
+    const gs_cluster unsharded = gs_cluster_from_name(name);
+    const gs_cluster root = gs_shard_log_cluster(name, own.shard, &own.lineage);
+    const gs_cluster unsplit = gs_shard_cluster(name, own.shard);
+    struct gs_family family = {
+        .others = {gs_timeline_cluster(&root, service->timeline), gs_timeline_cluster(&unsplit, service->timeline)}};
+    memcpy(family.prefix, unsharded.bytes, sizeof family.prefix);
+    gs_relatives_write_label(&own, family.label);
+    return family;
+}
+
 static int name_links(void *context, const struct gs_note_place *notes, const struct gs_lineage *lineage,
-                      gs_cluster *ret_links, struct gs_problem *problem) {
+                      gs_cluster *ret_links, struct gs_family *ret_family, struct gs_problem *problem) {
     struct service *service = context;
     const gs_cluster cluster = gs_shard_own_cluster(service->config.cluster, service->config.shard, lineage);
     service->lineage = *lineage;
     int error = read_timeline(service, notes, problem);
     service->has_store_timeline = error == 0;
     error = error != 0 ? error : set_profile(service, &service->trust, problem);
-    if (error == 0) {
-        *ret_links = gs_timeline_cluster(&cluster, service->timeline);
+    if (error != 0) {
+        return error;
     }
-    return error;
+    *ret_family = describe_family(service);
+    *ret_links = gs_timeline_cluster(&cluster, service->timeline);
+    if (gs_lineage_is_successor(lineage)) {
+        memcpy(ret_links->bytes, ret_family->prefix, sizeof ret_family->prefix);
+    }
+    return 0;
 }
 
 static int read_files(struct service *service, struct gs_problem *problem) {

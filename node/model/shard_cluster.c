@@ -1,7 +1,5 @@
 #include "node/model/shard_cluster.h"
 
-#include "node/model/split_setting.h"
-
 #include <string.h>
 
 _Static_assert(GS_CLUSTER_SIZE == 16, "a cluster id is the result of gs_hash16");
@@ -21,12 +19,10 @@ gs_cluster gs_shard_log_cluster(const char *name, struct gs_shard shard, const s
 }
 
 gs_cluster gs_shard_own_cluster(const char *name, struct gs_shard shard, const struct gs_lineage *lineage) {
-    const gs_cluster unsplit = gs_shard_cluster(name, shard);
-    gs_cluster cluster = unsplit;
+    const gs_cluster ids[] = {gs_shard_cluster(name, shard), gs_shard_cluster(name, lineage->root)};
+    gs_cluster cluster = ids[0];
     if (gs_lineage_is_successor(lineage)) {
-        char setting[GS_SPLIT_SETTING_SIZE];
-        gs_split_setting_format(lineage, setting);
-        gs_hash16("gs-split-v1", unsplit.bytes, sizeof unsplit.bytes, setting, strlen(setting), cluster.bytes);
+        gs_hash16("gs-split-v1", ids, sizeof ids, lineage->name, strlen(lineage->name), cluster.bytes);
     }
     return cluster;
 }

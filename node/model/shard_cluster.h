@@ -19,7 +19,8 @@ gs_cluster gs_shard_cluster(const char *name, struct gs_shard shard);
 /* Returns the cluster id that the shard's log signs. */
 gs_cluster gs_shard_log_cluster(const char *name, struct gs_shard shard, const struct gs_lineage *lineage);
 
-/* Returns the cluster id that no other shard has. It equals the log's id unless a split created the shard. */
+/* Returns the cluster id that no other shard has. It equals the log's id unless a split created the shard. It does
+ * not depend on the predecessor, so regions that reach a shard through different splits can replicate. */
 gs_cluster gs_shard_own_cluster(const char *name, struct gs_shard shard, const struct gs_lineage *lineage);
 
 /* Finds the shard for which gs_shard_cluster(name, shard) equals `cluster`. `ret_shard->count` is 0 for a cluster

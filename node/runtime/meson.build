@@ -26,6 +26,7 @@ runtime_lib = static_library(
     'health/disk_room.c',
     'health/notify.c',
     'health/pulse.c',
+    'health/relatives.c',
     'idempotency/old_requests.c',
     'idempotency/request_copies.c',
     'idempotency/request_keeper.c',

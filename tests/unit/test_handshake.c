@@ -195,6 +195,68 @@ static void another_cluster_is_refused(void **state) {
     gs_buffer_close(&m1);
 }
 
+static struct gs_link *relative_link(enum gs_link_role role, enum fixture_region region, const char *label,
+                                     struct gs_buffer *out) {
+    struct gs_link *link = NULL;
+    struct gs_link_config config = {.role = role,
+                                    .keys = &fixture.keys[region],
+                                    .trust = &fixture.trust,
+                                    .cluster.bytes = {7, 7, 7, 7, (uint8_t)role},
+                                    .family.prefix = {7, 7, 7, 7},
+                                    .is_configured = role == GS_LINK_INITIATOR,
+                                    .seed = {0, (uint8_t)role}};
+    memcpy(config.family.label, label, strlen(label) + 1);
+    assert_int_equal(gs_link_new(&config, out, &link), 0);
+    return link;
+}
+
+/* Alters a bit in the label of message `which` (2 or 3), or nothing if that is 0. */
+static void meet_relative(int which) {
+    struct gs_buffer m[5] = {{.length = 0}};
+    struct seen seen = {.messages = 0};
+    struct gs_relative met[2];
+    struct gs_link *alice = relative_link(GS_LINK_INITIATOR, ALICE, "first", &m[1]);
+    struct gs_link *bob = relative_link(GS_LINK_RESPONDER, BOB, "second", &m[2]);
+    assert_int_equal(feed(bob, m[1].bytes, m[1].length, &m[2], &seen), 0);
+    flip_if(which == 2, &m[2], 320);
+    assert_int_equal(feed(alice, m[2].bytes, m[2].length, &m[3], &seen), which == 2 ? GS_EHANDSHAKE : 0);
+    if (which != 2) {
+        flip_if(which == 3, &m[3], 48);
+        assert_int_equal(feed(bob, m[3].bytes, m[3].length, &m[4], &seen), GS_EHANDSHAKE);
+    }
+    assert_int_equal(seen.established, 0);
+    assert_int_equal(gs_link_met_relative(alice, &met[0]), which != 2);
+    assert_int_equal(gs_link_met_relative(bob, &met[1]), which == 0);
+    if (which == 0) {
+        assert_string_equal(met[0].label, "second");
+        assert_string_equal(met[1].label, "first");
+        assert_true(met[0].is_configured && met[1].is_configured);
+    }
+    for (int i = 1; i < 5; i++) {
+        gs_buffer_close(&m[i]);
+    }
+    gs_link_free(alice);
+    gs_link_free(bob);
+}
+
+static void relatives_exchange_only_authentic_labels(void **state) {
+    (void)state;
+    meet_relative(0);
+    meet_relative(2);
+    meet_relative(3);
+
+    struct gs_buffer m1 = {.length = 0};
+    struct gs_buffer m2 = {.length = 0};
+    struct seen seen = {.messages = 0};
+    struct gs_link *unrelated = fixture_link(&fixture, GS_LINK_INITIATOR, ALICE, 1, &m1);
+    struct gs_link *bob = relative_link(GS_LINK_RESPONDER, BOB, "second", &m2);
+    assert_int_equal(feed(bob, m1.bytes, m1.length, &m2, &seen), GS_EHANDSHAKE);
+    assert_int_equal(m2.length, 0);
+    gs_buffer_close(&m1);
+    gs_link_free(unrelated);
+    gs_link_free(bob);
+}
+
 /* Runs a handshake of ALICE and BOB, BOB with `trust`: who failed. */
 static void handshake_with_trust(const struct fixture *alice_side, const struct fixture *bob_side, int expect_alice,
                                  int expect_bob) {
@@ -398,6 +460,7 @@ int main(void) {
         cmocka_unit_test(our_own_key_is_refused),
         cmocka_unit_test(low_order_points_of_an_initiator_are_refused),
         cmocka_unit_test(another_cluster_is_refused),
+        cmocka_unit_test(relatives_exchange_only_authentic_labels),
         cmocka_unit_test(only_trusted_keys_are_accepted),
         cmocka_unit_test(somebody_elses_name_without_their_key_is_refused),
         cmocka_unit_test(a_proof_from_another_session_is_refused),

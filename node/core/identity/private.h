@@ -14,6 +14,7 @@ struct gs_start {
      * node/model/store_witness.h. */
     bool is_witnessed;
     bool awaits_only_clocks;   /* the node has no log of its own, so it waits only for the peers' clocks */
+    bool yields_to_rival;      /* see gs_start_yield_to_rival */
     bool begin_anew;           /* a peer's response requires a new incarnation when the startup check ends */
     uint64_t deadline_mono_ms; /* when startup stops waiting for the peers' responses */
 };

@@ -64,11 +64,22 @@ void gs_start_begin(struct gs_core *core) {
     core->stats.started = !core->mode.waiting_for_peers;
 }
 
+void gs_start_yield_to_rival(struct gs_core *core) {
+    core->start->yields_to_rival = true;
+}
+
+static bool awaits_rival_check(const struct gs_core *core) {
+    return core->start->yields_to_rival && !all_vouched(core) && core->mono_ms < core->start->deadline_mono_ms;
+}
+
 void gs_start_ask_clocks(struct gs_core *core) {
     uint64_t wait_ms = core->config.start_wait_ms < GS_CLOCK_WAIT_MS ? core->config.start_wait_ms : GS_CLOCK_WAIT_MS;
     core->start->deadline_mono_ms = core->mono_ms + wait_ms;
     gs_clocks_wait_until(core, core->start->deadline_mono_ms);
-    core->mode.waiting_for_peers = !gs_clocks_are_known(core);
+    if (core->start->yields_to_rival) {
+        core->start->deadline_mono_ms = core->mono_ms + core->config.start_wait_ms;
+    }
+    core->mode.waiting_for_peers = !gs_clocks_are_known(core) || awaits_rival_check(core);
     core->start->awaits_only_clocks = core->mode.waiting_for_peers;
     core->stats.started = !core->mode.waiting_for_peers;
 }
@@ -160,6 +171,11 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
     if (!core->mode.waiting_for_peers) {
         return 0;
     }
+    if (message->rival_alive && core->start->yields_to_rival) {
+        core->mode.halted = true;
+        return 0;
+    }
+    core->start->yields_to_rival = false;
     peer->vouched = true;
     /* The run that this machine has noted is over, or it would hold the note; others may not have noticed yet. */
     core->start->begin_anew = core->start->begin_anew || (message->rival_alive && !core->start->is_witnessed);
@@ -182,7 +198,7 @@ static int consider_lost(struct gs_core *core, struct gs_update *update) {
 }
 
 int gs_start_consider(struct gs_core *core, struct gs_update *update) {
-    if (!core->mode.waiting_for_peers || gs_bootstrap_is_active(core)) {
+    if (!core->mode.waiting_for_peers || gs_bootstrap_is_active(core) || awaits_rival_check(core)) {
         return 0;
     }
     if (core->config.lost.seq > 0) {
@@ -195,6 +211,7 @@ int gs_start_consider(struct gs_core *core, struct gs_update *update) {
     }
     bool anew = (core->start->begin_anew || !all) && !core->start->awaits_only_clocks;
     core->mode.waiting_for_peers = core->start->awaits_only_clocks = false;
+    core->start->yields_to_rival = false;
     core->stats.started = true;
     int error = anew && !core->start->begin_anew ? gs_confirm_remember(core) : 0;
     if (error == 0) {

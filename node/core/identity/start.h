@@ -14,6 +14,10 @@ void gs_start_begin(struct gs_core *core);
 /* Makes startup wait only for the peers' clock readings, without checking the log against the peers. Use it if the node
  * begins a new incarnation in any case. */
 void gs_start_ask_clocks(struct gs_core *core);
+/* For the first start of a split's successor, before GS_CORE_START. No earlier process has written to this store, so a
+ * process with the same key has another copy. Startup then also waits, within its time limit, for one peer's response,
+ * and the core halts if that reports such a process. */
+void gs_start_yield_to_rival(struct gs_core *core);
 /* Tells a starting peer which of its events this node has. */
 int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
                     struct gs_update *update);

@@ -143,6 +143,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     int error = 0;
     bool stored = event == GS_CORE_STORED || event == GS_CORE_START;
     gs_node_record_evidence(node, stored || update->has_commit);
+    if (node->split.must_finish) {
+        gs_node_finish_split(node, update);
+    }
     follow_erasures(node, event, update);
     feed_listeners(node, event, update);
     if (stored) {

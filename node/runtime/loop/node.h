@@ -18,6 +18,7 @@
 
 #include <uv.h>
 
+struct gs_family;
 struct gs_lease;
 struct gs_node;
 struct gs_note_place;
@@ -47,10 +48,10 @@ struct gs_node_config {
     struct gs_priority request_priority; /* of the threads that call the gateway */
     uint32_t queue_target_ms;            /* admission.h */
     uint32_t breaker_threshold;          /* failures of the store in a row; 0: GS_BREAKER_THRESHOLD */
-    /* Reads the timeline from the notes, and derives `links` from it and from the store's lineage. Called on the loop
-     * whenever the store has been opened. */
+    /* Reads the timeline from the notes, and derives `links` and their family from it and from the store's lineage.
+     * Called on the loop whenever the store has been opened. */
     int (*name_links)(void *context, const struct gs_note_place *notes, const struct gs_lineage *lineage,
-                      gs_cluster *ret_links, struct gs_problem *problem);
+                      gs_cluster *ret_links, struct gs_family *ret_family, struct gs_problem *problem);
     /* The node can not go on: it stops; `reason` is one line. Called on the loop, once. */
     void (*failed)(void *context, const char *reason);
     /* A node that stops has closed the store, and uses `lease` no more. Its links may take another second to close.

@@ -1,5 +1,6 @@
 /* Gives the node's parts their cluster ids (node/model/shard_cluster.h). These depend on the store's lineage and
  * timeline, so they are known only once the store is open. */
+#include "node/core/identity/start.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/store_shard.h"
@@ -29,7 +30,8 @@ int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_p
         return error;
     }
     config->lineage = split.lineage;
-    node->is_shard_tentative = split.stage == GS_SPLIT_READY;
+    node->split.must_finish = split.stage == GS_SPLIT_READY;
+    node->split.is_tentative = node->split.must_finish && store->stored == split.seal.position;
     gs_causal_gate_set_lineage(gs_gateway_causal_gate(node->gateway), &split.lineage);
     if (gs_lineage_is_successor(&split.lineage) && !config->core.is_successor) {
         become_successor(node);
@@ -39,8 +41,12 @@ int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_p
 
 static int name_links(struct gs_node *node, struct gs_problem *problem) {
     gs_cluster links;
-    int error =
-        node->config.name_links(node->config.context, &node->shared.notes, &node->config.lineage, &links, problem);
+    struct gs_family family;
+    int error = node->config.name_links(node->config.context, &node->shared.notes, &node->config.lineage, &links,
+                                        &family, problem);
+    if (error == 0) {
+        gs_transport_set_family(node->transport, &family);
+    }
     if (error != 0 || memcmp(&links, &node->config.links, sizeof links) == 0) {
         return error;
     }
@@ -69,7 +75,7 @@ void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_p
                    "another node with this region's key already serves shard %s: two copies became the same shard in a "
                    "split; %s",
                    shard,
-                   node->is_shard_tentative
+                   node->split.is_tentative
                        ? "this copy is unchanged, so repeat globalstate split --become on it with the right shard"
                        : "keep this store, which may have writes, and see docs/runbook.md, \"A split went wrong\"");
 }
@@ -97,4 +103,23 @@ static int open_witness(struct gs_node *node, struct gs_problem *problem) {
 int gs_node_claim_identity(struct gs_node *node, struct gs_problem *problem) {
     const int error = name_links(node, problem);
     return error != 0 || node->witness_sought ? error : open_witness(node, problem);
+}
+
+static int finish_split(struct gs_store *store, void *context) {
+    (void)context;
+    return gs_split_finish(store);
+}
+
+/* After a failure, the next commit tries again. That commit also reports a fault of the store. */
+static void on_split_finished(void *context, int error) {
+    struct gs_node *node = context;
+    node->split.must_finish = error != 0;
+}
+
+void gs_node_finish_split(struct gs_node *node, const struct gs_update *update) {
+    const bool has_started = node->split.is_tentative && !update->halt && !gs_start_awaits_only_clocks(node->core);
+    if (has_started || update->has_commit) {
+        node->split.is_tentative = false;
+        node->split.must_finish = gs_store_thread_call(node->store, finish_split, on_split_finished, node) != 0;
+    }
 }

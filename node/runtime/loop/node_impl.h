@@ -7,6 +7,7 @@
 #include "node/runtime/gateway/gateway_loop.h"
 #include "node/runtime/health/backup_watch.h"
 #include "node/runtime/health/disk_room.h"
+#include "node/runtime/health/relatives.h"
 #include "node/runtime/idempotency/request_keeper.h"
 #include "node/runtime/idempotency/request_prefetch.h"
 #include "node/runtime/jobs/book_keeper.h"
@@ -74,6 +75,7 @@ struct gs_node {
     bool installed;                              /* the core goes for one that begins with a snapshot … */
     struct gs_core *successor;                   /* … this one; NULL: it is read from the store; owned */
     struct gs_troubles troubles;
+    struct gs_relatives relatives;
     uint64_t log_healed, log_damaged; /* records, ever; now */
     struct {
         bool met;        /* since the log was last looked through */
@@ -82,7 +84,10 @@ struct gs_node {
         uint64_t looked_mono_ms, healed_mono_ms;
         uint32_t links; /* whom was asked in vain; fewer, once one has ended */
     } damaged;
-    bool is_shard_tentative; /* the store is at GS_SPLIT_READY, so it can still become another shard */
+    struct {
+        bool is_tentative; /* nothing was written since the split, so the store can still become another shard */
+        bool must_finish;  /* gs_split_finish is still to be called */
+    } split;
     char store_name[16];
     uint64_t store_went_back;          /* how often a commit failed with GS_EWENTBACK */
     struct gs_wake wake;               /* by threads that have commands */
@@ -168,6 +173,8 @@ int gs_node_remember(void *context, struct gs_slice entries);
 int gs_node_bind_store(struct gs_node *node, struct gs_store *store, struct gs_problem *problem);
 /* Once the notes are readable: gives the links their cluster id, and opens the witness on tmpfs. */
 int gs_node_claim_identity(struct gs_node *node, struct gs_problem *problem);
+/* With `split.must_finish`, before an update is carried out: makes the shard final once the core begins to write. */
+void gs_node_finish_split(struct gs_node *node, const struct gs_update *update);
 /* Explains why the node stops for another one that has its key. */
 void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_problem);
 

@@ -47,6 +47,12 @@ static void on_peer_down(void *context, uint64_t link_id, int error) {
                                                .peer = {.peer = link_id, .replaced = error == GS_EBUSY}});
 }
 
+static void on_relative(void *context, const struct gs_relative *relative) {
+    struct gs_node *node = context;
+    const struct gs_shard_settings own = {.shard = node->config.shard, .lineage = node->config.lineage};
+    gs_relatives_add(&node->relatives, &own, relative, gs_mono_ms());
+}
+
 /* A new core must receive every link's events from the beginning, also for links that came up while there was no
  * core. */
 void gs_node_drop_links(struct gs_node *node) {
@@ -71,7 +77,7 @@ int gs_node_start_transport(struct gs_node *node, struct gs_problem *problem) {
         .keys = &node->config.core.keys,
         .trust = node->config.core.trust,
         .cluster = node->config.links,
-        .callbacks = {.peer_up = on_peer_up, .message = on_message, .peer_down = on_peer_down},
+        .callbacks = {.peer_up = on_peer_up, .message = on_message, .peer_down = on_peer_down, .relative = on_relative},
         .context = node,
     };
     int error = gs_transport_start(&config, &node->transport, problem);

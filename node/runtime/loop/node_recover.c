@@ -2,6 +2,7 @@
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
 #include "node/core/cold/lost.h"
+#include "node/core/identity/start.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/runtime/recovery/cut_log.h"
 #include "node/runtime/recovery/recovery.h"
@@ -185,6 +186,9 @@ static int recover(struct gs_node *node, struct gs_store **ret_store, struct gs_
         }
         /* A peer may have the damaged records, so the node begins without a core and repairs its log first. */
         snprintf(node->damage, sizeof node->damage, "%s", problem->detail);
+    }
+    if (core != NULL && node->split.is_tentative) {
+        gs_start_yield_to_rival(core);
     }
     tell_unwitnessed(node);
     snprintf(node->store_name, sizeof node->store_name, "%s", store->methods->name);

@@ -172,10 +172,11 @@ static void add_seed(struct looking *looking, const struct gs_seed_view *seed, u
                             "this is harmless; you can remove the address from GS_SEEDS"},
         [GS_SEED_STRANGER] = {"untrusted", "the region at %s has a key that this region's trust file does not list",
                               "add its key to the trust file (globalstate trust add) and send this node SIGHUP"},
-        [GS_SEED_FOREIGN] = {"seed_foreign", "the server at the seed %s is not a region of this cluster",
-                             "if the seed is a proxy or tunnel, the region behind it may be down; otherwise compare "
-                             "GS_CLUSTER and GS_SHARD on both sides. After a point-in-time recovery, join the "
-                             "cluster's timeline with globalstate restore --at"},
+        [GS_SEED_FOREIGN] =
+            {"seed_foreign", "the server at the seed %s is not a region of this cluster",
+             "if the seed is a proxy or tunnel, the region behind it may be down; otherwise compare "
+             "GS_CLUSTER, GS_SHARD and any split on both sides. After a point-in-time recovery, join the "
+             "cluster's timeline with globalstate restore --at"},
     };
     if (seed->trouble >= sizeof texts / sizeof texts[0] || texts[seed->trouble].code == NULL) {
         return;
@@ -197,6 +198,21 @@ static void add_seeds(struct looking *looking, const struct gs_node_status *stat
             add_rejected(looking, &seed, i, status->core.peers == 0);
         } else if (!seed.learned) {
             add_seed(looking, &seed, i);
+        }
+    }
+}
+
+/* A link to the region shows that its mistake was corrected, or concerns another of its processes. */
+static void add_mismatches(struct looking *looking, const struct gs_node_status *status) {
+    for (size_t i = 0; i < GS_RELATIVES_MAX; i++) {
+        struct gs_mismatch *mismatch = &looking->node->relatives.mismatches[i];
+        for (uint32_t j = 0; mismatch->until_mono_ms != 0 && j < status->peer_count; j++) {
+            if (status->peers[j].linked && strcmp(status->peers[j].region, mismatch->condition.region) == 0) {
+                mismatch->until_mono_ms = 0;
+            }
+        }
+        if (status->loop_mono_ms < mismatch->until_mono_ms) {
+            *add(looking, mismatch->condition.code, mismatch->condition.region) = mismatch->condition;
         }
     }
 }
@@ -248,6 +264,7 @@ void gs_troubles_look(struct gs_node *node, struct gs_node_status *status) {
     add_store(&looking, status);
     add_disk(&looking, status);
     add_joining(&looking, status);
+    add_mismatches(&looking, status);
     add_seeds(&looking, status);
     add_redis(&looking, &status->redis);
     status->trouble_count = 0;
