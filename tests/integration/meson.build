@@ -48,6 +48,7 @@ process_tests = [
   ['split_readers', files('growth/test_split_readers.py'), [], 400],
   ['shards', files('shards/test_shards.py'), [], 400],
   ['standby', files('standby/test_standby.py'), [], 300],
+  ['successors', files('growth/test_successors.py'), [], 600],
   ['standby_fitness', files('standby/test_standby_fitness.py'), [], 300],
   ['standby_database', files('standby/test_standby_database.py'), [], 240],
   ['split_commands', files('growth/test_split_commands.py'), [globalstate_failpoints], 600],

@@ -391,7 +391,7 @@ class Stores(Case):
             self.assertEqual(database.execute("DELETE FROM shard").rowcount, 1)
         database.close()
 
-    def test_a_store_without_shards_cannot_be_split(self):
+    def test_a_store_without_shards_rejects_a_shard(self):
         node = self.node()
         node.start()
         node.kill()
