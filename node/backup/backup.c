@@ -161,10 +161,26 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
     return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, ret_backup, problem);
 }
 
+/* A sealed store can still become the shard. If the store's shard is unknown, the node checks it at its start. */
+static int check_shard(struct gs_store *store, struct gs_shard configured, struct gs_problem *problem) {
+    struct gs_split_state split;
+    struct gs_shard stored;
+    if (gs_split_read(store, &split) != 0 || split.stage == GS_SPLIT_SEALED ||
+        store->methods->read_shard(store, &stored) != 0 || !gs_shard_descends(configured, stored)) {
+        return 0;
+    }
+    return gs_problem_set(
+        problem, GS_EINVAL, NULL,
+        "GS_SHARD is %u/%u, but the backup is from before the split that creates this shard. Use a later "
+        "backup, or restore this one without GS_SHARD and then split it like the other regions",
+        configured.index, configured.count);
+}
+
 /* Migrates the restored store, and truncates it to the requested time. */
 static int settle(const struct gs_backup_location *to, struct gs_restore_options *back, struct gs_problem *problem) {
     struct gs_store *store = NULL;
     int error = gs_store_open(to->store, &store, problem);
+    error = error != 0 ? error : check_shard(store, back->shard, problem);
     error = error != 0 ? error : gs_data_files_share(to, problem);
     if (error == 0 && back->has_at) {
         error = gs_point_in_time_restore(store, back->at_ms, &back->ret_dropped, problem);

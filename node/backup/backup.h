@@ -36,6 +36,7 @@
 
 #include "gossip/trust.h"
 #include "node/store/conversion.h"
+#include "node/store/split.h"
 
 #include <globalstate/memory.h>
 
@@ -77,7 +78,8 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
 #define GS_BEFORE_RESTORE ".before-restore"
 
 struct gs_restore_options {
-    const char *region; /* The region to restore. If it is "", the node's metadata files (notes) are not restored. */
+    const char *region;    /* The region to restore. If it is "", the node's metadata files (notes) are not restored. */
+    struct gs_shard shard; /* GS_SHARD, or zeroed. Except in a conversion, an unsealed ancestor is rejected. */
     bool has_at;
     uint64_t at_ms;
     const char *timeline;             /* With `has_at`, the timeline to join, or NULL to start a new one. */

@@ -243,6 +243,8 @@ int gs_cli_restore(int argc, char **argv) {
         return gs_cli_usage(
             "restore", "--timeline requires --at, and must be the name that the restore of the first region printed");
     }
+    const char *shard = setting(NULL, "GS_SHARD", "");
+    (void)gs_shard_parse(gs_slice_make(shard, strlen(shard)), &back.shard); /* the node reports an invalid value */
     struct gs_backup_location to;
     find_place(store, data_dir, buffer, &to);
     return restore(path, &to, back, at, options[JSON].count > 0);

@@ -78,7 +78,7 @@ static bool explain(const struct side *own, const struct side *peer, bool is_con
         return true;
     }
     if (is_disjoint && !is_configured) {
-        return false; /* a successor also dials the predecessor's addresses, where another successor may run */
+        return false; /* another shard now has the address that a peer once advertised */
     }
     if (!gs_lineage_is_successor(&own->lineage) && has_same_name) {
         return false;

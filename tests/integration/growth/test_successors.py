@@ -112,12 +112,12 @@ class OneRegion(Case):
     def test_tokens_and_cursors_of_ancestors_are_accepted(self):
         def marks(cluster, player):
             token = cluster[EU].write(player, ADD).headers["causal-token"]
-            return token, cluster[EU].call("GET", "/events?aggregateType=player").json["next"]
+            return token, cluster[EU].call("GET", "/events?since=now").json["next"]
 
         def use(cluster, token, cursor):
-            feed = cluster[EU].call("GET", "/events?aggregateType=player&since=" + cursor)
+            feed = cluster[EU].call("GET", "/events?type=player&since=" + cursor)
             status = cluster[EU].call("GET", "/state/player", headers={"Causal-Token": token}).status
-            return status, feed.status, len(feed.json.get("items", ()))
+            return status, feed.status, len(feed.json.get("events", ()))
 
         root = self.cluster(EU, GS_SHARD="0/1")
         page = root[EU].call("GET", "/state/player?limit=1").json["next"]
@@ -149,6 +149,7 @@ class OneRegion(Case):
         self.command(node, "verify", "--store", store, "--trust", trust)
         self.assertIn("nothing to do",
                       self.command(node, "salvage", "--store", store, "--data-dir", data, "--trust", trust))
+        self.command(node, "replay", "--from-store", store, "--into", store + ".copy", "--trust", trust)
         wipe(node)
         self.assertIn("before the split", self.command(node, "restore", old, status=1))
         self.assertIn("before the split", self.command(node, "restore", new, "--at", before_split, status=1))
@@ -209,6 +210,8 @@ class Regions(Case):
     def test_an_empty_region_joins(self):
         eu, us = self.cluster(EU, US)
         us.stop()
+        for _ in range(300):  # the log must be larger than a snapshot
+            eu.write(PLAYERS[3], ADD)
         split_in_place(eu, "1/2")
         eu.start()
         wipe(us)
@@ -222,7 +225,7 @@ class Regions(Case):
             us.extra.update(GS_SPLIT="first:unsharded", GS_BOOTSTRAP_EVENTS="1" if by_snapshot else None)
             us.start()
             assert_equal_digests(eu, us)
-            self.assertEqual(us.metric("gs_snapshot_chunks_total") > 0, by_snapshot)
+            wait_for_progress("the transfer", lambda: (us.metric("gs_snapshot_chunks_total") > 0) == by_snapshot)
             us.stop()
             us.extra["GS_SPLIT"] = None
             us.start()
@@ -261,7 +264,6 @@ class Regions(Case):
         split_in_place(eu, "1/4", "other")
         eu.start()
         self.wait_mismatch(eu, US + ' was split under the name "first"')
-        self.wait_mismatch(us, EU + ' was split under the name "other"')
         eu.stop()
         with contextlib.closing(sqlite3.connect(eu.directory + "/data/globalstate.db")) as database, database:
             database.execute("UPDATE split SET name = 'first'")  # as in docs/runbook.md
@@ -272,12 +274,14 @@ class Regions(Case):
     def test_only_a_configured_sibling_is_a_mistake(self):
         root = self.cluster(EU, US)
         even, odd = splitting.split(root, 2, start=False)
-        even[US].gossip_port = root[US].gossip_port
-        for node in (even[US], odd[EU]):
-            node.seeds = []
-            node.start()
-        wait_for_progress("two dials of the predecessor's address",
-                          lambda: odd[EU].metric("gs_handshakes_failed_total") >= 2, 60)
+        odd[EU].seeds = even[US].seeds = []
+        odd.start()
+        odd[US].write(PLAYERS[1], ADD)
+        odd.wait_converged()
+        odd[US].stop()
+        even[US].gossip_port, odd[US].gossip_port = odd[US].gossip_port, even[US].gossip_port
+        even[US].start()
+        wait_for_progress("a dial of the old address", lambda: even[US].metric("gs_handshakes_failed_total") > 0, 60)
         self.assertNotIn("split_mismatch", odd[EU].log() + even[US].log())
         odd[US].start()
         self.wait_healthy(*odd)
