@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RESPONSE_MS = 3000, SERVER_NAME_MAX = 96 };
+enum { RESPONSE_MS = 3000, SERVER_NAME_MAX = 96, FIRST_SPLIT_VERSION = 12 };
 
 #define SESSION_PREFIX GS_PG_LEASE_SESSION
 #define IN_THIS_DATABASE "datname = current_database()"
@@ -200,7 +200,9 @@ static void close_fence(void) {
 static int read_shard(struct postgres_lease *lease, uint64_t schema_version, struct gs_lease_row *row) {
     if (!lease->has_shard && row->holder != lease->id && !row->is_too_new) {
         int error = gs_pg_query_shard(&lease->link, schema_version, &lease->shard);
-        error = error != 0 ? error : gs_pg_query_split(&lease->link, &lease->split);
+        if (error == 0 && schema_version >= FIRST_SPLIT_VERSION) {
+            error = gs_pg_query_split(&lease->link, &lease->split);
+        }
         if (error != 0 && error != GS_ENOTFOUND) {
             return fail(lease, error);
         }
