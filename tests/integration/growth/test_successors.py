@@ -208,10 +208,9 @@ class OneRegion(Case):
 
 class Regions(Case):
     def test_an_empty_region_joins(self):
+        """It fetches the log. In test_foreign_states.py, a region joins with a snapshot."""
         eu, us = self.cluster(EU, US)
         us.stop()
-        for _ in range(300):  # the log must be larger than a snapshot
-            eu.write(PLAYERS[3], ADD)
         split_in_place(eu, "1/2")
         eu.start()
         wipe(us)
@@ -221,18 +220,14 @@ class Regions(Case):
             self.wait_mismatch(node, "was started empty without GS_SPLIT")
         self.assertIn("GS_SPLIT=first:unsharded", us.log())
         us.stop()
-        for count, by_snapshot in ((2, False), (3, True)):
-            us.extra.update(GS_SPLIT="first:unsharded", GS_BOOTSTRAP_EVENTS="1" if by_snapshot else None)
-            us.start()
-            assert_equal_digests(eu, us)
-            wait_for_progress("the transfer", lambda: (us.metric("gs_snapshot_chunks_total") > 0) == by_snapshot)
-            us.stop()
-            us.extra["GS_SPLIT"] = None
-            us.start()
-            us.write(PLAYERS[1], ADD)
-            assert_replicated(PLAYERS[1], {"n": count}, eu, us)
-            us.stop()
-            wipe(us)
+        us.extra["GS_SPLIT"] = "first:unsharded"
+        us.start()
+        assert_equal_digests(eu, us)
+        us.stop()
+        us.extra["GS_SPLIT"] = None
+        us.start()
+        us.write(PLAYERS[1], ADD)
+        assert_replicated(PLAYERS[1], {"n": 2}, eu, us)
 
     def test_a_region_that_was_left_out_loses_nothing(self):
         root = self.cluster(EU, US)
