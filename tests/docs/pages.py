@@ -6,7 +6,8 @@ A block ```sh is pasted into the shell. The ```json or ```text block right after
 promised, and … in it stands for anything (answers.py). Blocks without a language are
 only looked at. A comment in the page says what runs when it begins: `<!-- played against: one node -->` is what
 deploy/one.sh leaves, `three regions` what deploy/up.sh leaves, `nothing` an empty folder with the program. Against
-`a node on PostgreSQL`, blocks of ```sql are asked there, in the schema global_state.
+`a node on PostgreSQL`, blocks of ```sql are asked there, in the schema global_state. `a PostgreSQL server` is like
+`nothing`, with a server that the variables of libpq name.
 
 The page's own ports are used, in a network namespace: nothing outside is reached, whatever a page says. Where there is
 no such thing, the test is skipped (77). --show prints what each command answered, for whoever writes a page."""
@@ -33,7 +34,7 @@ SETTLE_SECONDS = 20
 ALONE = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]  # what a page starts ends with it
 NOBODY = 65534
 BLOCK = re.compile(r"^```(\w*)[^\n]*\n(.*?)^```$", re.S | re.M)
-WRITES = re.compile(r"-X|--json|-d |--data|serve|keygen|token|erase|retire|decide")
+WRITES = re.compile(r"-X|--json|-d |--data|serve|keygen|token|erase|retire|decide|haproxy")
 
 
 def enter_namespace():
@@ -67,6 +68,8 @@ def start(program, what, stack):
 
     if what == "nothing":
         return None, None
+    if what == "a PostgreSQL server":
+        return None, stack.enter_context(Postgres())
     if what == "three regions":
         return cluster(GS_CLUSTER="demo"), None
     alone = {"GS_AUTH": "off", "GS_ADVERTISE_ADDR": "off", "JWT_SECRET": None}
@@ -81,6 +84,7 @@ def furnish(home, program, cluster):
     """What the scripts in deploy/ leave in the folder of the repository."""
     os.makedirs(os.path.join(home, "build/node/cli"))
     os.symlink(os.path.abspath(program), os.path.join(home, "build/node/cli/globalstate"))
+    os.symlink(os.path.abspath(os.path.join(__file__, "../../../deploy")), os.path.join(home, "deploy"))
     folder = os.path.join(home, "var/cluster")
     os.makedirs(folder)
     for name, text in (("token", token("operator")), ("jwt-secret", SECRET), ("denied", "")):
@@ -93,9 +97,11 @@ def furnish(home, program, cluster):
 class Shell:
     """One bash for the whole page: variables stay from block to block."""
 
-    def __init__(self, home):
+    def __init__(self, home, server=None):
         environment = {name: value for name, value in os.environ.items()
                        if not name.startswith(("GS_", "JWT_", "http", "HTTP", "ALL_PROXY", "PAGES_"))}
+        if server is not None:
+            environment.update(PGHOST="127.0.0.1", PGPORT=str(server.port), PGUSER="postgres", TMPDIR=home)
         self.process = subprocess.Popen(["bash", "--norc"], cwd=home, env=environment, stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True)
         self.selector = selectors.DefaultSelector()
@@ -165,7 +171,7 @@ def play_page(program, page, show):
         cluster, server = start(program, against[1], stack)
         home = stack.enter_context(tempfile.TemporaryDirectory())
         furnish(home, program, cluster)
-        shell = Shell(home)
+        shell = Shell(home, server)
         stack.callback(shell.close)
         runs = {"sh": shell.run, "sql": lambda text: (ask(server, text), 0)}
         found = list(steps(text))
