@@ -27,13 +27,18 @@ choose_store() {
     echo "$store" | write_file "$cluster/store"
 }
 
-# choose_shards [N]: the number of shards is fixed once the cluster has keys.
+# choose_shards [N]: a new cluster gets N shards. If an existing cluster must be split first, sets `split_into`.
 choose_shards() {
-    local chosen
-    if [[ -n $(find "$cluster" -mindepth 2 -maxdepth 3 -name key -print -quit) ]]; then
-        chosen=$(cat "$cluster/shards" 2>/dev/null || echo no)
-        [[ ${1:-$chosen} == "$chosen" ]] ||
-            die "the cluster under $cluster_name has $chosen shards, not $1; $start_over"
+    local count
+    count=$(cat "$cluster/shards" 2>/dev/null || echo 1)
+    if [[ -f $cluster/split ]]; then
+        read -r split_into _ <"$cluster/split"
+        [[ ${1:-$split_into} == "$split_into" ]] ||
+            die "a split into $split_into shards was interrupted; run up.sh --shards $split_into to finish it"
+    elif [[ -n $(find "$cluster" -mindepth 2 -maxdepth 3 -name key -print -quit) ]]; then
+        ((${1:-$count} % count == 0)) ||
+            die "the cluster under $cluster_name has $count shards, not $1, and a split needs a multiple; $start_over"
+        ((${1:-$count} == count)) || split_into=$1
     elif [[ -n $1 ]]; then
         echo "$1" | write_file "$cluster/shards"
     else

@@ -114,6 +114,16 @@ postgres_has() { # DATABASE
         "SELECT 'yes' FROM pg_database WHERE datname = '$1'" 2>>"$postgres_home/log" | grep -q yes
 }
 
+postgres_copy() { # FROM-REPLICA TO-REPLICA
+    "$(postgres_bin)/createdb" -h "$(postgres_socket)" -U globalstate -T "$(postgres_database "$1")" \
+        "$(postgres_database "$2")"
+}
+
+postgres_drop() { # REPLICA
+    ! postgres_has "$(postgres_database "$1")" ||
+        "$(postgres_bin)/dropdb" -h "$(postgres_socket)" -U globalstate "$(postgres_database "$1")"
+}
+
 # postgres_stop: ends its sessions and waits until it has written everything. Nothing to do is fine.
 postgres_stop() {
     local pid tries

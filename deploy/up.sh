@@ -9,8 +9,9 @@
 #   --postgres      Use a private PostgreSQL server in var/cluster/postgres/ instead of SQLite, with one database per
 #                   region and shard. The first run selects the store permanently.
 #   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
-#   --shards N      Run 2 or 3 shards (docs/shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
-#                   the router (HAProxy) serves the usual ones. Replays nothing. The first run fixes N permanently.
+#   --shards N      Run 2 to 4 shards (docs/shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
+#                   the router (HAProxy) serves the usual ones. Replays nothing. A stopped cluster with fewer
+#                   shards is split (docs/growing.md). Later runs keep the shards.
 #   --standby       Run each region as two processes, `a` and `b`, of which one is active. HAProxy serves the region's
 #                   HTTP and WebSocket ports. `a` uses the HTTP port + 4 to + 6, and `b` + 7 to + 9. Implies --postgres.
 #                   Later runs keep the standbys. With --shards, each shard has both, counted from its own HTTP port.
@@ -36,6 +37,8 @@ source "$root/deploy/postgres.sh"
 source "$root/deploy/redis.sh"
 # shellcheck source=deploy/layout.sh
 source "$root/deploy/layout.sh"
+# shellcheck source=deploy/split.sh
+source "$root/deploy/split.sh"
 
 start_seconds=60
 converge_seconds=60
@@ -46,6 +49,7 @@ store=
 redis=no
 said=no
 shards=
+split_into=
 standby=no
 proxy_tls=no
 started=()
@@ -63,7 +67,7 @@ read_arguments() {
         --no-demo) demo=no ;;
         --tls) proxy_tls=yes ;;
         --shards)
-            [[ ${2-} == [23] ]] || die "--shards needs the number 2 or 3, as in --shards 3" 2
+            [[ ${2-} == [234] ]] || die "--shards needs the number 2, 3 or 4, as in --shards 3" 2
             shards=$2
             shift
             ;;
@@ -170,6 +174,19 @@ start_store() {
         die "PostgreSQL failed to start; see $postgres_home/log"
     fi
     echo "PostgreSQL: $(postgres_data) (process $(postgres_pid))"
+}
+
+split_stopped_cluster() {
+    local node
+    for node in $(nodes_of "${regions[@]}"); do
+        if node_pid "$node" >/dev/null || proxy_pid "${node%%/*}" >/dev/null; then
+            die "${node%%/*} is running, and a split needs a stopped cluster; run deploy/down.sh first"
+        fi
+    done
+    [[ -n ${UP_PROGRAM-} ]] || build
+    start_store
+    split_cluster "$split_into"
+    postgres_stop # The shards need more connections, which takes a restart.
 }
 
 # Before the nodes. One that runs already does not hear of it.
@@ -333,10 +350,11 @@ main() {
     take_lock
     choose_shards "$shards"
     choose_store
+    [[ -z $split_into ]] || split_stopped_cluster
     [[ $standby == no ]] || add_standbys
     find_down
     check_ports
-    [[ -n ${UP_PROGRAM-} ]] || build
+    [[ -n ${UP_PROGRAM-}$split_into ]] || build
     make_secrets
     start_store
     start_redis

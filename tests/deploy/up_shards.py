@@ -9,7 +9,7 @@ from support.shard_cluster import PATIENCE, id_in
 from support.websocket import Refused, WebSocket
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
-FIRST, PORTS = free_port(120), 120
+FIRST, PORTS = free_port(150), 150
 ONE = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
 signal.signal(signal.SIGTERM, lambda *_: signal.raise_signal(signal.SIGINT))
 
@@ -75,8 +75,8 @@ class UpWithShards(unittest.TestCase):
         self.assertEqual([port for port in range(FIRST, FIRST + PORTS) if is_listening(port)], [])
 
     def test_three_shards(self):
-        for arguments in (["--shards"], ["--shards", "4"], ["--shards", "--tls"]):
-            self.assertIn("2 or 3", self.script("up.sh", *arguments, status=2))
+        for arguments in (["--shards"], ["--shards", "5"], ["--shards", "--tls"]):
+            self.assertIn("2, 3 or 4", self.script("up.sh", *arguments, status=2))
         output = self.script("up.sh", "--shards", "3", GS_SHARD="5/6", GS_RATE_SUBJECT="54321")
         self.assertFalse((self.cluster / "replayed").exists())
         for number, region in enumerate(REGIONS):
@@ -104,11 +104,46 @@ class UpWithShards(unittest.TestCase):
         self.assertIn("has 3 shards, not 2", self.script("up.sh", "--shards", "2", status=1))
         self.check_down()
 
-    def test_a_cluster_without_shards_is_not_converted(self):
-        (self.cluster / "eu-west").mkdir(parents=True)
-        (self.cluster / "eu-west/key").touch()
-        self.assertIn("has no shards, not 3", self.script("up.sh", "--shards", "3", status=1))
-        self.assertFalse((self.cluster / "shards").exists())
+    def write_players(self):
+        for shard in range(4):
+            self.call(FIRST + 10, "PATCH", "/state/veteran/" + id_in(shard, 4), ONE, {"Idempotency-Key": f"v{shard}"})
+
+    def check_players(self, shards):
+        self.write_players()
+        for shard in range(4):
+            response = self.call(FIRST + 10, "GET", "/state/veteran/" + id_in(shard, 4))
+            self.assertEqual((response.json["state"], response.headers["shard"]),
+                             ({"gold": 1}, f"{shard % shards}/{shards}"))
+            self.assertEqual(self.call(FIRST, "GET", "/state/veteran/" + id_in(shard, 4)).json["state"], {"gold": 1})
+
+    def interrupt_split(self, shards, step):
+        """Runs up.sh with a program that fails at this step of the second region."""
+        program = self.root / "failing"
+        program.write_text(f'#!/bin/sh\n[ "$2 $GS_REGION" != "{step} us-east" ] && exec "{PROGRAM}" "$@"\n')
+        program.chmod(0o755)
+        self.assertIn("see the message", self.script("up.sh", "--shards", shards, status=1, UP_PROGRAM=str(program)))
+
+    def test_a_cluster_is_split_twice_despite_interruptions(self):
+        self.script("up.sh", "--no-demo")
+        self.write_players()
+        self.assertIn("needs a stopped cluster", self.script("up.sh", "--shards", "2", status=1))
+        for shards in ("2", "4"):
+            self.script("down.sh")
+            self.interrupt_split(shards, "--seal")
+            self.interrupt_split(shards, "--become")
+            self.assertIn("was interrupted", self.script("up.sh", "--shards", "3", status=1))
+            self.script("up.sh")
+            self.check_players(int(shards))
+        self.assertEqual(len(list(self.cluster.rglob("globalstate.db"))), 12)
+        self.check_down()
+
+    def test_a_cluster_with_standbys_is_split(self):
+        self.script("up.sh", "--no-demo", "--standby", GS_LEASE="60000")
+        self.write_players()
+        self.script("down.sh")
+        self.script("up.sh", "--shards", "2", GS_LEASE="60000")
+        self.check_players(2)
+        self.check_down()
 
     def test_standbys_with_a_database_for_each_shard(self):
         # With a long lease, a slow machine causes no takeover, after which a process would exit.
