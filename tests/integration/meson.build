@@ -64,6 +64,7 @@ process_tests = [
   ['hanging_store', files('storage/test_hanging_store.py'), [fail_fsync], 180],
   ['shard_commands', files('shards/test_shard_commands.py'), [], 600],
   ['status_versions', files('compatibility/test_status_versions.py'), [], 120],
+  ['growth', files('compatibility/test_growth.py'), [], 600],
   ['partition', files('replication/test_partition.py'), [], 300],
   ['members', files('membership/test_members.py'), [], 240],
   ['causal', files('api/test_causal.py'), [], 180],
