@@ -122,12 +122,14 @@ class Erasure(unittest.TestCase):
     def test_after_the_foreign_states_are_dropped_and_in_a_region_that_joins_by_snapshot(self):
         with Cluster(PROGRAM, (EU, US), GS_RETENTION="tick=1s", **FAST) as cluster:
             self.fill(cluster, GONE, STAYS)
+            self.post(cluster[EU], *[event("tick/" + OWN)] * 30)  # the next start checkpoints these events
+            cluster.wait_converged(PATIENCE)
             shard, _ = split(cluster, 2, start=False)
             shard.start()
             eu, us = shard
 
             def is_dropped_and_truncated():
-                self.post(eu, *[event("tick/" + OWN)] * 30)
+                self.post(eu, event("tick/" + OWN))
                 with contextlib.closing(sqlite3.connect(f"{eu.directory}/data/globalstate.db")) as store:
                     rows = store.execute("SELECT 1 FROM aggregate_states WHERE type = 'hero'").fetchall()
                 return not rows and eu.call("GET", f"/state/tick/{OWN}?atVersion=2").status == 410
