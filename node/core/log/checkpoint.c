@@ -333,10 +333,6 @@ bool gs_checkpoint_is_verifiable(const struct gs_core *core) {
     return core->keep->restored.has_manifest || (core->base->attested && !core->keep->is_inherited);
 }
 
-struct gs_shard gs_checkpoint_scope(const struct gs_core *core) {
-    return core->keep->restored.scope;
-}
-
 uint64_t gs_checkpoint_census(const struct gs_core *core) {
     uint64_t sum = 0;
     for (const struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;

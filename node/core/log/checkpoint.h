@@ -2,7 +2,6 @@
 #ifndef GS_NODE_CORE_LOG_CHECKPOINT_H
 #define GS_NODE_CORE_LOG_CHECKPOINT_H
 
-#include "node/base/shard.h"
 #include "node/model/keep.h"
 
 struct gs_core;
@@ -30,8 +29,6 @@ bool gs_checkpoint_lacks_keys(const struct gs_core *core);
 /* True if the loaded checkpoint has a manifest (a checksum over its stored rows) or an attestation. Otherwise, a
  * missing or outdated row can only be detected by comparing gs_checkpoint_census with the log. */
 bool gs_checkpoint_is_verifiable(const struct gs_core *core);
-/* Returns the scope of the loaded checkpoint (node/model/manifest.h). */
-struct gs_shard gs_checkpoint_scope(const struct gs_core *core);
 /* Returns a checksum of the names and event counts of all aggregates (the sum of gs_census_term), for comparison with
  * the same sum over the log. */
 uint64_t gs_checkpoint_census(const struct gs_core *core);

@@ -12,10 +12,13 @@ enum {
     RETRY_MS = 10000
 };
 
-static void adapt_step(struct gs_prune_scan *scan, uint32_t rows, uint64_t took_ms) {
-    if (took_ms > STEP_MS && scan->step_rows > STEP_ROWS_MIN) {
+/* `listed_ms` is the duration of the query for keys. It stands for the round trip, which a smaller step would not save.
+ */
+static void adapt_step(struct gs_prune_scan *scan, uint32_t rows, uint64_t took_ms, uint64_t listed_ms) {
+    const bool is_slow = took_ms > STEP_MS + listed_ms;
+    if (is_slow && scan->step_rows > STEP_ROWS_MIN) {
         scan->step_rows /= 2;
-    } else if (took_ms <= STEP_MS && rows == scan->step_rows && scan->step_rows < GS_STATE_PAGE_KEYS) {
+    } else if (!is_slow && rows == scan->step_rows && scan->step_rows < GS_STATE_PAGE_KEYS) {
         scan->step_rows *= 2;
     }
 }
@@ -25,6 +28,7 @@ static int prune_states(struct gs_store *store, struct gs_prune_scan *scan) {
     struct gs_state_key foreign[GS_STATE_PAGE_KEYS];
     uint32_t count = 0;
     uint32_t at = 0;
+    const uint64_t list_ms = gs_mono_ms();
     int error = gs_state_page_read(store, &scan->next, &page);
     for (; error == 0 && at < page.count && count < scan->step_rows; at++) {
         if (gs_is_foreign(scan->own, page.keys[at].type, page.keys[at].id)) {
@@ -34,7 +38,7 @@ static int prune_states(struct gs_store *store, struct gs_prune_scan *scan) {
     if (count > 0) {
         const uint64_t begin_ms = gs_mono_ms();
         error = store->methods->state_sweep->drop(store, foreign, count);
-        adapt_step(scan, count, gs_mono_ms() - begin_ms);
+        adapt_step(scan, count, gs_mono_ms() - begin_ms, begin_ms - list_ms);
         scan->has_loose_pieces = store->methods->sweep_pieces != NULL;
     }
     if (error != 0 || page.count == 0) {

@@ -6,6 +6,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/recover.h"
 #include "node/core/snapshot/giving.h"
+#include "node/model/split.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/recovery/census.h"
 #include "node/runtime/recovery/gains_reader.h"
@@ -16,6 +17,7 @@
 #include <string.h>
 
 enum { BEAT_STEPS = 8, BEAT_MS = 1000, INDEX_SLICE_EVENTS = 4096 };
+enum { FIRST_SEEN = 1 }; /* a visitor ends the walk after its first item */
 
 struct recovery {
     const struct gs_core_config *config;
@@ -161,17 +163,45 @@ static int on_checkpointed_record(void *context, uint64_t position, struct gs_sl
     return position <= gs_keep_restored_position(recovery->core) ? on_record(context, position, record) : 0;
 }
 
-/* The attestation of a checkpoint from before a split includes foreign aggregates. A temporary core that has the
- * checkpoint's scope verifies it. */
-static int verify_inherited(const struct recovery *successor, struct gs_store *store) {
-    struct gs_core_config config = *successor->config;
-    config.shard = gs_checkpoint_scope(successor->core);
+static int take_scope(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
+    struct gs_manifest_check check;
+    (void)low;
+    (void)position;
+    (void)gs_manifest_check_begin(&check, core);
+    *(struct gs_shard *)context = check.scope;
+    return FIRST_SEEN;
+}
+
+/* Reads the scope of the checkpoint, without any of its rows. */
+static int read_scope(struct gs_store *store, struct gs_shard *ret_scope, struct gs_problem *damage) {
+    const struct gs_kept_visitor visitor = {.context = ret_scope, .checkpoint = take_scope};
+    struct gs_history_reader *reader = NULL;
+    int error = store->methods->open_history(store, &reader);
+    if (error != 0) {
+        return error;
+    }
+    error = reader->methods->begin(reader);
+    if (error == 0 && reader->methods->visit_kept != NULL) {
+        error = reader->methods->visit_kept(reader, &(struct gs_log_span){.last = UINT64_MAX}, &visitor, damage);
+    }
+    reader->methods->end(reader);
+    reader->methods->close(reader);
+    return error == FIRST_SEEN ? 0 : error;
+}
+
+/* A truncated log relies on the checkpoint's attestation. One from before a split includes foreign aggregates, so a
+ * temporary core with that scope verifies it. This runs first, so that the two cores do not need memory at once. */
+static int verify_inherited(const struct gs_core_config *own, struct gs_store *store, struct gs_problem *damage) {
+    struct gs_core_config config = *own;
+    int error = own->is_successor && store->log_base.position > 0 ? read_scope(store, &config.shard, damage) : 0;
+    if (error != 0 || !gs_shard_descends(own->shard, config.shard)) {
+        return error;
+    }
     config.is_successor = config.shard.count > 0;
     struct gs_recovery_report report = {0};
-    struct gs_problem problem = {0};
     struct recovery recovery = {.config = &config, .report = &report};
-    int error = begin(&recovery, NULL, &problem);
-    error = error != 0 ? error : restore(&recovery, store, &problem);
+    error = begin(&recovery, NULL, damage);
+    error = error != 0 ? error : restore(&recovery, store, damage);
     error = error != 0 ? error : store->methods->replay_after(store, recovery.low, on_checkpointed_record, &recovery);
     error = error != 0 ? error : gs_checkpoint_verify(recovery.core);
     gs_core_free(recovery.core);
@@ -180,10 +210,9 @@ static int verify_inherited(const struct recovery *successor, struct gs_store *s
 
 static int verify(struct recovery *recovery, struct gs_store *store) {
     const int error = gs_checkpoint_verify(recovery->core);
-    if (error == 0 && store->log_base.position > 0 && gs_keep_is_inherited(recovery->core)) {
-        return verify_inherited(recovery, store);
-    }
-    if (error != 0 || !recovery->report->used_kept || gs_checkpoint_is_verifiable(recovery->core)) {
+    /* The census needs a complete log. With a truncated one, the attestation has been verified. */
+    if (error != 0 || !recovery->report->used_kept || store->log_base.position > 0 ||
+        gs_checkpoint_is_verifiable(recovery->core)) {
         return error;
     }
     const struct gs_shard scope = recovery->config->is_successor ? recovery->config->shard : (struct gs_shard){0};
@@ -198,7 +227,8 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
     *ret_report = (struct gs_recovery_report){0};
     int error = begin(&recovery, notes, problem);
     if (error == 0) {
-        int kept = restore(&recovery, store, &damage);
+        int kept = verify_inherited(config, store, &damage);
+        kept = kept != 0 ? kept : restore(&recovery, store, &damage);
         ret_report->used_kept = kept == 0;
         error = kept == GS_ENOTFOUND ? 0 : kept;
         error = error == 0 ? replay(&recovery, store) : error;
@@ -293,8 +323,6 @@ int gs_recover_installed(const struct gs_core_config *config, const struct gs_re
     *ret_core = recovery.core;
     return 0;
 }
-
-enum { FIRST_SEEN = 1 };
 
 static int take_cluster(void *context, uint64_t position, struct gs_slice bytes) {
     struct gs_record record;

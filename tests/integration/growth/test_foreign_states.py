@@ -83,13 +83,13 @@ class ForeignStates(unittest.TestCase):
     def checkpoint(self, cluster, truncates=False):
         """A start checkpoints what it has replayed."""
         cluster.wait_converged()
-        stop(cluster)
         ends = [self.sql(node, "SELECT coalesce(max(position), 0) FROM delta_log")[0] for node in cluster]
+        for node in cluster:
+            node.write("filler/d", increment("/n"))  # acknowledgments alone cause no checkpoint
+        stop(cluster)
         cluster.start()
         for node, end in zip(cluster, ends):
             wait_for("the checkpoint", lambda: self.sql(node, f"SELECT 1 FROM checkpoints WHERE low >= {end}"), 90)
-        for node in cluster if truncates else ():
-            node.patch("filler/d", increment("/n"))  # acknowledges the peer's last batch
         for node, end in zip(cluster, ends) if truncates else ():
             wait_for(lambda: f"the truncation: {node.log()[-2000:]}",
                      lambda: not self.sql(node, f"SELECT 1 FROM delta_log WHERE position <= {end}"), 90)
