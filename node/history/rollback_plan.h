@@ -80,6 +80,10 @@ int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, stru
                           struct gs_problem *problem);
 void gs_rollback_plan_close(struct gs_rollback_plan *plan);
 
+/* Makes `target` show each number as the rollback will leave it: a rollback does not rewrite 3 as 3.0, or the reverse.
+ * `now` is the time of the write. 0 or GS_ENOMEM. */
+int gs_rollback_plan_preview(struct gs_rollback_plan *plan, gs_hlc now);
+
 /* Appends `seasons` as the canonical array [{"kept","path","season"}]. */
 void gs_rollback_write_seasons(const struct gs_rollback_plan *plan, struct gs_buffer *out);
 

@@ -4,6 +4,7 @@
  * The event names what it cancels, and can itself be rolled back; where nothing is to change, the request is refused.
  * ?dryRun=true shows what would change, the events that would be cancelled, those that build on single ones, and which
  * other aggregates share an event with them: those are not rolled back. */
+#include "node/base/clock.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/retry.h"
@@ -301,7 +302,8 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
     int error = make_plan(rollback, fault);
     if (error == 0 && rollback->dry) {
         response->status = 200;
-        error = write_plan(rollback, &response->body, fault);
+        error = gs_rollback_plan_preview(&rollback->plan, gs_hlc_from_ms(gs_wall_ms()));
+        error = error != 0 ? error : write_plan(rollback, &response->body, fault);
     }
     gs_look_close(&rollback->look);
     rollback->look = (struct gs_look){0};
