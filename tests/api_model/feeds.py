@@ -13,7 +13,8 @@ def check_events(session: Session, what: str, step: Step, items: list[dict[str, 
     region = step["in"]
     listed = [event for item in items if (event := session.identify(item, region, what))]
     required = [event for event in session.world.known[region]
-                if event.identity[0] and not event.optional and step["type"] in map(type_of, event.changes)]
+                if event.identity[0] and not event.optional and step["type"] in map(type_of, event.changes)
+                and session.world.delivers(event)]
     expect(f"{what}: events", Counter(repr(event) for event in listed if not event.optional),
            Counter(map(repr, required)))
     if any(later in event.saw for index, event in enumerate(listed) for later in listed[index:]):

@@ -20,7 +20,6 @@ class Listener:
     def __init__(self, session: Session, step: Step) -> None:
         self.session, self.world = session, session.world
         self.types, self.content, self.fields = step["types"], step["content"], step.get("fields")
-        self.keys = [key for key in KEYS if type_of(key) in self.types]
         self.region, self.groups = step["in"], self.world.groups  # where and when it got its cursor
         self.socket: Optional[WebSocket] = None
         self.cursor: Optional[str] = None
@@ -37,8 +36,12 @@ class Listener:
         self.versions: dict[str, int] = {}  # on this connection
         self.snapshot: Optional[dict[str, Any]] = {}  # the pages so far, while a snapshot is due
 
+    @property
+    def keys(self) -> list[str]:
+        return [key for key in KEYS if type_of(key) in self.types and self.world.owns(key)]
+
     def connect(self, region: str) -> None:
-        self.session.get(region, "/state/none/none")  # the region has applied all that the model says it has
+        self.session.get(region, self.session.regions.absent)  # the region has applied all that the model says it has
         self.has_moved |= region != self.region
         self.region, self.on_connection, self.versions, self.may_jump = region, set(), {}, set()
         self.erased = {key for key in self.keys if self.world.is_erased(key, region)}
@@ -237,7 +240,7 @@ def hear(session: Session, step: Step) -> None:
     if listener.region != region or "holds" in step:
         listener.disconnect()
     resumes, heard_before, copy_before = listener.socket is None, set(listener.heard), dict(listener.copy)
-    marker = f"{MARKER_TYPE}/{step['who']}{step['n']}"
+    marker = f"{MARKER_TYPE}/{session.regions.tag}{step['who']}{step['n']}"
     ops = [{"op": "set", "path": path, "value": 1} for path in listener.fields or ["/n"]]
     expect_status("marker", session.regions.call(region, "PATCH", "/state/" + session.name(marker), {"ops": ops}), 200)
     listener.catch_up(marker, region, step.get("holds"))

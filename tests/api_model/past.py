@@ -80,10 +80,12 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
                for other in world.history(key, world.known[region])):
             raise Skip("a later rollback may have cancelled the event")
         target = undo.state_without(world, key, region, [event])
+        canceled = [event]
         body = {"events": [next(item["eventId"] for item, each in history(session, step) if each is event)]}
     elif world.is_linked:
         item, target = point_in_past(session, step, step["to"])
         body = {"to": item["timestamp"]} if step.get("byTime") else {"toVersion": item["version"]}
+        canceled = [each for other, each in history(session, step) if each and other["version"] > item["version"]]
     else:
         raise Skip("a rollback to a version while the regions are separated")
     now = world.state(key, region)
@@ -93,6 +95,10 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
         raise Skip("an absent aggregate that still has an expiry time, or an unspecified target")
     editor = world.editor(now, Schema(), region)
     undo.restore(editor, target, releases_names=True)
+    if not all(world.owns(*each.changes) for each in canceled):
+        if step.get("byTime") or any(each.kind in ("rollback", "compensation") for each in world.events):
+            raise Skip("an event of several shards, which the rollback may not include")
+        editor.refusals.add("cross_shard")
     return body, editor
 
 

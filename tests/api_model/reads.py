@@ -47,9 +47,12 @@ def read_conditionally(session: Session, step: Step) -> None:
 
 def read_all(session: Session, step: Step) -> None:
     region = step["in"]
-    answer = session.regions.call(region, "POST", "/state/read", {"aggregates": [session.address(key) for key in KEYS]})
+    keys = list(filter(session.world.owns, KEYS))
+    if not keys:
+        return
+    answer = session.regions.call(region, "POST", "/state/read", {"aggregates": [session.address(key) for key in keys]})
     expect_status("read of several", answer, 200)
-    for key, item in zip(KEYS, answer.json["items"], strict=True):
+    for key, item in zip(keys, answer.json["items"], strict=True):
         session.compare("read of several", key, region, item)
 
 

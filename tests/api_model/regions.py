@@ -1,4 +1,5 @@
-"""Three real regions, and the faults that affect all scenarios at once: separation, restart, drain and eviction."""
+"""Three real regions, and the faults that affect all scenarios at once: separation, restart, drain, eviction, growth."""
+import contextlib
 import itertools
 import json
 import re
@@ -7,23 +8,26 @@ import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Callable, Optional, Sequence, TypeVar
+from typing import Any, Callable, Iterator, Optional, Sequence, TypeVar
 
 import sockets
 from format import msgpack
+from support import splitting
 from support.cluster import Cluster
 from support.forwarder import Network
 from support.http_client import Answer, token
+from support.postgres import Postgres
 from support.waits import wait_for_progress
 from support.websocket import WebSocket
 from usage import Usage
-from world import REGIONS, Groups
+from world import REGIONS, Groups, is_placed
 
 T = TypeVar("T")
 CACHE_BYTES = 1 << 20  # the smallest that a node accepts
 BALLAST_COUNT = 12  # aggregates of an eighth of the cache
 SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE_TARGET": "0", "GS_RATE_PLAYER": "0",
             "TEST_EAGER_PACKING": ",".join(REGIONS[:2])}
+CLOSE_SOON = {"GS_CLOSE_AFTER": "200"}  # a new incarnation inherits homes and rights when the old one is closed
 REQUEST_SECONDS, IDLE_SECONDS = 60, 3
 PEER_WAIT_SECONDS = 1.5  # the default of GS_START_WAIT
 # Refusals of which docs/errors.md says that nothing was applied and that the request is to be repeated.
@@ -38,9 +42,9 @@ def code_of(answer: Answer) -> Optional[str]:
 class Regions:
     def __init__(self, program: str, patience: float) -> None:
         self.patience = patience  # seconds that a wait may take
-        self.network = Network()
-        self.cluster = Cluster(program, regions=REGIONS, network=self.network, **SETTINGS)
-        self.clients = {region: self.cluster[region].client(timeout=REQUEST_SECONDS) for region in REGIONS}
+        self.resources = contextlib.ExitStack()
+        self.origins: dict[str, bytes] = {}
+        self.start_cluster(program)
         self.groups: Groups = (REGIONS,)
         self.stopped: Optional[str] = None
         self.drained: Optional[str] = None
@@ -50,23 +54,43 @@ class Regions:
         self.release = (int(version[1]), int(version[2]))
         self.chosen_ids: set[str] = set()
         self.feed_starts: dict[str, str] = {}  # each region's cursor at the start of the round
-        self.tokens: dict[str, Optional[str]] = dict.fromkeys(REGIONS)  # the newest causal token of each one's group
-        self.origins = {region: bytes.fromhex(self.cluster[region].status()["origin"]) for region in REGIONS}
         self.followed: dict[str, Any] = {}  # the live messages of the latest `sockets.exchange`
         self.serials = itertools.count(1)  # for the type names of scenarios
         self.latency = 0.0  # of recent requests on average, in seconds
         self.used_at = dict.fromkeys(REGIONS, 0.0)
 
-    def __enter__(self) -> "Regions":
+    def start_cluster(self, program: str) -> None:
+        cluster = Cluster(program, regions=REGIONS, network=Network(), **SETTINGS)
+        self.resources.callback(cluster.__exit__, None)  # checks the logs for sanitizer reports
+        self.has_grown = False
+        self.successors: list[tuple[Cluster, dict[str, Optional[str]]]] = []  # of the last split, with their tokens
+        self.select(cluster, dict.fromkeys(REGIONS))
+
+    def select(self, cluster: Cluster, tokens: dict[str, Optional[str]]) -> None:
+        """Sends further requests to this shard. `tokens` has the newest causal token of each region's group."""
+        self.cluster, self.network, self.tokens = cluster, cluster.network, tokens
+        self.shard = getattr(cluster, "shard", (0, 1))
+        self.tag = next(f"{number}::" for number in itertools.count() if is_placed(str(number), self.shard))
+        self.absent = f"/state/none/{self.tag}none"
+        self.clients = {region: cluster[region].client(timeout=REQUEST_SECONDS) for region in REGIONS}
+        for client in self.clients.values():
+            self.resources.callback(client.close)
+        self.read_origins()
+
+    def read_origins(self) -> None:
+        self.origins.update({node.region: bytes.fromhex(node.status()["origin"]) for node in self.cluster})
+
+    def create_ballast(self) -> None:
         self.cluster.wait_linked()
         self.write_ballast(REGIONS[0], {"op": "set", "path": "/text", "value": "x" * (CACHE_BYTES // 8)}, 1)
         self.synchronise()
+
+    def __enter__(self) -> "Regions":
+        self.create_ballast()
         return self
 
     def __exit__(self, *exception: Any) -> None:
-        for client in self.clients.values():
-            client.close()
-        self.cluster.__exit__(None)  # checks the logs for sanitizer reports
+        self.resources.close()
 
     def wait(self, what: Any, condition: Callable[[], Optional[T]]) -> T:
         return wait_for_progress(what, condition, self.patience, every=0.01)
@@ -146,7 +170,7 @@ class Regions:
     def synchronise(self) -> None:
         """Returns when every running region has applied what its group had at the call."""
         for region in self.running() + self.running()[:-1]:
-            self.call(region, "GET", "/state/none/none")
+            self.call(region, "GET", self.absent)
 
     def metric(self, region: str, name: str) -> float:
         page = self.send(region, "GET", "/metrics").body.decode()
@@ -159,7 +183,7 @@ class Regions:
         self.synchronise()
         self.groups = groups
         for group in groups:
-            self.call(group[0], "GET", "/state/none/none")
+            self.call(group[0], "GET", self.absent)
 
     def separate(self, groups: Groups, silently: bool) -> None:
         self.split(groups)
@@ -191,8 +215,8 @@ class Regions:
         def first_response() -> Optional[Answer]:
             assert self.cluster[region].alive(), self.cluster[region].log()[-2000:]
             try:
-                if self.cluster[region].call("GET", "/state/none/none").status != 503:
-                    return self.cluster[region].call("GET", "/state/none/none", None, fields)
+                if self.cluster[region].call("GET", self.absent).status != 503:
+                    return self.cluster[region].call("GET", self.absent, None, fields)
             except (OSError, EOFError):
                 pass
             return None
@@ -208,6 +232,8 @@ class Regions:
         if self.stopped:
             self.restart(self.stopped)
         self.cluster.wait_linked()
+        if self.has_grown:
+            self.await_inheritance()
         if self.drained:
             if self.drained != self.stopped:
                 self.call(self.writable()[0], "DELETE", "/cluster/drain")
@@ -220,12 +246,13 @@ class Regions:
     def merge_tokens(self, tokens: list[Optional[str]]) -> None:
         """Returns when all regions have applied what any of the tokens stands for."""
         for each in tokens:
-            self.call(REGIONS[0], "GET", "/state/none/none", None, {"Causal-Token": each})
+            self.call(REGIONS[0], "GET", self.absent, None, {"Causal-Token": each})
         self.synchronise()
 
     def write_ballast(self, region: str, op: dict[str, Any], times: int) -> None:
         for first in range(0, BALLAST_COUNT, 6):
-            events = [{"aggregateType": "ballast", "aggregateId": str(number), "eventType": "load", "ops": [op]}
+            events = [{"aggregateType": "ballast", "aggregateId": f"{self.tag}{number}", "eventType": "load",
+                       "ops": [op]}
                       for number in range(first, first + 6) for _ in range(times)]
             answer = self.call(region, "POST", "/events", {"events": events})
             assert answer.status in (201, 207), answer
@@ -243,3 +270,51 @@ class Regions:
 
         before = evictions()
         wait_for_progress(lambda: f"evictions rise from {before}: {evictions()}", has_turned_over)
+
+    # Growth
+
+    def convert(self, region: str) -> None:
+        """Moves the stopped region to PostgreSQL."""
+        node, self.has_grown = self.cluster[region], True
+        url = self.resources.enter_context(Postgres()).create(region)
+        self.resources.callback(lambda: self.cluster[region].kill())
+        for command in ("backup", "restore"):
+            done = self.cluster.run(command, node.directory + "/backup", **node.environment())
+            assert done.returncode == 0, done
+            node.extra.update(CLOSE_SOON, DATABASE_URL=url)
+
+    def reshard(self, shard: tuple[int, int]) -> None:
+        """Splits the cluster without letting it converge, links the regions of each successor, and selects `shard`."""
+        cluster, tokens, groups, drained = self.cluster, self.tokens, self.groups, self.drained
+        splitting.stop(cluster)
+        cluster.extra.update(CLOSE_SOON)
+        name, self.has_grown = splitting.seal(cluster, shard[1]), True
+        for index in sorted(range(self.shard[0], shard[1], self.shard[1]), key=lambda each: each == shard[0]):
+            successor = splitting.copy(cluster, (index, shard[1]), Network())
+            splitting.become(successor, name)
+            successor.start()
+            self.successors.append((successor, dict(tokens)))
+            self.select(*self.successors[-1])
+            self.stopped, self.groups, self.drained = None, groups, drained
+            self.join()
+        self.create_ballast()
+
+    def visit_successors(self) -> Iterator[None]:
+        """Selects each successor in turn, and stops all but the last one."""
+        while self.successors:
+            self.select(*self.successors.pop(0))
+            yield
+            if self.successors:
+                splitting.stop(self.cluster)
+
+    def await_inheritance(self) -> None:
+        self.read_origins()
+        wait_for_progress(lambda: f"earlier incarnations are closed: {self.cluster.vectors()}", lambda: all(
+            bytes.fromhex(origin) in self.origins.values()
+            for node in self.cluster for origin in node.status()["origins"].values()), 60)
+
+    def undo_growth(self) -> None:
+        if self.has_grown:
+            self.resources.close()
+            self.start_cluster(self.cluster.program)
+            self.create_ballast()

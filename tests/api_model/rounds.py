@@ -3,6 +3,7 @@ take turns between two of these."""
 from typing import Callable, Iterable
 
 import actions
+import growth
 from regions import Regions
 from scenario import Scenario
 from session import Step
@@ -29,7 +30,7 @@ def source_of(script: list[Step]) -> Source:
 def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
     is_linked, stopped = len(regions.groups) == 1, regions.stopped
     is_whole = is_linked and not regions.drained
-    if not {"separate": is_whole, "drain": is_whole, "join": not is_whole,
+    if not {"separate": is_whole, "drain": is_whole, "join": not is_whole or "shard" in step,
             "stop": is_linked and regions.drained in (None, step.get("region"))}.get(step["do"], True):
         return
     for scenario in scenarios:
@@ -38,19 +39,27 @@ def inject(regions: Regions, scenarios: list[Scenario], step: Step) -> None:
         regions.separate(tuple(map(tuple, step["groups"])), step.get("silently", False))
     elif step["do"] == "stop":
         regions.stop(step["region"], step.get("killed", False))
+        if step.get("converts"):
+            regions.convert(step["region"])
     elif step["do"] == "drain":
         regions.drain(step["region"], step["to"])
     elif step["do"] == "join":
         for scenario in scenarios:
             scenario.attempt(lambda: None)  # applies the expiry times that have passed meanwhile
-        regions.join()
+        if "shard" in step:
+            growth.split(regions, scenarios, step)
+        else:
+            regions.join()
     elif step["do"] == "evict":
         regions.evict()
     for scenario in scenarios:
         scenario.after_fault(step, stopped)
+    if "shard" in step:
+        growth.check_successors(regions, scenarios)
 
 
 def play_round(regions: Regions, faults: list[Step], sources: list[Source]) -> list[Scenario]:
+    regions.undo_growth()
     if regions.release >= (0, 4):
         actions.define(regions)
     regions.begin_round()

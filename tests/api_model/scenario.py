@@ -1,7 +1,7 @@
 """Plays the steps of one scenario, and accounts for time and for the faults of the cluster."""
 import collections
 import time
-from typing import Callable, Collection, Optional
+from typing import Callable, Collection, Iterable, Optional
 
 import actions
 import entries
@@ -114,6 +114,8 @@ class Scenario:
         region = step.get("in")
         if region is not None and region == self.regions.stopped:
             raise Skip("the region is stopped")
+        if not self.world.owns(*keys_in(step)):
+            raise Skip("an aggregate is in another shard")
         if step["do"] in NEED_WRITABLE_REGION and region == self.regions.drained:
             raise Skip("the region is drained")
         if "on" in step and STEPS[step["do"]] not in (writes.write, actions.timers) and self.world.is_erased(
@@ -153,7 +155,7 @@ class Scenario:
             if event.kind != "expiry" or self.world.schema(key).ttl or self.world.is_erased(key, region):
                 continue
             when = self.world.state_of(key, event.saw).expiry
-            if not self.world.is_disputed(event, key):
+            if not self.world.owns(key) or not self.world.is_disputed(event, key):
                 continue
             if self.world.brought_forward(event, key):  # see tests/simulation/test_expiry.c
                 raise Undetermined("an expiry time was brought forward while a separated region wrote")
@@ -178,6 +180,14 @@ class Scenario:
             self.restarted |= self.existing([stopped] if stopped else [])
             self.attempt(lambda: verdicts.merge(self.session, separated))
 
+    def await_own_events(self) -> None:
+        """Each successor of a split writes compensations and expiry events by itself."""
+        if self.session.verdicts:
+            verdicts.await_verdicts(self.session)
+        for key in KEYS:
+            if self.world.history(key, self.world.events):
+                self.session.settle("after a split", key, REGIONS)
+
     def final_steps(self) -> list[Step]:
         """Every scenario ends with these checks, so a script need not contain them."""
         steps: list[Step] = [{"do": "read_all", "in": region} for region in REGIONS]
@@ -190,11 +200,14 @@ class Scenario:
         steps += [{"do": "hear", "n": 0, "in": each.region, "who": who} for who, each in self.session.listeners.items()]
         return [*steps, {"do": "violations", "in": REGIONS[0]}, {"do": "take_all"}]
 
-    def finish(self) -> None:
+    def play_unrecorded(self, steps: Iterable[Step]) -> None:
         length = len(self.script)
-        for step in self.final_steps():
+        for step in steps:
             self.play(step)
         del self.script[length:]
+
+    def finish(self) -> None:
+        self.play_unrecorded(self.final_steps())
         for listener in self.session.listeners.values():
             listener.disconnect()
         if self.session.queue:

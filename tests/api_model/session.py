@@ -18,7 +18,7 @@ STATUS = {"invalid_argument": 400, "number_out_of_range": 400, "not_found": 404,
           "insufficient_rights": 409, "rights_left": 409, "already_rolled_back": 409, "idempotency_key_reused": 409,
           "rename_conflict": 409, "precondition_failed": 412, "type_mismatch": 422, "guard_failed": 422,
           "rule_violated": 422, "volatile_type": 422, "not_indexed": 422, "home_unreachable": 503,
-          "draining": 503, "erased": 410, "forbidden": 403, "wrong_season": 409}
+          "draining": 503, "erased": 410, "forbidden": 403, "wrong_season": 409, "cross_shard": 422}
 
 
 def seconds(timestamp: str) -> float:
@@ -92,7 +92,7 @@ class Session:
 
     def key_of(self, item: dict[str, Any]) -> str:
         kind, identifier = item["aggregateType"].removesuffix(f"-{self.serial}"), item["aggregateId"]
-        key = f"{kind}/{identifier.split('-')[0]}"
+        key = f"{kind}/{identifier.split('::')[0]}"
         return key if self.chosen.get(key) == identifier else f"{kind}/{identifier}"
 
     def adopt(self, key: str, identifier: str) -> None:
@@ -170,7 +170,10 @@ class Session:
         return answer.json if answer.status == 200 else None
 
     def verify(self, what: str, key: str, region: str) -> None:
-        self.compare(what, key, region, self.fetch(key, region))
+        if self.world.owns(key):
+            self.compare(what, key, region, self.fetch(key, region))
+        else:
+            expect_status(what, self.get(region, "/state/" + self.name(key)), 421)
 
     def settle(self, what: str, key: str, regions: Iterable[str]) -> None:
         """Waits for what no causal token covers: volatile state, and events that the nodes write by themselves."""
@@ -202,12 +205,12 @@ class Session:
             raise Difference(found.kind, found.detail, waited=True) from None
 
     def keys_of(self, kind: str) -> list[str]:
-        return [key for key in KEYS if type_of(key) == kind]
+        return [key for key in KEYS if type_of(key) == kind and self.world.owns(key)]
 
 
 def prefix_of(key: str) -> str:
-    """A chosen id begins with the model's id, so that both have the same order."""
-    return key.split("/")[1] + "-"
+    """A chosen id begins with the model's id, so that both have the same order and shard."""
+    return key.split("/")[1] + "::"
 
 
 def actor_of(step: Step) -> str:

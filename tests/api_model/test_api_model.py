@@ -15,6 +15,7 @@ import known
 import scripts
 from features import Coverage
 from generate import draw_faults
+from growth import add_growth
 from outcomes import Difference
 from recipes import Recipes
 from regions import Regions
@@ -54,7 +55,7 @@ class Run:
 
     def play_random_round(self, number: int, count: int) -> None:
         rng = random.Random(f"{self.options.seed}/{number}")
-        faults = draw_faults(rng)
+        faults = add_growth(rng, draw_faults(rng)) if self.options.growth else draw_faults(rng)
 
         def source(focus: list[str], seed: float) -> Source:
             made: dict[Scenario, Recipes] = {}
@@ -75,7 +76,7 @@ class Run:
         end, number = time.monotonic() + self.options.seconds, 0
         while not self.failures or self.options.keep_going:
             wants_pairs = self.coverage.unmet() and number < ROUNDS_MAX and not self.failures
-            if time.monotonic() >= end and not wants_pairs:
+            if time.monotonic() >= end and (number > 0 if self.options.growth else not wants_pairs):
                 break
             number += 1
             is_last_pairs = time.monotonic() >= end and len(self.coverage.unmet()) < 20
@@ -113,6 +114,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=0, help="play random rounds for at least this long")
     parser.add_argument("--script", type=scripts.find, action="append", help="replay only this file or regression")
     parser.add_argument("--no-regressions", action="store_true", help="play only random rounds")
+    parser.add_argument("--growth", action="store_true", help="split and convert in each round; plays at least one")
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
     parser.add_argument("--patience", type=float, default=30, help="seconds after which a wait has run out")
@@ -139,7 +141,7 @@ def main() -> None:
     if differences:
         error = WaitExpired if all(difference.is_timeout for difference in differences) else AssertionError
         raise error("the regions differ from the model: " + "; ".join(difference.kind for difference in differences))
-    if not options.script and run.coverage.unmet():
+    if not (options.script or options.growth) and run.coverage.unmet():
         raise AssertionError(f"features that never met: {sorted(map(sorted, run.coverage.unmet()))}")
 
 

@@ -98,6 +98,8 @@ def merge(session: Session, separated: list[Event]) -> None:
         if not world.schema(key).ttl and not world.is_erased(key, REGIONS[0]):
             check_determined(world, key, events)
     verdicts = breaches(world, separated)
+    if any(len(set(map(world.owns, verdict.event.changes))) > 1 for verdict in verdicts):
+        raise Undetermined("a violation by an event whose aggregates a split has separated")
     compensate(world, verdicts)
     session.verdicts += verdicts
     if verdicts:
@@ -106,7 +108,7 @@ def merge(session: Session, separated: list[Event]) -> None:
         if world.schema(key).ttl or any(key in verdict.event.changes for verdict in verdicts) or (
                 session.has_expired(key, REGIONS[0])):
             session.settle("after the regions met", key, REGIONS)
-        elif events:
+        elif events and world.owns(key):
             audits.after_merge(world, key, events, session.fetch(key, REGIONS[0]))
             for region in REGIONS:
                 session.verify("after the regions met", key, region)
@@ -131,7 +133,7 @@ def listed(session: Session, region: str) -> list[list[str]]:
 
 def expected(session: Session, region: str) -> list[list[str]]:
     return sorted([repr(each.event), each.key, each.done, text(sorted(each.violations))] for each in session.verdicts
-                  if not session.world.is_erased(each.key, region))
+                  if session.world.owns(each.key) and not session.world.is_erased(each.key, region))
 
 
 def await_verdicts(session: Session) -> None:

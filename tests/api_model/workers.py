@@ -38,7 +38,8 @@ class Queue:
                 if event in due and event.identity[0] and not event.optional and self.concerns(event)]
 
     def concerns(self, event: Event) -> bool:
-        return any(key.startswith(DURABLE_TYPES) and not self.world.schema(key).ttl for key in event.changes)
+        return self.world.delivers(event) and any(
+            key.startswith(DURABLE_TYPES) and not self.world.schema(key).ttl for key in event.changes)
 
     def take(self, limit: int, outcome: str) -> None:
         """`outcome` is done, fail (the worker reports that all events failed), or die (it never answers)."""

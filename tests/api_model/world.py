@@ -1,5 +1,6 @@
 """The events of one scenario, and which region has which of them. States are computed from these sets."""
 import time
+import zlib
 from dataclasses import dataclass, field
 from typing import Collection, Iterable, Iterator, Optional
 
@@ -19,6 +20,10 @@ Groups = tuple[tuple[str, ...], ...]
 
 def type_of(key: str) -> str:
     return key.split("/")[0]
+
+
+def is_placed(identifier: str, shard: tuple[int, int]) -> bool:
+    return zlib.crc32(identifier.encode()) % shard[1] == shard[0]
 
 
 @dataclass(eq=False)
@@ -57,12 +62,19 @@ class World:
         self.known: dict[str, frozenset[Event]] = {region: frozenset() for region in REGIONS}
         self.groups: Groups = (REGIONS,)  # regions that reach each other; a stopped region is a group of its own
         self.schemas = {kind: Schema() for kind in TYPES}
+        self.shard = (0, 1)  # that receives the requests
         self.clock = self.events_when_linked = 0
         self.states: dict[tuple[str, tuple[Event, ...]], State] = {}
 
     @property
     def is_linked(self) -> bool:
         return len(self.groups) == 1
+
+    def owns(self, *keys: str) -> bool:
+        return all(is_placed(key.split("/")[1], self.shard) for key in keys)
+
+    def delivers(self, event: Event) -> bool:
+        return self.owns(*list(event.changes)[:1])
 
     def group(self, region: str) -> tuple[str, ...]:
         return next(group for group in self.groups if region in group)

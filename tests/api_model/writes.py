@@ -438,6 +438,8 @@ def retry(session: Session, step: Step) -> None:
         raise Skip("no durable write with a key to repeat")
     if not world.is_linked and (region != sent.region or any(world.schema(key).has_homes for key in sent.keys)):
         raise Skip("the region may not have heard of the first request")
+    if not world.owns(*sent.keys):
+        raise Skip("an aggregate is in another shard")
     method, path, body, headers = sent.request
     actor = sent.actor
     is_erased = any(world.is_erased(key, region) for key in sent.keys)
