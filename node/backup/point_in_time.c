@@ -53,16 +53,17 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     return error != 0 ? error : walk->records.failed;
 }
 
-/* All successors must have the same records of their predecessor. */
+/* All successors must have the same records of their predecessor, and the sealed files would replace the new timeline.
+ */
 static int check_split(struct gs_store *store, const struct walk *walk, struct gs_problem *problem) {
     struct gs_split_state split = {0};
     const int error = gs_split_read(store, &split);
-    if (error == 0 && split.stage == GS_SPLIT_SEALED) {
+    if (error == 0 && (split.stage == GS_SPLIT_SEALED || split.stage == GS_SPLIT_BECOMING)) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "--at cannot truncate a store that is sealed for a split. Restore it without --at, run "
-                              "globalstate split --unseal, and use a backup of the result");
+                              "--at does not apply to a store that is sealed for a split. Restore it without --at, "
+                              "finish or cancel the split, and use a backup of the result");
     }
-    if (error == 0 && walk->after < split.position) {
+    if (error == 0 && walk->dropped > 0 && walk->after < split.position) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
                               "--at is before the split %s that created this shard. Use a later time, or restore all "
                               "regions from backups of the cluster before the split",
@@ -76,7 +77,7 @@ int gs_point_in_time_restore(struct gs_store *store, uint64_t at_ms, uint64_t *r
     struct walk walk = {.at_ms = at_ms, .after = store->log_base.position};
     int error = gs_vector_copy(&walk.kept, &store->log_base.heads);
     error = error != 0 ? error : store->methods->replay(store, visit, &walk);
-    error = error == 0 && walk.dropped > 0 ? check_split(store, &walk, problem) : error;
+    error = error != 0 ? error : check_split(store, &walk, problem);
     if (error == 0 && walk.dropped > 0 && (store->log_base.position > 0 || gs_hlc_ms(store->log_base.clock) > at_ms)) {
         error =
             gs_problem_set(problem, GS_EINVAL, NULL,

@@ -98,16 +98,21 @@ class ReleasedData(unittest.TestCase):
     def test_conversion_to_postgres(self):
         for release in RELEASES:
             with self.subTest(release), Postgres() as server, \
-                    Released(PROGRAM, server, release.commit, start=False) as cluster:
+                    Released(PROGRAM, server, release.commit, start=False, GS_ACK_INTERVAL="100") as cluster:
                 node, url = cluster["eu-west"], server.create("eu-west")
                 for command in ("backup", "restore"):
                     done = cluster.run(command, node.directory + "/backup", **node.environment())
                     self.assertEqual(done.returncode, 0, done)
                     node.extra.update(DATABASE_URL=url, GS_DATA_DIR=node.directory + "/empty")
                 self.check_store(cluster, node, url)
+                node.extra["GS_CLOSE_AFTER"] = "0"  # inheriting rights writes events, which would change the responses
                 cluster.start()
                 self.check_answers(cluster, lambda node, path: without_incarnations(ask(node, path)))
+                node.stop()
+                node.extra["GS_CLOSE_AFTER"] = "200"
+                node.start()
                 cluster.wait_linked()
+                wait_for("the old incarnation is closed", lambda: all(each.status()["closed"] for each in cluster), 60)
                 self.check_writes(cluster)
                 for feature in features_of(release, cluster) if release == RELEASES[-1] else ():
                     with self.subTest(release, feature=type(feature).__name__):

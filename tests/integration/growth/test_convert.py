@@ -14,6 +14,7 @@ import sys
 import unittest
 from pathlib import Path
 
+from support import splitting
 from support.backups import reseal, without_incarnations
 from support.builders import assign, increment
 from support.cluster import Cluster, assert_equal_digests
@@ -111,7 +112,7 @@ class Conversion(unittest.TestCase):
         return {path: self.get(path) for path in paths}
 
     def test_a_region_moves_while_another_serves(self):
-        self.begin((EU, US), start=False, GS_START_WAIT="100")
+        self.begin((EU, US), start=False, GS_START_WAIT="100", GS_RETENTION="unused=1s")  # makes checkpoints frequent
         eu, us = self.cluster
         us.start()
         us.write("hero/ada", assign("/name", "us"))
@@ -133,6 +134,8 @@ class Conversion(unittest.TestCase):
         self.assertEqual(eu.call("GET", "/state/hero/ada", bearer="").status, 401)
         job = "/sync/" + succeed(eu.call("POST", "/sync", {"mode": "verify"})).json["syncId"]
         wait_for_progress("the job ends", lambda: self.get(job)["status"] == "completed")
+        wait_for_progress("a checkpoint has both kinds of large state", lambda: query(
+            self.data / "globalstate.db", "SELECT 1 FROM state_pieces, state_bodies"), 70)
         cursor = self.get("/events?limit=3")["next"]
         before = {path: self.get(path) for path in (
             job, "/conflicts", "/state/hero/large", "/state/hero/patched", "/events/hero/ada", "/events/hero/4499",
@@ -146,7 +149,6 @@ class Conversion(unittest.TestCase):
         for stage in ("copying the checkpoint", "replaying", "indexing", "copying the audit log"):
             self.assertEqual(done.stderr.count(stage + ": 100%"), 1, done.stderr)
         self.check_tables()
-        self.assertNotEqual(self.rows("SELECT count(*) FROM state_pieces"), ["0"])
         self.command("verify", "--store", f"sqlite:{self.data}/globalstate.db")
         us.write("guild/red", increment("/n"))
         self.check_same(before)
@@ -163,7 +165,7 @@ class Conversion(unittest.TestCase):
         self.begin((EU, US), start=False, GS_BOOTSTRAP_EVENTS="100", GS_START_WAIT="100")
         eu, us = self.cluster
         us.start()
-        for first in range(0, 1500, 500):
+        for first in (0, 500, 1000) * 6:
             succeed(us.call("POST", "/events", events("hero", range(first, first + 500))))
         eu.start()
         self.cluster.wait_converged()
@@ -171,7 +173,7 @@ class Conversion(unittest.TestCase):
             succeed(node.call("POST", "/events", events("hero", (0, 999, "new"))))
         self.cluster.wait_converged()
         before = {path: self.get(path) for name in (0, 998, 999, "new")
-                  for path in (f"/events/hero/{name}", f"/state/hero/{name}?atVersion=2")}
+                  for path in (f"/events/hero/{name}", f"/state/hero/{name}?atVersion=7")}
         self.convert()
         self.assertEqual(self.rows("SELECT count(*) FROM log_base"), ["1"])
         self.check_tables()
@@ -182,13 +184,13 @@ class Conversion(unittest.TestCase):
         self.begin(GS_RETENTION="combat=1s")
         for kind in ("combat", "hero") * 3:
             succeed(self.node.call("POST", "/events", events(kind, "ab")))
-        self.node.stop()  # writes the checkpoint that retention waits for
-        self.node.start()
         wait_for_progress("events are removed", lambda: self.get("/events/combat/a").get("gone") == 3, 70)
         self.node.stop()
-        self.node.extra["GS_RETENTION"] = "combat=1d"
+        self.node.extra["GS_RETENTION"] = "combat=1d,unused=1s"
         self.node.start()
         succeed(self.node.call("POST", "/events", events("combat", "aacc")))
+        wait_for_progress("a checkpoint includes events that are still in the log", lambda: query(
+            self.data / "globalstate.db", "SELECT 1 FROM aggregate_states WHERE id = 'c'"), 70)
         before = {path: self.get(path) for name in ("combat/a", "combat/b", "combat/c", "hero/a")
                   for path in (f"/events/{name}", *(f"/state/{name}?atVersion={version}" for version in (1, 3, 4)))}
         self.convert()
@@ -230,6 +232,35 @@ class Conversion(unittest.TestCase):
         self.node.start()
         self.assertEqual(self.node.state("hero/ada"), {"gold": 1})
         self.assertEqual(len(self.get("/events/hero/ada")["events"]), 1)
+
+    def test_a_sealed_store_and_a_successor(self):
+        self.begin(GS_SHARD="1/2")
+        for name in "ab":
+            self.node.write("hero/" + name, increment("/gold"))
+        before = {"/events/hero/a": self.get("/events/hero/a")}
+        at = self.get("/events/hero/a")["events"][0]["timestamp"]
+        self.node.stop()
+        self.node.start()
+        self.node.write("hero/b", increment("/gold"))
+        self.node.stop()
+        name = splitting.seal(self.cluster, 4)
+        self.back_up()
+        self.refuses("sealed", "restore", self.backup, "--at", at, GS_DATA_DIR=str(self.new_folder()))
+        for url in (self.new_database(), None):
+            self.node.extra.update(DATABASE_URL=url, GS_DATA_DIR=str(self.new_folder()), GS_SHARD="1/2")
+            self.command("restore", self.backup)
+            if url:
+                self.check_tables()
+            self.refuses("sealed", "serve")
+            self.node.extra["GS_SHARD"] = "3/4"
+            self.command("split", "--become", "3/4", "--split", name)
+            self.check_same(before)
+            self.node.stop()
+        self.node.start()
+        self.convert()
+        self.refuses("before the split", "restore", self.backup, "--at", at, DATABASE_URL=self.new_database())
+        self.check_same(before)
+        self.assertEqual(list(self.node.states("hero")), ["hero/a"])
 
     def test_refusals(self):
         self.begin()
