@@ -105,6 +105,13 @@ class Conversion(unittest.TestCase):
             self.assertEqual(self.get(path), response, path)
         self.assertNotIn("discarded", self.node.log())
 
+    def checkpoint(self, sql):
+        """Waits until `sql` finds a row in SQLite. A node writes a checkpoint soon after it has replayed its log."""
+        self.node.stop()
+        self.node.start()
+        wait_for_progress(sql, lambda: query(self.data / "globalstate.db", sql), 70)
+        self.cluster.wait_linked()
+
     def audit(self):
         """Reads are omitted, because the test itself adds to their sums."""
         paths = [f"/audit?{each}" for each in ("kind=write", "kind=refusal", "kind=admin", "target=/state/hero/",
@@ -112,7 +119,7 @@ class Conversion(unittest.TestCase):
         return {path: self.get(path) for path in paths}
 
     def test_a_region_moves_while_another_serves(self):
-        self.begin((EU, US), start=False, GS_START_WAIT="100", GS_RETENTION="unused=1s")  # makes checkpoints frequent
+        self.begin((EU, US), start=False, GS_START_WAIT="100")
         eu, us = self.cluster
         us.start()
         us.write("hero/ada", assign("/name", "us"))
@@ -132,10 +139,9 @@ class Conversion(unittest.TestCase):
         self.cluster.wait_converged()
         eu.write("profile/bob", assign("/mail", "bob@example.com"))
         self.assertEqual(eu.call("GET", "/state/hero/ada", bearer="").status, 401)
+        self.checkpoint("SELECT 1 FROM state_pieces, state_bodies")
         job = "/sync/" + succeed(eu.call("POST", "/sync", {"mode": "verify"})).json["syncId"]
         wait_for_progress("the job ends", lambda: self.get(job)["status"] == "completed")
-        wait_for_progress("a checkpoint has both kinds of large state", lambda: query(
-            self.data / "globalstate.db", "SELECT 1 FROM state_pieces, state_bodies"), 70)
         cursor = self.get("/events?limit=3")["next"]
         before = {path: self.get(path) for path in (
             job, "/conflicts", "/state/hero/large", "/state/hero/patched", "/events/hero/ada", "/events/hero/4499",
@@ -184,13 +190,13 @@ class Conversion(unittest.TestCase):
         self.begin(GS_RETENTION="combat=1s")
         for kind in ("combat", "hero") * 3:
             succeed(self.node.call("POST", "/events", events(kind, "ab")))
+        self.checkpoint("SELECT 1 FROM checkpoints")
         wait_for_progress("events are removed", lambda: self.get("/events/combat/a").get("gone") == 3, 70)
         self.node.stop()
-        self.node.extra["GS_RETENTION"] = "combat=1d,unused=1s"
+        self.node.extra["GS_RETENTION"] = "combat=1d"
         self.node.start()
         succeed(self.node.call("POST", "/events", events("combat", "aacc")))
-        wait_for_progress("a checkpoint includes events that are still in the log", lambda: query(
-            self.data / "globalstate.db", "SELECT 1 FROM aggregate_states WHERE id = 'c'"), 70)
+        self.checkpoint("SELECT 1 FROM aggregate_states WHERE id = 'c'")
         before = {path: self.get(path) for name in ("combat/a", "combat/b", "combat/c", "hero/a")
                   for path in (f"/events/{name}", *(f"/state/{name}?atVersion={version}" for version in (1, 3, 4)))}
         self.convert()
