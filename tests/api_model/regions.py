@@ -1,4 +1,4 @@
-"""Three real regions, and the faults that affect all scenarios at once: separation, restart, drain, eviction, growth."""
+"""Three real regions, and what affects all scenarios at once: separation, restart, drain, eviction and growth."""
 import contextlib
 import itertools
 import json
