@@ -2,9 +2,10 @@
 import { type Operations, ROUTES } from "./generated/operations.js";
 import { stringifyJson } from "./json.js";
 import type { Reply } from "./outcome.js";
-import { Problem } from "./problem.js";
+import { NoAnswer, Problem } from "./problem.js";
 import { isRepeatable } from "./repeatable.js";
-import type { Shards } from "./shards.js";
+import type { Retries } from "./retries.js";
+import { Shards } from "./shards.js";
 import type { Call } from "./transport.js";
 
 const STREAM_BODY_MAX = 65_536; // characters; an oversized message would close the WebSocket for all calls
@@ -86,11 +87,11 @@ export class Calls {
         call.region = via === undefined ? undefined : regions.find(via);
         // `createState` always sends a key, which determines the new aggregate's id.
         if (key === undefined || (volatile.has(type) && id !== "createState")) {
-            return retries.send(call);
+            return this.#send(retries, call);
         }
         try {
             const headers = { ...call.headers, "Idempotency-Key": key };
-            return await retries.send({ ...call, headers, idempotent: true });
+            return await this.#send(retries, { ...call, headers, idempotent: true });
         } catch (error) {
             if (!(error instanceof Problem && error.code === "volatile_type" && error.field === "Idempotency-Key")) {
                 throw error;
@@ -108,7 +109,26 @@ export class Calls {
             return this.#sendAction(call, options, {});
         }
         const { regions, retries } = this.shards.forCall(call, options.body);
-        return retries.send({ ...call, region: options.via === undefined ? undefined : regions.find(options.via) });
+        call.region = options.via === undefined ? undefined : regions.find(options.via);
+        return this.#send(retries, call);
+    }
+
+    /** The successor that replays a creation from before a split may not have the aggregate. */
+    async #send(retries: Retries, call: Call): Promise<Reply> {
+        const reply = await retries.send(call);
+        const { layout } = this.shards;
+        const { location = "", shard } = reply.headers;
+        const id = layout.isAuto && reply.status === 204 ? /^\/state\/[^/]+\/(.+)/.exec(location)?.[1] : undefined;
+        if (!id || !shard || parseInt(shard) === this.shards.indexOf(decodeURIComponent(id))) {
+            return reply;
+        }
+        const { signal, timeout } = call;
+        try {
+            const calls = new Calls(new Shards(layout, layout.first));
+            return await calls.request("GET", location, { signal, timeout });
+        } catch (error) {
+            throw signal?.aborted ? error : new NoAnswer(true, call.headers["Idempotency-Key"], error);
+        }
     }
 
     async #sendAction(call: Call, { via }: RequestOptions, given: { idempotencyKey?: unknown }): Promise<Reply> {
@@ -135,6 +155,7 @@ export class Calls {
         const waits = [headers["Wait"], headers["Causal-Wait"], feedMs, pollMs];
         return {
             method, target, headers, body, reads, isAction, signal, timeout,
+            follow: this.shards.follower(options.body),
             waitMs: Math.min(1e9, waits.reduce<number>((sum, wait) => sum + (Number(wait) || 0), 0)),
             idempotent: reads || isWorker || "Idempotency-Key" in headers || method === "PUT" || method === "DELETE",
             // Only HTTP can cancel a waiting `take`. On a WebSocket, it would lease events to a stopped worker.

@@ -68,7 +68,7 @@ interface Settings {
     isMissing(signal: AbortSignal): Promise<boolean>;
     /** Whether to find out if the node serves requests. */
     requests: boolean;
-    shard: number | undefined;
+    shard: string | undefined;
     ended(end: End): void;
 }
 

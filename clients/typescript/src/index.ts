@@ -9,14 +9,15 @@ import {
 import type { WebSocketType } from "./connection.js";
 import { type Operations, ROUTES } from "./generated/operations.js";
 import type { PastState } from "./generated/schemas.js";
+import { Layout, type Shard, SHARDS_MAX } from "./layout.js";
 import { Live } from "./live.js";
 import type { Reply } from "./outcome.js";
 import { Problem } from "./problem.js";
 import { type RegionAddress, Regions } from "./regions.js";
-import { Retries } from "./retries.js";
-import { type Shard, Shards, SHARDS_MAX } from "./shards.js";
+import { Keys, Retries } from "./retries.js";
+import { Shards } from "./shards.js";
 import type { Handlers, Subscription } from "./subscribed.js";
-import { Transport } from "./transport.js";
+import { DISCOVERY, Transport } from "./transport.js";
 import { work, type WorkEvent, type WorkHandler, type WorkOptions } from "./worker.js";
 
 export type * from "./api.js";
@@ -42,8 +43,9 @@ export interface Options {
     fetch?: typeof globalThis.fetch;
     /** With "websocket", requests use the WebSocket where possible. That is the default unless `fetch` is given. */
     requests?: "websocket" | "http";
-    /** The number of shards, if the deployment has shards. `regions` then lists their routers. */
-    shards?: number | undefined;
+    /** "auto" learns the number of shards, if any, and follows splits. A number fixes it. With shards, `regions` lists
+     * their routers. */
+    shards?: number | "auto" | undefined;
 }
 
 export interface Answer<Body = unknown> {
@@ -118,7 +120,7 @@ export class GlobalState {
     /** Every operation of the OpenAPI document, by `operationId`: `api.putSchema({ type, body })`. */
     readonly api: Methods;
     readonly #shards: Shards;
-    readonly #shardClients: GlobalState[] = [];
+    readonly #shardClients = new Map<Shard, GlobalState>();
     readonly #calls: Calls;
     readonly #warned = new Set<string>();
 
@@ -128,9 +130,19 @@ export class GlobalState {
         this.api = this.#calls.methods;
     }
 
-    /** The option `shards`, or 1. */
+    /** The number of shards, or 1 without shards. With "auto", it is the number that the client has learned so far. */
     get shardCount(): number {
         return this.#shards.all.length;
+    }
+
+    /** Returns `shardCount`. With "auto", it first asks a region for the current number. */
+    async discoverShards({ signal, timeout }: Pick<CallOptions, "signal" | "timeout"> = {}): Promise<number> {
+        const { layout } = this.#shards;
+        if (layout.isAuto) {
+            await layout.first.retries.send({ ...DISCOVERY, signal, timeout });
+            layout.needsDiscovery = false;
+        }
+        return this.shardCount;
     }
 
     /** Returns the number of the shard that has the aggregates with this id. */
@@ -141,8 +153,10 @@ export class GlobalState {
     /** Returns a client that sends all calls to one shard. It shares this client's connections and causal tokens. */
     shard(index: number): GlobalState {
         const shard = this.#shards.at(index);
-        const options = { regions: [], [SHARDS]: new Shards(this.#shards.all, shard) };
-        return shard === this.#shards.only ? this : this.#shardClients[index] ??= new GlobalState(options);
+        const options = { regions: [], [SHARDS]: new Shards(this.#shards.layout, shard) };
+        const client = shard === this.#shards.only ? this : this.#shardClients.get(shard) ?? new GlobalState(options);
+        this.#shardClients.set(shard, client);
+        return client;
     }
 
     /** The newest causal token. A client that is given this token reads this client's writes. */
@@ -263,15 +277,12 @@ export class GlobalState {
     /** Calls `handler` for each event of a subscription, at least once. An event is redelivered if the handler throws.
      * Resolves after `signal` aborts, and rejects if the node rejects the worker. */
     work(subscription: string, handler: WorkHandler, options: WorkOptions = {}): Promise<void> {
-        return work(this.api, subscription, handler, options);
+        return work(this.#shards, subscription, handler, options);
     }
 
     /** Ends all live queries and closes the WebSockets. Calls in progress and later calls use HTTP. */
     close(): void {
-        for (const { live, transport } of this.#shards.used) {
-            live.close();
-            transport.close();
-        }
+        this.#shards.close();
     }
 
     /** Version 0.2 ignored unknown options, so they cause a warning instead of an error. */
@@ -298,18 +309,22 @@ function shardsOf(options: Options): Shards {
     if (requests !== "websocket" && requests !== "http") {
         throw new TypeError('requests: must be "websocket" or "http"');
     }
-    if (count !== undefined && !(Number.isInteger(count) && count >= 1 && count <= SHARDS_MAX)) {
-        throw new TypeError(`shards: must be an integer from 1 to ${SHARDS_MAX}, such as 3`);
+    const isAuto = count === "auto";
+    if (count !== undefined && !isAuto && !(Number.isInteger(count) && count >= 1 && count <= SHARDS_MAX)) {
+        throw new TypeError(`shards: must be an integer from 1 to ${SHARDS_MAX}, such as 3, or "auto"`);
     }
-    const all = Array.from({ length: count ?? 1 }, (_, index): Shard => {
+    const keys = new Keys();
+    const layout = new Layout(isAuto ? 0 : count ?? 0, isAuto, (place, owner) => {
         const regions = new Regions(options.regions);
+        const streams = owner.retired[0]?.transport.streamsRequests ?? requests === "websocket"; // false after close()
         const transport = new Transport(regions, typeof token === "function" ? token : () => token ?? undefined,
-            options.fetch ?? ((...request) => globalThis.fetch(...request)), WebSocket, requests === "websocket",
-            count === undefined ? undefined : { index, count });
-        const retries = new Retries(regions, transport, options.timeout ?? 30_000);
-        return { regions, transport, retries, live: new Live(regions, transport), volatile: new Set() };
+            options.fetch ?? ((...request) => globalThis.fetch(...request)), WebSocket, streams, place, owner);
+        const retries = new Retries(regions, transport, options.timeout ?? 30_000, isAuto ? keys : new Keys(), owner);
+        const live = new Live(regions, transport, (subscribe) => new Shards(owner, shard).forQuery(subscribe).live);
+        const shard: Shard = { ...place, regions, transport, retries, live, volatile: new Set() };
+        return shard;
     });
-    return new Shards(all, count === undefined ? all[0] : undefined);
+    return new Shards(layout, layout.count === 0 ? layout.first : undefined);
 }
 
 /** Programs pass one options object to both reads and writes, so a method ignores these where they do not apply. Each

@@ -16,7 +16,9 @@ export class Live {
     #running = false;
     #count = 0;
 
-    constructor(private readonly regions: Regions, private readonly transport: Transport) {}
+    /** `successorFor` chooses where a query continues after a split, and throws if no single shard covers it. */
+    constructor(private readonly regions: Regions, private readonly transport: Transport,
+        private readonly successorFor: (subscribe: Subscribe) => Live) {}
 
     subscribe<T>(subscribe: Subscribe, handlers: Handlers<T>): Subscription<T> {
         const { WebSocket } = this.transport;
@@ -24,14 +26,30 @@ export class Live {
             throw new TypeError(
                 "this platform has no WebSocket: pass the one from the ws package, new GlobalState({ …, WebSocket })");
         }
-        const id = `s${++this.#count}`;
-        const subscribed = new Subscribed<T>(id, subscribe, handlers, () => this.#leave(id));
+        const subscribed = new Subscribed<T>(subscribe, handlers);
+        this.#add(subscribed, WebSocket);
+        return subscribed;
+    }
+
+    #add(subscribed: Subscribed<unknown>, WebSocket: WebSocketType): void {
+        const id = subscribed.id = `s${++this.#count}`;
+        subscribed.leave = () => this.#leave(id);
         this.#subscribed.set(id, subscribed);
         this.#connection?.send(subscribed.request());
         if (!this.#running) {
             void this.#run(WebSocket);
         }
-        return subscribed;
+    }
+
+    #moveToSuccessors(WebSocket: WebSocketType): void {
+        for (const subscribed of this.#subscribed.values()) {
+            subscribed.leave();
+            try {
+                this.successorFor(subscribed.subscribe).#add(subscribed, WebSocket);
+            } catch (error) {
+                subscribed.fail(error as Error);
+            }
+        }
     }
 
     close(): void {
@@ -51,13 +69,17 @@ export class Live {
         this.#running = true;
         let candidates = this.regions.all; // without the regions that have just reported that they serve no WebSocket
         for (let attempt = 0; this.#subscribed.size > 0; attempt++) {
+            if (this.transport.isRetired) {
+                this.#moveToSuccessors(WebSocket);
+                break;
+            }
             if (this.transport.replacedMs > 0) {
                 await within(new Promise<void>((resolve) => (this.#detach = resolve)), this.transport.replacedMs);
                 continue;
             }
             const region = this.regions.choose(candidates);
             const end = await this.#follow(this.transport.connect(region, WebSocket));
-            if (end === undefined) {
+            if (end === undefined || (this.transport.isRetired && !end.heard)) {
                 continue;
             }
             const others = candidates.filter((other) => other !== region);

@@ -17,7 +17,7 @@ export class Region {
     #failures = 0;
     #restsUntil = 0;
 
-    constructor(address: string | RegionAddress) {
+    constructor(address: string | RegionAddress, readonly index: number) {
         const { url, stream } = typeof address === "string" ? { url: address, stream: undefined } : address;
         this.url = url.replace(/\/+$/, "");
         new URL(url); // throws a TypeError if the address is invalid
@@ -59,7 +59,7 @@ export class Regions {
         if (addresses.length === 0) {
             throw new TypeError("regions: at least one region is required");
         }
-        this.all = addresses.map((address) => new Region(address));
+        this.all = addresses.map((address, index) => new Region(address, index));
     }
 
     /** The first that does not rest, or the one whose rest ends first. */
@@ -94,6 +94,13 @@ export class Regions {
         this.#marks = this.#marks.filter((mark) => mark.token !== carried && mark.token !== token &&
             (mark.region !== region || mark.receivedAt > sentAt));
         this.#marks.push({ region, token, receivedAt: this.tick() });
+    }
+
+    /** Starts with the causal tokens of the shard that was split. */
+    inherit(predecessor: Regions): void {
+        this.#marks = predecessor.#marks
+            .map((mark) => ({ ...mark, region: mark.region && this.all[mark.region.index] }));
+        this.#turn = predecessor.#turn;
     }
 
     get causalToken(): string | undefined {

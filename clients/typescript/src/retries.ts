@@ -1,5 +1,6 @@
 // Retries a call until it has a final result, and chooses the region for each attempt. A write that may have been
 // applied in one region is never sent to another, unless it is repeatable.
+import type { Layout } from "./layout.js";
 import type { Reply } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
@@ -9,15 +10,23 @@ import type { Call, Transport } from "./transport.js";
 const UNCERTAIN_KEYS_MAX = 10_000;
 /** Like most 422 responses, these codes show that the region did not find the key and ran the action. */
 const AFTER_RUN = new Set(["insufficient_rights", "wrong_season", "erased", "home_unreachable"]);
+/** After a split, these codes can reject the retry of a write that was applied before it. */
+const PLACEMENT = new Set(["wrong_shard", "cross_shard", "shard_required"]);
+
+/** The unsettled writes, by idempotency key. */
+export class Keys {
+    /** The index of the region that may have applied the write. */
+    readonly uncertain = new Map<string, number>();
+    readonly running = new Map<string, Promise<Reply>>();
+}
 
 export class Retries {
-    readonly #uncertain = new Map<string, Region>(); // by idempotency key: the region that may have applied the write
-    readonly #running = new Map<string, Promise<Reply>>(); // by idempotency key
-
     constructor(
         private readonly regions: Regions,
         private readonly transport: Transport,
         private readonly timeout: number,
+        private readonly keys: Keys,
+        private readonly layout: Layout,
     ) {}
 
     /** Writes with the same key take turns, because they could otherwise choose different regions. */
@@ -27,20 +36,20 @@ export class Retries {
         if (key === undefined || call.repeatable) {
             return this.#run(call, key, end);
         }
-        for (let other; (other = this.#running.get(key)) !== undefined;) {
+        for (let other; (other = this.keys.running.get(key)) !== undefined;) {
             if (!await within(other.then(() => true, () => true), end - Date.now(), call.signal)) {
                 throw new NoAnswer(true, key, new Error("another call with this idempotency key is in progress"));
             }
         }
-        const reply = this.#run(call, key, end).finally(() => this.#running.delete(key));
-        this.#running.set(key, reply);
+        const reply = this.#run(call, key, end).finally(() => this.keys.running.delete(key));
+        this.keys.running.set(key, reply);
         return reply;
     }
 
     /** True if a write with this call's key is in progress or uncertain. */
     isUnsettled(call: Call): boolean {
         const key = keyOf(call);
-        return key !== undefined && (this.#running.has(key) || this.#uncertain.has(key));
+        return key !== undefined && (this.keys.running.has(key) || this.keys.uncertain.has(key));
     }
 
     /** Returns the current access token. Throws if the token function throws or outlasts the call. */
@@ -61,8 +70,8 @@ export class Retries {
     }
 
     async #run(call: Call, key: string | undefined, end: number): Promise<Reply> {
-        const earlier = key === undefined ? undefined : this.#uncertain.get(key);
-        const unsure = new Set<Region>(earlier && [earlier]);
+        const earlier = key === undefined ? undefined : this.keys.uncertain.get(key);
+        const unsure = new Set<number>(earlier === undefined ? [] : [earlier]);
         try {
             const reply = await this.#attempt(call, unsure, end);
             unsure.clear();
@@ -74,32 +83,39 @@ export class Retries {
         }
     }
 
-    #remember(key: string, region: Region | undefined): void {
-        this.#uncertain.delete(key);
-        if (region !== undefined && this.#uncertain.set(key, region).size > UNCERTAIN_KEYS_MAX) {
-            this.#uncertain.delete(this.#uncertain.keys().next().value as string);
+    #remember(key: string, region: number | undefined): void {
+        this.keys.uncertain.delete(key);
+        if (region !== undefined && this.keys.uncertain.set(key, region).size > UNCERTAIN_KEYS_MAX) {
+            this.keys.uncertain.delete(this.keys.uncertain.keys().next().value as string);
         }
     }
 
     /** Updates `unsure`, the regions that may have applied the write. */
-    async #attempt(call: Call, unsure: Set<Region>, end: number): Promise<Reply> {
+    async #attempt(call: Call, unsure: Set<number>, end: number): Promise<Reply> {
         const key = call.headers["Idempotency-Key"];
-        const choose = (): Region =>
-            (call.repeatable ? undefined : [...unsure][0]) ?? call.region ?? this.regions.choose();
-        const currentToken = async (): Promise<string | undefined> => {
-            try {
-                return await this.token(call, end);
-            } catch (error) {
-                throw unsure.size > 0 && !call.signal?.aborted ? new NoAnswer(true, key, error) : error;
-            }
+        let { regions, transport } = this;
+        const choose = (): Region => {
+            const pinned = (call.repeatable ? undefined : [...unsure][0]) ?? call.region?.index;
+            return pinned === undefined ? regions.choose() : regions.find(pinned);
         };
+        const fail = (error: unknown): never => {
+            throw unsure.size > 0 && !call.signal?.aborted ? new NoAnswer(true, key, error) : error;
+        };
+        const currentToken = (): Promise<string | undefined> => this.token(call, end).catch(fail);
+        if (this.layout.needsDiscovery && !call.discovers) {
+            await within(this.layout.discover(choose()), (end - Date.now()) / 2, call.signal);
+        }
         let problem: Problem | undefined;
         let renewed = false;
         let token = await currentToken();
         let region = choose();
         for (let attempt = 0; ; attempt++) {
             throwIfAborted(call.signal);
-            const outcome = await this.transport.attempt(region, call, token, end);
+            if (transport.isRetired && call.follow !== undefined) {
+                ({ regions, transport } = await call.follow(call).catch(fail));
+                region = choose();
+            }
+            const outcome = await transport.attempt(region, call, token, end);
             if ("reply" in outcome) {
                 return outcome.reply;
             }
@@ -116,14 +132,14 @@ export class Retries {
                 throw unsure.size > 0 ? new NoAnswer(true, key, rejection) : rejection;
             }
             if (outcome.unsure && !call.reads) {
-                unsure.add(region);
+                unsure.add(region.index);
             }
             throwIfAborted(call.signal);
             if (outcome.error instanceof Problem && problem?.code !== "not_yet_stored") {
                 problem = outcome.error;
             }
             const next = choose();
-            const pauseMs = next !== region && next.restsUntil <= Date.now()
+            const pauseMs = (transport.isRetired && call.follow) || (next !== region && next.restsUntil <= Date.now())
                 ? 0 : Math.max(outcome.pauseMs, pauseAfter(attempt));
             if ((unsure.size > 0 && !call.idempotent) || Date.now() + pauseMs >= end) {
                 throw problem !== undefined && (unsure.size === 0 || problem.code === "not_yet_stored")
@@ -148,9 +164,9 @@ function followsKeyLookup(call: Call, { status, code }: Problem): boolean {
 }
 
 /** Removes the regions in which this rejection proves that no earlier attempt was applied. */
-function settle(call: Call, rejection: Error, region: Region, unsure: Set<Region>): void {
-    if (rejection instanceof Problem && followsKeyLookup(call, rejection)) {
-        unsure.delete(region);
+function settle(call: Call, rejection: Error, region: Region, unsure: Set<number>): void {
+    if (rejection instanceof Problem && !PLACEMENT.has(rejection.code) && followsKeyLookup(call, rejection)) {
+        unsure.delete(region.index);
         if (rejection.code === "volatile_type") {
             unsure.clear();
         }

@@ -1,31 +1,38 @@
-// Holds the connections and state of each shard, and chooses the shard of a call (section 10 of the specification).
+// Chooses the shard of a call (sections 10 and 14 of the specification).
 import type { Subscribe } from "./api.js";
-import type { Live } from "./live.js";
+import { type Layout, type Place, type Shard, SHARDS_MAX } from "./layout.js";
 import { problem } from "./problem.js";
-import type { Regions } from "./regions.js";
-import type { Retries } from "./retries.js";
 import { playerOfToken } from "./token_player.js";
-import type { Call, Transport } from "./transport.js";
+import type { Call } from "./transport.js";
 
-export const SHARDS_MAX = 64;
 const encoder = new TextEncoder();
+const WHOLE: Place = { index: 0, count: 0 };
 
-/** Everything that belongs to one shard, or to a deployment without shards. */
-export interface Shard {
-    regions: Regions;
-    transport: Transport;
-    retries: Retries;
-    live: Live;
-    /** The types that have rejected an idempotency key. */
-    volatile: Set<string>;
-}
-
-/** The shards that one client uses: `only`, or else the one of `all` that each call names. */
+/** The shards that one client uses: `only` or its successors, or else the one of `all` that each call names. */
 export class Shards {
-    constructor(readonly all: readonly Shard[], readonly only: Shard | undefined) {}
+    constructor(readonly layout: Layout, readonly only: Shard | undefined) {}
+
+    get all(): readonly Shard[] {
+        return this.layout.all;
+    }
 
     get used(): readonly Shard[] {
-        return this.only === undefined ? this.all : [this.only];
+        return this.layout.within(this.only ?? WHOLE);
+    }
+
+    /** `only`, unless it was split. */
+    get #single(): Shard | undefined {
+        return this.only?.transport.isRetired ? undefined : this.only;
+    }
+
+    close(): void {
+        const { index, count } = this.only ?? WHOLE;
+        for (const shard of [...this.layout.retired, ...this.all]) {
+            if (shard.count >= count && shard.index % (count || 1) === index) {
+                shard.live.close();
+                shard.transport.close();
+            }
+        }
     }
 
     at(index: number): Shard {
@@ -42,7 +49,20 @@ export class Shards {
 
     /** `body` is the call's body before encoding, and `key` is its idempotency key. */
     forCall(call: Call, body: unknown, key = call.headers["Idempotency-Key"]): Shard {
-        return this.only ?? this.at(this.#place(call, body, key));
+        return this.only ?? this.at(this.#place(call, firstId(body), key));
+    }
+
+    /** Returns a call's `follow`. It reads the body now, because the application may change it during the call. */
+    follower(body: unknown): (call: Call) => Promise<Shard> {
+        const id = this.layout.isAuto ? firstId(body) : "";
+        return async (call) => this.#successor(call.isAction
+            ? (await this.forAction(call)).index : this.#place(call, id, call.headers["Idempotency-Key"]));
+    }
+
+    /** Only a successor has the idempotency keys of its predecessor. */
+    #successor(wanted: number): Shard {
+        const { index, count } = this.only ?? WHOLE;
+        return this.at(wanted % (count || 1) === index ? wanted : index);
     }
 
     /** Returns the shard of the player for whom an action is called. */
@@ -52,7 +72,7 @@ export class Shards {
             return this.at(this.indexOf(decodeURIComponent(named)));
         }
         // An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
-        const earlier = this.all.find(({ retries }) => retries.isUnsettled(call));
+        const earlier = this.layout.isAuto ? undefined : this.all.find(({ retries }) => retries.isUnsettled(call));
         if (earlier !== undefined) {
             return earlier;
         }
@@ -64,8 +84,8 @@ export class Shards {
     }
 
     forQuery({ aggregates }: Subscribe): Shard {
-        if (this.only !== undefined) {
-            return this.only;
+        if (this.#single !== undefined) {
+            return this.#single;
         }
         const [first = 0, ...others] = aggregates.map((selector) => {
             const { id = "*", prefix = "" } = selector as { id?: string; prefix?: string };
@@ -79,34 +99,39 @@ export class Shards {
             throw problem(422, "cross_shard",
                 "the live query selects aggregates of several shards; start one for each gs.shardOf(id)");
         }
-        return this.at(first);
+        return this.#successor(first);
     }
 
     get causalToken(): string | undefined {
-        if (this.only !== undefined) {
-            return this.only.regions.causalToken;
+        if (this.#single !== undefined) {
+            return this.#single.regions.causalToken;
         }
-        const parts = this.all.map(({ regions: { causalToken } }, index) => causalToken && `${index}:${causalToken}`);
+        const parts = this.used.map(({ regions: { causalToken }, transport }) =>
+            causalToken && `${transport.shardName}:${causalToken}`);
         return parts.filter(Boolean).join(",") || undefined;
     }
 
-    set causalToken(token: string | undefined) {
-        if (token === undefined || this.only !== undefined) {
-            this.used.forEach(({ regions }) => (regions.causalToken = token));
+    set causalToken(list: string | undefined) {
+        const { layout, only } = this;
+        if (list === undefined) {
+            layout.clearTokens(only ?? WHOLE);
             return;
         }
-        const parts = token.split(",").filter(Boolean).map((part) => {
-            const [, index, plain] = /^(\d+):(.+)$/.exec(part) ?? [];
-            const shard = this.all[Number(index)];
-            if (shard === undefined) {
+        if (only !== undefined && !(layout.isAuto && list.includes(":"))) {
+            this.used.forEach(({ regions }) => (regions.causalToken = list));
+            return;
+        }
+        list.split(",").filter(Boolean).map((part) => {
+            const [, index, count, token = ""] = /^(\d+)(?:\/(\d\d?))?:(.+)$/.exec(part) ?? [];
+            const imported = { index: Number(index), count: count === undefined ? undefined : Number(count), token };
+            if (!(layout.isAuto ? imported.index < (imported.count ?? SHARDS_MAX) : layout.fits(imported))) {
                 throw new TypeError('causalToken: must look like "0:TOKEN,2:TOKEN"; give a plain token to gs.shard(i)');
             }
-            return { shard, plain };
-        });
-        parts.forEach(({ shard, plain }) => (shard.regions.causalToken = plain));
+            return imported;
+        }).forEach((imported) => layout.addToken(imported));
     }
 
-    #place({ method, target }: Call, body: unknown, key: string | undefined): number {
+    #place({ method, target }: Call, bodyId: string, key: string | undefined): number {
         const [path = "", query] = target.split(/\?(.*)/);
         const id = /^\/(?:state|events|public|timers)\/[^/]+\/([^/]+)/.exec(path)?.[1];
         if (id !== undefined) {
@@ -116,14 +141,15 @@ export class Shards {
             return 0;
         }
         if (method === "POST" && (path === "/events" || path === "/state/read")) {
-            return this.indexOf(firstId(body));
+            return this.indexOf(bodyId);
         }
         if (method === "POST" && /^\/state\/[^/]+$/.test(path)) {
             const prefix = new URLSearchParams(query).get("prefix") ?? "";
             return prefix.includes("::") ? this.indexOf(prefix)
                 : crc32(key ?? String(Math.random())) % this.all.length;
         }
-        throw problem(400, "shard_required", `${method} ${path} names no aggregate; call it on a shard: gs.shard(0)`);
+        throw problem(400, "shard_required",
+            `${method} ${path} names no aggregate; call it on each of the ${this.all.length} shards: gs.shard(0)`);
     }
 }
 
@@ -132,7 +158,8 @@ function firstId(body: unknown): string {
     const { aggregateId, id, prefix, changes, events, aggregates } = (body ?? {}) as Record<string, unknown>;
     const parts = changes ?? events ?? aggregates;
     return Array.isArray(parts) ? parts.map(firstId).find(Boolean) ?? ""
-        : String(aggregateId ?? id ?? (String(prefix).includes("::") ? prefix : ""));
+        : [aggregateId, id].find((each) => typeof each === "string") ??
+            (typeof prefix === "string" && prefix.includes("::") ? prefix : "");
 }
 
 function crc32(text: string): number {

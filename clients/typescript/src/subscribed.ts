@@ -80,6 +80,10 @@ export class Subscribed<T> implements Subscription<T> {
     cursor: string | undefined;
     /** The remaining retries after `rate_limited`. They are unlimited once the node has accepted the query. */
     limitedRetries = 3;
+    /** The shard that runs the query sets its `id` and `leave`. */
+    id = "";
+    leave = (): void => {};
+    readonly close = (): void => this.leave();
     readonly #holds: boolean; // the states
     readonly #clocks = new Memory<Known>(); // of aggregates that it does not hold
     readonly #events = new Memory<true>();
@@ -91,10 +95,8 @@ export class Subscribed<T> implements Subscription<T> {
     #reject!: (error: Error) => void;
 
     constructor(
-        private readonly id: string,
-        private readonly subscribe: Subscribe,
+        readonly subscribe: Subscribe,
         private readonly handlers: Handlers<T>,
-        readonly close: () => void,
     ) {
         this.cursor = subscribe.since;
         this.#holds = (subscribe.content ?? "state") === "state";

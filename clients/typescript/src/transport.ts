@@ -1,8 +1,9 @@
 // Makes one attempt of a call in one region, over the region's WebSocket or over HTTP, and records causal tokens.
 import { Connection, type WebSocketType } from "./connection.js";
 import { parseJson } from "./json.js";
+import type { Layout, Place, Shard } from "./layout.js";
 import { classify, type Outcome, type Reply, wasSent } from "./outcome.js";
-import { problem } from "./problem.js";
+import { Problem, problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
 import { abortReason, jittered, throwIfAborted, within } from "./timing.js";
 
@@ -34,6 +35,10 @@ export interface Call {
     isAction?: boolean;
     /** A WebSocket can carry the call. */
     streamable?: boolean;
+    /** The call asks for the number of shards. */
+    discovers?: boolean;
+    /** Returns the shard that continues the call after a split. */
+    follow?(call: Call): Promise<Shard>;
     /** The only region that may receive the call. */
     region?: Region | undefined;
     timeout?: number | undefined;
@@ -43,6 +48,7 @@ export interface Call {
 const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
 const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
 const TICKET: Call = { ...READ, target: "/stream/ticket" };
+export const DISCOVERY: Call = { ...READ, method: "GET", target: "/health", discovers: true };
 const STREAM: Call = { ...READ, method: "GET", target: "/stream" };
 
 /** The transport's state for one region. */
@@ -66,9 +72,25 @@ export class Transport {
         readonly token: TokenSource,
         private readonly fetch: typeof globalThis.fetch,
         readonly WebSocket: WebSocketType | undefined,
-        private streamsRequests: boolean,
-        private readonly shard: { index: number; count: number } | undefined,
+        public streamsRequests: boolean,
+        private readonly shard: Place,
+        private readonly layout: Layout,
     ) {}
+
+    /** True if the shard was split. */
+    get isRetired(): boolean {
+        return this.shard.count !== this.layout.count;
+    }
+
+    /** The value of the `Shard` header of requests. A router rejects "I/N" if it has another N. */
+    get shardName(): string | undefined {
+        const { index, count } = this.shard;
+        return count === 0 ? undefined : this.layout.isAuto ? `${index}/${count}` : String(index);
+    }
+
+    discover(region: number): Promise<Outcome> {
+        return this.#exchange(this.regions.find(region), DISCOVERY, undefined, undefined, Infinity);
+    }
 
     /** Positive while no WebSocket may open, because the node has replaced one with another of the same player. */
     get replacedMs(): number {
@@ -92,7 +114,7 @@ export class Transport {
             ticket: (token, signal) => this.attempt(region, { ...TICKET, signal }, token, Date.now() + ATTEMPT_MS),
             isMissing: (signal) => this.#lacksStream(region, signal),
             requests: this.streamsRequests,
-            shard: this.shard?.index,
+            shard: this.shardName,
             ended: ({ served, idleMs, replaced }) => {
                 if (replaced) {
                     this.#delayReopening();
@@ -107,6 +129,9 @@ export class Transport {
 
     /** Rejects only if the call is canceled before it is sent. */
     async attempt(region: Region, call: Call, token: string | undefined, end: number): Promise<Outcome> {
+        if (call.discovers) {
+            return this.#exchange(region, call, undefined, undefined, end);
+        }
         const [carried, ...others] = this.regions.foreign(region);
         for (const causal of others) { // a request carries only one causal token
             const outcome = await within(this.#catchUp(region, causal, token), end - Date.now(), call.signal)
@@ -187,10 +212,29 @@ export class Transport {
             region.failed();
             return { error: new Error(`the response of ${region.url} is not JSON`), unsure: true, pauseMs: 0 };
         }
+        const named = reply.headers["shard"];
+        const isForeign = this.layout.isAuto && named !== undefined && named !== this.shardName;
+        const owner = isForeign && (reply.status < 500 || call.discovers) ? this.layout.learn(named) : undefined;
         const causal = reply.headers["causal-token"];
-        if (causal !== undefined) {
+        if (causal !== undefined && !isForeign && !this.isRetired) {
             this.regions.note(region, causal, sentAt, reply.status < 400 ? carried : undefined);
+        } else if (causal !== undefined) { // from a successor, or a late response of the predecessor
+            for (const { regions } of owner ? [owner] : isForeign ? [] : this.layout.within(this.shard)) {
+                regions.note(regions.find(region.index), causal, 0, undefined);
+            }
         }
+        const outcome = this.#classify(region, call, reply);
+        if (!this.layout.isAuto || call.discovers || !isMisrouted(call, outcome, named, isForeign)) {
+            return outcome;
+        }
+        if (!this.isRetired) {
+            region.failed();
+            await within(this.layout.discover(region), end - Date.now(), call.signal).catch(() => {});
+        }
+        return { error: new Error(`${region.url} has another number of shards`), unsure: false, pauseMs: 0 };
+    }
+
+    #classify(region: Region, call: Call, reply: Reply): Outcome {
         const rejection = call.reads && reply.status < 400 ? this.#wrongShard(reply) : undefined;
         if (rejection !== undefined) {
             return { rejection };
@@ -201,8 +245,8 @@ export class Transport {
     }
 
     #wrongShard({ headers: { shard: actual } }: Reply): Error | undefined {
-        const expected = this.shard && `${this.shard.index}/${this.shard.count}`;
-        return expected === undefined || actual === undefined || actual === expected ? undefined
+        const expected = `${this.shard.index}/${this.shard.count}`;
+        return this.shard.count === 0 || actual === undefined || actual === expected ? undefined
             : problem(421, "wrong_shard", `the node is shard ${actual}, not ${expected}; check the option "shards"`);
     }
 
@@ -217,7 +261,7 @@ export class Transport {
                 method: call.method,
                 headers: {
                     ...headers,
-                    ...(this.shard === undefined ? {} : { Shard: String(this.shard.index) }),
+                    ...(this.shardName === undefined ? {} : { Shard: this.shardName }),
                     ...(token ? { Authorization: `Bearer ${token}` } : {}),
                     ...(call.body === undefined ? {} : { "Content-Type": "application/json" }),
                 },
@@ -242,3 +286,12 @@ export class Transport {
 }
 
 type Health = { status?: unknown } | undefined;
+
+/** True if the response shows that the region has another number of shards. `named` is its `Shard` header. */
+function isMisrouted(call: Call, outcome: Outcome, named: string | undefined, isForeign: boolean): boolean {
+    if (!("rejection" in outcome)) {
+        return isForeign && call.reads && "reply" in outcome;
+    }
+    const code = outcome.rejection instanceof Problem ? outcome.rejection.code : "";
+    return named === undefined ? code === "wrong_shard" || code === "shard_required" : isForeign;
+}

@@ -1,9 +1,10 @@
 // The loop of a worker that processes a subscription in one region: take, handle, acknowledge.
 import type { PastEvent, PastEventOverSeveral } from "./api.js";
-import type { Methods } from "./calls.js";
+import { Calls, type Methods } from "./calls.js";
 import type { SubscriptionSettings } from "./generated/schemas.js";
 import { isTemporary } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
+import { Shards } from "./shards.js";
 import { abortReason, pauseAfter, sleep } from "./timing.js";
 
 const POLL_MS = 25_000;
@@ -25,7 +26,30 @@ export interface WorkOptions {
     error?(error: unknown, event?: WorkEvent): void;
 }
 
-export async function work(api: Methods, subscription: string, handler: WorkHandler, options: WorkOptions):
+/** Runs the worker on the client's shard, and after a split on all of that shard's successors. */
+export async function work(shards: Shards, subscription: string, handler: WorkHandler, options: WorkOptions):
+Promise<void> {
+    const { layout, only } = shards;
+    try {
+        return await poll(new Calls(shards).methods, subscription, handler, options);
+    } catch (error) {
+        if (!only?.transport.isRetired) {
+            throw error;
+        }
+    }
+    const stopping = new AbortController();
+    const stop = (): void => stopping.abort();
+    let turn: Promise<unknown> = Promise.resolve();
+    const inTurn: WorkHandler = (event) => (turn = turn.catch(() => {}).then(() => handler(event)));
+    options.signal?.addEventListener("abort", stop);
+    const workers = options.signal?.aborted ? [] : shards.used.map((shard) =>
+        work(new Shards(layout, shard), subscription, inTurn, { ...options, signal: stopping.signal }).finally(stop));
+    await Promise.allSettled(workers);
+    options.signal?.removeEventListener("abort", stop);
+    await Promise.all(workers);
+}
+
+async function poll(api: Methods, subscription: string, handler: WorkHandler, options: WorkOptions):
 Promise<void> {
     const { via = 0, limit = 100, signal } = options;
     let { settings } = options;
@@ -35,8 +59,8 @@ Promise<void> {
                 await api.putSubscription({ subscription, via, signal, body: settings });
                 settings = undefined;
             }
-            const poll = { limit, waitMs: POLL_MS };
-            const { events, lease } = await api.takeEvents({ subscription, via, signal, body: poll });
+            const take = { limit, waitMs: POLL_MS };
+            const { events, lease } = await api.takeEvents({ subscription, via, signal, body: take });
             failures = 0;
             if (lease !== null) {
                 const body = { lease, failed: await handle(events as WorkEvent[], handler, options) };

@@ -14,7 +14,8 @@ const commands = {
     open(command) {
         token = command.token;
         const requests = command.webSocket === false ? "http" : "websocket";
-        const { regions, shards, timeoutMs: timeout } = command;
+        const { regions, timeoutMs: timeout } = command;
+        const shards = command.autoShards ? "auto" : command.shards;
         gs = new GlobalState({ regions, shards, token: () => token, timeout, WebSocket, requests });
     },
     async increment({ type, aggregate, by, key, once, shard }, signal) {
@@ -50,6 +51,7 @@ const commands = {
             await clientOf(shard).callAction(name, args, { idempotencyKey: key, player, dryRun, signal });
         return { value: valueOf({ state: result }), eventId, resultGone, hasEvent: event !== undefined };
     },
+    discover: async () => ({ shards: await gs.discoverShards() }),
     shardOf: ({ aggregate }) => ({ shard: gs.shardOf(aggregate) }),
     playerId: ({ subject }) => ({ playerId: playerId(subject) }),
     me: async () => ({ me: await gs.getMe() }),
