@@ -47,11 +47,11 @@ func (c *Client) CallAction(ctx context.Context, name string, args any, options 
 // shardForAction returns the shard of the player for whom an action is called.
 func (c *Client) shardForAction(ctx context.Context, r *request, key string) (*Client, error) {
 	if r.query.Has("player") {
-		return c.shards[c.ShardOf(r.query.Get("player"))], nil
+		return ownerOf(r.query.Get("player"), c.shards()), nil
 	}
 	// An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
-	for _, shard := range c.shards {
-		if !r.reads && shard.isUnsettled(key) {
+	for _, shard := range c.shards() {
+		if !r.reads && !c.config.AutoShards && shard.isUnsettled(key) {
 			return shard, nil
 		}
 	}
@@ -62,7 +62,7 @@ func (c *Client) shardForAction(ctx context.Context, r *request, key string) (*C
 		return nil, &NotSentError{err}
 	}
 	if player := playerOfToken(token); player != "" {
-		return c.shards[c.ShardOf(player)], nil
+		return ownerOf(player, c.shards()), nil
 	}
 	return nil, shardRequired("a server's call without ForPlayer")
 }

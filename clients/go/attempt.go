@@ -70,6 +70,9 @@ var emptyRead = &request{
 
 // attempt sends the request once. A request carries one causal token, so any others are sent first.
 func (c *Client) attempt(ctx context.Context, region *region, r *request, deadline time.Time) attempt {
+	if r == discovery {
+		return c.exchange(ctx, region, r, "", 0, deadline)
+	}
 	tokens, serial := c.causal.foreign(region)
 	if len(tokens) > 1 {
 		if a := c.catchUp(ctx, region, deadline); a.class != final {
@@ -163,14 +166,17 @@ func (c *Client) exchange(
 	if a.response.Status >= 400 {
 		carried = ""
 	}
-	c.causal.record(region, a.response.Header.Get("Causal-Token"), serial, carried)
+	c.observe(region, r, a.response, serial, carried)
 	suspends := false
 	if a.response.Status >= 400 {
 		problem := problemOf(a.response.Status, a.response.Body)
 		a.err, a.retryAfter = problem, retryAfterOf(a.response.Header)
 		a.class, suspends = classOf(problem)
-	} else if r.reads {
+	} else if r.reads && r != discovery {
 		a.err = c.checkShard(a.response.Header)
+	}
+	if a.class == final && r != discovery && c.isMisrouted(a.err, a.response.Header) {
+		return c.rediscover(ctx, region, began)
 	}
 	if suspends {
 		region.suspend(began, a.retryAfter)

@@ -46,6 +46,18 @@ func (t *causalTokens) record(r *region, token string, serial uint64, covered st
 	t.marks = append(kept, mark{r, token, t.serial})
 }
 
+// inherit adds the tokens of the shard that was split. regions are those of its successor.
+func (t *causalTokens) inherit(predecessor *causalTokens, regions []*region) {
+	predecessor.mutex.Lock()
+	defer predecessor.mutex.Unlock()
+	for _, mark := range predecessor.marks {
+		if mark.region != nil {
+			mark.region = regions[mark.region.index]
+		}
+		t.record(mark.region, mark.token, 0, "")
+	}
+}
+
 func (t *causalTokens) newest() string {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -38,26 +37,27 @@ type Config struct {
 	TLS *tls.Config
 	// Shards is the number of shards, or 0 for a deployment without shards. Regions then lists the routers.
 	Shards int
+	// AutoShards makes the client learn the number of shards, if any, and follow splits. Shards must then be 0.
+	AutoShards bool
 }
 
 // Client is safe for concurrent use, and a program normally needs only one. Concurrent calls share one WebSocket for
 // each region and have no guaranteed order.
 type Client struct {
-	config   Config
-	regions  []*region // nil if the client passes each call to one of shards
-	shards   []*Client // without Config.Shards, the client itself
-	shard    string    // the number of the shard that each request names, or ""
-	dialer   websocket.Dialer
-	causal   causalTokens
-	replaced replacements
-	lifetime context.Context // ends with Close
-	cancel   context.CancelFunc
+	config       Config
+	regions      []*region
+	layout       *layout
+	index, count int    // The client covers shard index of count. Both are 0 for the result of New.
+	shard        string // the shard that each request names, or ""
+	keys         *unsettledKeys
+	dialer       websocket.Dialer
+	causal       causalTokens
+	replaced     replacements
+	lifetime     context.Context // ends with Close
+	cancel       context.CancelFunc
 
-	keyLocks sync.Map // by idempotency key, a channel that closes when the call with that key ends
-
-	mutex     sync.Mutex
-	uncertain recent[string, *region] // by idempotency key, the region that may have applied the write
-	volatile  recent[string, bool]    // the aggregate types that reject idempotency keys
+	mutex    sync.Mutex
+	volatile recent[string, bool] // the aggregate types that reject idempotency keys
 }
 
 // New returns a client. It opens connections when they are first needed.
@@ -71,29 +71,31 @@ func New(config Config) (*Client, error) {
 	if config.Shards < 0 || config.Shards > maxShards {
 		return nil, fmt.Errorf("globalstate: Config.Shards must be from 0 to %d, such as 3", maxShards)
 	}
-	c := &Client{config: config}
+	if config.AutoShards && config.Shards != 0 {
+		return nil, errors.New("globalstate: set either Config.Shards or Config.AutoShards")
+	}
+	c := &Client{config: config, keys: &unsettledKeys{}}
 	c.dialer = websocket.Dialer{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config.TLS, ReadBufferSize: 64 << 10}
 	c.lifetime, c.cancel = context.WithCancel(context.Background())
-	c.shards = []*Client{c}
-	if config.Shards > 0 {
-		c.shards = make([]*Client, config.Shards)
-		for i := range c.shards {
-			shard := &Client{config: config, shards: c.shards, shard: strconv.Itoa(i), dialer: c.dialer}
-			shard.lifetime, shard.cancel = context.WithCancel(c.lifetime)
-			c.shards[i] = shard
+	for _, address := range config.Regions {
+		region, err := newRegion(address)
+		if err != nil {
+			return nil, err
 		}
+		c.addRegion(region)
 	}
-	for _, shard := range c.shards {
-		for _, address := range config.Regions {
-			region, err := newRegion(address)
-			if err != nil {
-				return nil, err
-			}
-			region.http = newHTTPClient(config.TLS)
-			shard.regions = append(shard.regions, region)
-		}
+	c.layout = &layout{root: c, discoveries: map[int]chan struct{}{}}
+	c.layout.current.Store(&[]*Client{c})
+	c.layout.needsDiscovery.Store(config.AutoShards)
+	if config.Shards > 0 {
+		c.layout.grow(config.Shards)
 	}
 	return c, nil
+}
+
+func (c *Client) addRegion(r *region) {
+	r.index, r.http, r.catchingUp = len(c.regions), newHTTPClient(c.config.TLS), make(chan struct{}, 1)
+	c.regions = append(c.regions, r)
 }
 
 // newHTTPClient uses only HTTP/1.1, where a timeout closes the connection. With HTTP/2 it would end only the stream, and
@@ -122,14 +124,14 @@ func (c *Client) Close() {
 		r.http.CloseIdleConnections()
 	}
 	if c.routes() {
-		for _, shard := range c.shards {
+		for _, shard := range c.covered() {
 			shard.Close()
 		}
 	}
 }
 
 // CausalToken returns the newest causal token, or "". Pass it to AddCausalToken of another client, so that the other
-// client reads this client's writes. With Config.Shards, the result lists a token for each shard.
+// client reads this client's writes. With shards, the result lists a token for each shard.
 func (c *Client) CausalToken() string {
 	if c.routes() {
 		return c.joinedTokens()
@@ -138,22 +140,30 @@ func (c *Client) CausalToken() string {
 }
 
 // AddCausalToken makes later calls wait until their region has the writes that the token covers. It fails only if
-// Config.Shards is set and the token does not name its shards as CausalToken does.
+// the token does not name its shards as CausalToken does.
 func (c *Client) AddCausalToken(token string) error {
-	if c.routes() {
-		return c.addJoinedTokens(token)
+	c.layout.mutex.Lock()
+	defer c.layout.mutex.Unlock()
+	if isAuto := c.config.AutoShards; isAuto && strings.Contains(token, ":") || !isAuto && c.routes() {
+		return c.layout.addJoinedTokens(token)
 	}
-	c.causal.record(nil, token, 0, "")
+	for _, shard := range c.covered() {
+		shard.causal.record(nil, token, 0, "")
+	}
 	return nil
 }
 
 // ClearCausalTokens lets calls proceed without earlier writes, for example if a region was lost before it replicated
 // them.
 func (c *Client) ClearCausalTokens() {
-	c.causal.clear()
-	if c.routes() {
-		for _, shard := range c.shards {
-			shard.causal.clear()
+	c.layout.mutex.Lock()
+	defer c.layout.mutex.Unlock()
+	for _, shard := range c.covered() {
+		shard.causal.clear()
+	}
+	for _, held := range c.layout.held {
+		if c.covers(held.index) {
+			c.layout.held = without(c.layout.held, held)
 		}
 	}
 }

@@ -3,18 +3,32 @@ package globalstate
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 )
+
+// unsettledKeys holds the idempotency keys of the writes that are in progress or uncertain.
+type unsettledKeys struct {
+	locks     sync.Map // a channel that closes when the call with that key ends
+	mutex     sync.Mutex
+	uncertain recent[string, *region] // the region that may have applied the write
+}
+
+func (k *unsettledKeys) uncertainIn(key string) *region {
+	k.mutex.Lock()
+	defer k.mutex.Unlock()
+	return k.uncertain.values[key]
+}
 
 // lockKey makes writes with the same idempotency key take turns, because they could otherwise choose different regions.
 func (c *Client) lockKey(ctx context.Context, key string, deadline time.Time) (unlock func(), _ error) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	for own := make(chan struct{}); ; {
-		holder, isHeld := c.keyLocks.LoadOrStore(key, own)
+		holder, isHeld := c.keys.locks.LoadOrStore(key, own)
 		if !isHeld {
 			return func() {
-				c.keyLocks.Delete(key)
+				c.keys.locks.Delete(key)
 				close(own)
 			}, nil
 		}
@@ -28,8 +42,6 @@ func (c *Client) lockKey(ctx context.Context, key string, deadline time.Time) (u
 
 // isUnsettled reports whether a write with this key is in progress or uncertain.
 func (c *Client) isUnsettled(key string) bool {
-	_, isHeld := c.keyLocks.Load(key)
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	return isHeld || c.uncertain.values[key] != nil
+	_, isHeld := c.keys.locks.Load(key)
+	return isHeld || c.keys.uncertainIn(key) != nil
 }

@@ -143,13 +143,19 @@ func (l *Live) Run(ctx context.Context, handlers Handlers) error {
 	l.isAccepted = false
 	candidates := c.regions // excludes the regions that have just reported that they serve no WebSocket
 	for count, isFirst := 0, true; c.stopped(ctx) == nil; count, isFirst = count+1, false {
+		if c.isRetired() {
+			if c, err = c.shardForQuery(l.query); err != nil {
+				return err
+			}
+			l.client, candidates, isFirst = c, c.regions, true
+		}
 		c.sleep(ctx, c.replaced.delay())
 		region := chooseAmong(candidates)
 		a, received := l.connect(ctx, region, handlers, isFirst)
 		if c.stopped(ctx) != nil {
 			break
 		}
-		if a.err == errFellBehind {
+		if a.err == errFellBehind || c.isRetired() && !received {
 			count = -1
 			continue
 		}
@@ -203,6 +209,8 @@ func (l *Live) connect(
 	if a = f.shared.result; a.err != nil {
 		problem, _ := a.err.(*Problem)
 		switch {
+		case c.isMisrouted(a.err, nil):
+			a = c.rediscover(ctx, region, began)
 		case problem != nil && problem.Status == http.StatusUnauthorized && c.hasNewToken(ctx, a.token):
 		case problem != nil && (problem.Status == http.StatusUnauthorized || problem.Status == http.StatusForbidden ||
 			problem.Code == WrongShard || problem.Code == ShardRequired):

@@ -20,6 +20,7 @@ type Region struct {
 }
 
 type region struct {
+	index      int // in Config.Regions
 	url        string
 	stream     string
 	http       *http.Client
@@ -41,7 +42,7 @@ func newRegion(address Region) (*region, error) {
 	if err != nil || parsed.Host == "" || (parsed.Scheme != "http" && parsed.Scheme != "https") {
 		return nil, fmt.Errorf(`globalstate: Region.URL must look like "https://eu.example", not %q`, address.URL)
 	}
-	r := &region{url: strings.TrimRight(address.URL, "/"), catchingUp: make(chan struct{}, 1)}
+	r := &region{url: strings.TrimRight(address.URL, "/")}
 	r.stream = "ws" + r.url[len("http"):] + "/stream"
 	if address.Stream != "" {
 		stream, err := url.Parse(address.Stream)

@@ -20,6 +20,13 @@ func (c *Client) send(ctx context.Context, r *request) (*Response, error) {
 			return nil, &NotSentError{fmt.Errorf("cannot generate an idempotency key: %w", err)}
 		}
 	}
+	if c.config.AutoShards { // Each attempt chooses its shard.
+		response, err := c.sendWithKey(ctx, r, key, generates)
+		if err != nil {
+			return nil, err
+		}
+		return c.readIfCreatedElsewhere(ctx, response, key)
+	}
 	shard, err := c.shardForRequest(ctx, r, key)
 	if err != nil {
 		return nil, err
@@ -47,7 +54,7 @@ func (c *Client) sendWithKey(ctx context.Context, r *request, key string, genera
 		defer unlock()
 	}
 	c.mutex.Lock()
-	earlier, isVolatile := c.uncertain.values[key], c.volatile.values[r.aggregateType]
+	earlier, isVolatile := c.keys.uncertainIn(key), c.volatile.values[r.aggregateType]
 	c.mutex.Unlock()
 	if !generated || isVolatile {
 		if key == "" {
@@ -86,18 +93,32 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 		p.pinned, p.uncertain = earlier, earlier
 	}
 	canResend := r.headers[keyHeader] != "" || r.polls || (r.method != "POST" && r.method != "PATCH")
+	shard := c
 	next := func() *region {
 		if p.pinned != nil {
-			return p.pinned
+			return shard.regions[p.pinned.index]
 		}
-		return c.choose()
+		return shard.choose()
+	}
+	moves := func() bool { return shard.isRetired() && r != discovery }
+	if c.layout.needsDiscovery.Load() && r != discovery {
+		c.layout.discover(ctx, next().index, time.Until(deadline)/2)
 	}
 	for count, renewals := 0, 0; ; count++ {
-		if err := c.stopped(ctx); err != nil {
+		if err := shard.stopped(ctx); err != nil {
 			return nil, c.unanswered(r, p, err)
 		}
+		if moves() {
+			wanted, err := c.shardForRequest(ctx, r, r.headers[keyHeader])
+			if err != nil && p.uncertain != nil {
+				return nil, c.unanswered(r, p, err)
+			} else if err != nil {
+				return nil, err
+			}
+			shard = c.successor(wanted)
+		}
 		region := next()
-		a := c.attempt(ctx, region, r, deadline)
+		a := shard.attempt(ctx, region, r, deadline)
 		problem, _ := a.err.(*Problem)
 		var delay time.Duration
 		switch {
@@ -121,7 +142,9 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			if a.class == uncertain && !r.reads {
 				p.addUncertain(region, r)
 			}
-			delay = retryDelay(count, region, next(), a.retryAfter)
+			if !moves() {
+				delay = retryDelay(count, region, next(), a.retryAfter)
+			}
 		}
 		if err := c.stopped(ctx); err != nil {
 			return nil, c.unanswered(r, p, err)
@@ -135,7 +158,7 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 
 func (p *progress) addUncertain(r *region, request *request) {
 	if p.uncertain != nil {
-		p.several = p.several || p.uncertain != r
+		p.several = p.several || p.uncertain.index != r.index
 		return
 	}
 	p.uncertain = r
@@ -147,11 +170,15 @@ func (p *progress) addUncertain(r *region, request *request) {
 // isSettledBy reports whether a final error response proves that no attempt was applied. The node checks the token
 // before it looks up the idempotency key, and another region may not have received the key yet.
 func (p *progress) isSettledBy(problem *Problem, r *region, request *request) bool {
-	return p.uncertain == nil || p.uncertain == r && !p.several && problem.Code != "" && followsLookup(problem, request)
+	return p.uncertain == nil ||
+		p.uncertain.index == r.index && !p.several && problem.Code != "" && followsLookup(problem, request)
 }
 
 // followsLookup reports whether the region looked up the idempotency key before it rejected the request.
 func followsLookup(problem *Problem, r *request) bool {
+	if problem.Code == WrongShard || problem.Code == CrossShard || problem.Code == ShardRequired {
+		return false // The earlier attempt may have preceded a split.
+	}
 	if !r.isAction {
 		return problem.Status != http.StatusUnauthorized && problem.Status != http.StatusForbidden
 	}
@@ -166,9 +193,9 @@ func followsLookup(problem *Problem, r *request) bool {
 func (c *Client) unanswered(r *request, p progress, cause error) error {
 	key := r.headers[keyHeader]
 	if p.uncertain != nil && p.pinned != nil && key != "" {
-		c.mutex.Lock()
-		c.uncertain.put(key, p.pinned)
-		c.mutex.Unlock()
+		c.keys.mutex.Lock()
+		c.keys.uncertain.put(key, p.pinned)
+		c.keys.mutex.Unlock()
 	}
 	canceled := errors.Is(cause, context.Canceled) || errors.Is(cause, ErrClosed)
 	switch {

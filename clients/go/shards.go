@@ -3,7 +3,6 @@ package globalstate
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"net/http"
@@ -17,24 +16,27 @@ const (
 	shardHeader = "Shard"
 )
 
-// ShardCount returns Config.Shards, or 1 if that is 0.
-func (c *Client) ShardCount() int { return len(c.shards) }
+// ShardCount returns the number of shards, or 1 without shards. With Config.AutoShards, it is the number that the
+// client has learned so far.
+func (c *Client) ShardCount() int { return len(c.shards()) }
 
 // ShardOf returns the number of the shard that has the aggregates with this id.
-func (c *Client) ShardOf(id string) int {
+func (c *Client) ShardOf(id string) int { return ownerOf(id, c.shards()).index }
+
+func ownerOf(id string, shards []*Client) *Client {
 	tag, _, _ := strings.Cut(id, "::")
-	return c.hash(tag)
+	return byHash(tag, shards)
 }
 
 // Shard returns a client that sends all calls to one shard. Use it for calls that name no aggregate, such as List and
 // Work. It shares this client's connections and causal tokens. Shard panics unless 0 <= index < ShardCount().
-func (c *Client) Shard(index int) *Client { return c.shards[index] }
+func (c *Client) Shard(index int) *Client { return c.shards()[index] }
 
 // routes reports whether the client passes its calls to shard clients, instead of sending them itself.
-func (c *Client) routes() bool { return c.regions == nil }
+func (c *Client) routes() bool { return c.count != c.Shard(0).count }
 
-func (c *Client) hash(text string) int {
-	return int(crc32.ChecksumIEEE([]byte(text)) % uint32(len(c.shards)))
+func byHash(text string, shards []*Client) *Client {
+	return shards[crc32.ChecksumIEEE([]byte(text))%uint32(len(shards))]
 }
 
 // shardForRequest returns the client that sends the request. key is the request's idempotency key, or "".
@@ -45,25 +47,25 @@ func (c *Client) shardForRequest(ctx context.Context, r *request, key string) (*
 	route, _, _ := strings.Cut(r.path, "?")
 	names, post := strings.Split(route[1:], "/"), r.method == "POST"
 	switch {
-	case len(names) >= 3 && (names[0] == "state" || names[0] == "events" || names[0] == "public"):
+	case len(names) >= 3 && (names[0] == "state" || names[0] == "events" || names[0] == "public" || names[0] == "timers"):
 		id, _ := url.PathUnescape(names[2]) // newRequest has validated the path.
-		return c.shards[c.ShardOf(id)], nil
+		return ownerOf(id, c.shards()), nil
 	case r.isAction:
 		return c.shardForAction(ctx, r, key)
 	case route == "/me":
-		return c.shards[0], nil
+		return c.Shard(0), nil
 	case post && (route == "/events" || route == "/state/read"):
 		var body idsOfBody
 		_ = json.Unmarshal(r.body, &body) // The node rejects an invalid body.
-		return c.shards[c.ShardOf(body.first())], nil
+		return ownerOf(body.first(), c.shards()), nil
 	case post && len(names) == 2 && names[0] == "state":
 		if prefix := r.query.Get("prefix"); strings.Contains(prefix, "::") {
-			return c.shards[c.ShardOf(prefix)], nil
+			return ownerOf(prefix, c.shards()), nil
 		}
 		if key == "" {
 			key, _ = newKey() // Only spreads the aggregates; any shard is correct.
 		}
-		return c.shards[c.hash(key)], nil
+		return byHash(key, c.shards()), nil
 	}
 	return nil, shardRequired(r.method + " " + route)
 }
@@ -96,7 +98,8 @@ func (c *Client) shardForQuery(query Query) (*Client, error) {
 	if !c.routes() {
 		return c, nil
 	}
-	shard, several := 0, false
+	shards := c.shards()
+	shard, several := shards[0], false
 	for i, selector := range query.Aggregates {
 		id := selector.ID
 		if id == "" || id == "*" {
@@ -104,27 +107,27 @@ func (c *Client) shardForQuery(query Query) (*Client, error) {
 				return nil, shardRequired(`a live query for a type, or for a prefix without "::",`)
 			}
 		}
-		several = several || i > 0 && c.ShardOf(id) != shard
-		shard = c.ShardOf(id)
+		several = several || i > 0 && ownerOf(id, shards) != shard
+		shard = ownerOf(id, shards)
 	}
 	if several {
 		return nil, &Problem{Status: http.StatusUnprocessableEntity, Code: CrossShard,
 			Detail: "the live query selects aggregates of several shards; run one for each client.ShardOf(id)"}
 	}
-	return c.shards[shard], nil
+	return c.successor(shard), nil
 }
 
 func shardRequired(call string) error {
 	return &Problem{Status: http.StatusBadRequest, Code: ShardRequired,
-		Detail: call + " names no aggregate; call it on a shard, such as client.Shard(0)"}
+		Detail: call + " names no aggregate; call it on a current shard, such as client.Shard(0)"}
 }
 
 // checkShard returns a *Problem if a response comes from another shard, or from another number of shards.
 func (c *Client) checkShard(header http.Header) error {
-	if c.shard == "" {
+	if c.shard == "" && !c.config.AutoShards {
 		return nil
 	}
-	actual, expected := header.Get(shardHeader), c.shard+"/"+strconv.Itoa(len(c.shards))
+	actual, expected := header.Get(shardHeader), strconv.Itoa(c.index)+"/"+strconv.Itoa(c.count)
 	if actual == "" || actual == expected {
 		return nil
 	}
@@ -141,28 +144,4 @@ func (c *Client) streamURL(address string) string {
 		return address + "&shard=" + c.shard
 	}
 	return address + "?shard=" + c.shard
-}
-
-// joinedTokens returns the newest causal token of each shard, as "0:TOKEN,2:TOKEN".
-func (c *Client) joinedTokens() string {
-	var parts []string
-	for _, shard := range c.shards {
-		if token := shard.CausalToken(); token != "" {
-			parts = append(parts, shard.shard+":"+token)
-		}
-	}
-	return strings.Join(parts, ",")
-}
-
-func (c *Client) addJoinedTokens(joined string) error {
-	for _, part := range strings.FieldsFunc(joined, func(r rune) bool { return r == ',' }) {
-		number, token, _ := strings.Cut(part, ":")
-		index, err := strconv.Atoi(number)
-		if err != nil || index < 0 || index >= len(c.shards) || token == "" {
-			return errors.New(
-				`globalstate: a causal token must look like "0:TOKEN,2:TOKEN"; add a plain token to client.Shard(i)`)
-		}
-		c.shards[index].causal.record(nil, token, 0, "")
-	}
-	return nil
 }

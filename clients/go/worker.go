@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -27,8 +28,11 @@ type Worker struct {
 
 // Work processes a subscription's events in order, on the calling goroutine. It returns when the context ends, the
 // client is closed, or the node rejects a request with a final *Problem. The error is never nil.
+//
+// With Config.AutoShards, Work covers all shards into which the client's shard is split. The callbacks then run on
+// other goroutines, one at a time.
 func (c *Client) Work(ctx context.Context, w Worker) error {
-	if c.routes() {
+	if c.routes() && !c.config.AutoShards {
 		return shardRequired("a worker")
 	}
 	if w.Handle == nil || w.Region < 0 || w.Region >= len(c.regions) {
@@ -43,6 +47,9 @@ func (c *Client) Work(ctx context.Context, w Worker) error {
 			failures = 0
 			continue
 		}
+		if c.isRetired() {
+			return c.workOnSuccessors(ctx, w)
+		}
 		if !isTransient(err) {
 			return err
 		}
@@ -50,6 +57,33 @@ func (c *Client) Work(ctx context.Context, w Worker) error {
 		c.sleep(ctx, backoff(failures))
 		failures++
 	}
+}
+
+// workOnSuccessors returns the first error, after all successors' workers have stopped.
+func (c *Client) workOnSuccessors(ctx context.Context, w Worker) error {
+	var turn sync.Mutex
+	shared := w
+	shared.Handle = func(ctx context.Context, event Event) error {
+		turn.Lock()
+		defer turn.Unlock()
+		return w.Handle(ctx, event)
+	}
+	shared.OnError = func(err error) {
+		turn.Lock()
+		defer turn.Unlock()
+		w.report(err)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	successors, results := c.covered(), make(chan error)
+	for _, shard := range successors {
+		go func(shard *Client) { results <- shard.Work(ctx, shared) }(shard)
+	}
+	err := <-results
+	cancel()
+	for range successors[1:] {
+		<-results
+	}
+	return err
 }
 
 func isTransient(err error) bool {

@@ -31,6 +31,7 @@ type command struct {
 	Count, Concurrency, Shards     int
 	Aggregates                     gs.JSON // a number for load, and otherwise ids
 	Shard                          *int
+	AutoShards                     bool
 	Prefix, Subject                string
 	Name, Player                   string
 	Batch, DryRun                  bool
@@ -144,6 +145,7 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		client, err = gs.New(gs.Config{
 			Regions: c.Regions, Timeout: time.Duration(c.TimeoutMs) * time.Millisecond, DisableWebSocket: !c.WebSocket,
 			TokenFunc: func(context.Context) (string, error) { return *token.Load(), nil }, Shards: c.Shards,
+			AutoShards: c.AutoShards,
 		})
 		return nil, err
 	case "increment":
@@ -179,6 +181,9 @@ func run(ctx context.Context, c command) (_ members, err error) {
 	case "me":
 		me, err := client.Me(ctx)
 		return members{"me": me}, err
+	case "discover":
+		count, err := client.DiscoverShards(ctx)
+		return members{"shards": count}, err
 	case "shardOf":
 		return members{"shard": client.ShardOf(c.Aggregate)}, nil
 	case "token":
