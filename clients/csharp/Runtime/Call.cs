@@ -76,10 +76,18 @@ namespace GlobalState
         /// <summary>If set, the only region that the call may use.</summary>
         public Link Link { get; set; }
 
+        /// <summary>True if the call asks for the number of shards.</summary>
+        public bool Discovers { get; private set; }
+
+        /// <summary>The id that selects the shard of POST /events or POST /state/read.</summary>
+        public string BodyId { get; set; } = "";
+
         public bool CanRetryIfUncertain => Key != null || IsWorkerCall || (Method != "POST" && Method != "PATCH");
 
         /// <summary>Returns a call that changes nothing and reads no aggregate.</summary>
         public static Call Probe() => new Call("POST", "/state/read", Json.Map().With("aggregates", Json.List()));
+
+        public static Call Discovery() => new Call("GET", "/health", null) { Discovers = true };
 
         public static string HeaderText(string text, string parameter)
         {

@@ -41,6 +41,19 @@ namespace GlobalState
             }
         }
 
+        /// <summary>Starts with the tokens of the shard that was split. The links are the successor's.</summary>
+        public void Inherit(CausalTokens predecessor, Link[] links)
+        {
+            lock (predecessor.entries)
+            {
+                foreach (Entry entry in predecessor.entries)
+                {
+                    Link link = entry.Link == null ? null : links[entry.Link.Index];
+                    entries.Add(new Entry { Token = entry.Token, Link = link, Number = ++count });
+                }
+            }
+        }
+
         public void Clear()
         {
             lock (entries)

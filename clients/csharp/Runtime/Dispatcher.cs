@@ -14,40 +14,46 @@ namespace GlobalState
     {
         private readonly CancellationTokenSource lifetime = new CancellationTokenSource();
         private readonly string keyPrefix = Guid.NewGuid().ToString("N") + "-";
-        private readonly Recent<Link> uncertainKeys = new Recent<Link>(10000);
-        private readonly KeyLocks keyLocks = new KeyLocks();
+        private readonly Recent<Link> uncertainKeys;
+        private readonly KeyLocks keyLocks;
         private readonly Recent<string> volatileTypes = new Recent<string>(1024);
         private readonly HttpTransport http;
-        private readonly TimeSpan timeout;
-        private readonly bool useSockets;
-        private readonly Routing routing;
-        private readonly int shard;
         private long keys;
 
-        public Dispatcher(ClientOptions options, AccessTokens tokens, Routing routing, int shard)
+        public Dispatcher(Layout layout, Routing routing, int shard)
         {
-            if (options.Regions.Count == 0)
-                throw new ArgumentException("Add a region: new Region(\"https://eu.example\").", nameof(options));
-            if (options.Timeout <= TimeSpan.Zero)
-                throw new ArgumentException("Timeout must be positive, such as 30 seconds.", nameof(options));
             Lifetime = lifetime.Token;
-            Tokens = tokens;
-            this.routing = routing;
-            this.shard = shard;
-            string name = routing.Count > 0 ? shard.ToString(CultureInfo.InvariantCulture) : null;
-            Links = options.Regions.Select(region => name == null ? region : new Region(region, name))
-                .Select(region => new Link(region, Tokens, Replacements, Lifetime)).ToArray();
-            http = new HttpTransport(Links.Select(link => link.Region), name, routing.Count);
-            timeout = options.Timeout;
-            useSockets = options.WebSocketRequests;
+            Layout = layout;
+            Routing = routing;
+            Shard = shard;
+            Name = routing.Count == 0 ? null : layout.IsAuto ? FormattableString.Invariant($"{shard}/{routing.Count}")
+                : shard.ToString(CultureInfo.InvariantCulture);
+            Dispatcher keyOwner = layout.IsAuto ? layout.Root : null;
+            uncertainKeys = keyOwner?.uncertainKeys ?? new Recent<Link>(10000);
+            keyLocks = keyOwner?.keyLocks ?? new KeyLocks();
+            Links = layout.Regions.Select(region => Name == null ? region : new Region(region, Name))
+                .Select((region, index) => new Link(index, region, Tokens, Replacements, Lifetime)).ToArray();
+            http = new HttpTransport(Links.Select(link => link.Region), Name, routing.Count);
         }
+
+        public Layout Layout { get; }
+
+        public Routing Routing { get; }
+
+        public int Shard { get; }
+
+        /// <summary>The Shard header of requests, or null. A router rejects "I/N" if it has another N.</summary>
+        public string Name { get; }
+
+        /// <summary>True if other dispatchers send this one's calls.</summary>
+        public bool Routes => Routing != Layout.Current[0].Routing;
 
         /// <summary>Canceled when the client is disposed.</summary>
         public CancellationToken Lifetime { get; }
 
         public Link[] Links { get; }
 
-        public AccessTokens Tokens { get; }
+        public AccessTokens Tokens => Layout.Tokens;
 
         public Replacements Replacements { get; } = new Replacements();
 
@@ -61,12 +67,45 @@ namespace GlobalState
             http.Dispose();
         }
 
+        /// <summary>True if the current shard with this number is this one's shard, or a part of it.</summary>
+        public bool Covers(int shard) => Routing.Count == 0 || shard % Routing.Count == Shard;
+
+        /// <summary>Returns the chosen shard if this one covers it, since no other has its idempotency keys.</summary>
+        public Dispatcher Successor(Func<Routing, int?> choose)
+        {
+            Dispatcher[] shards = Layout.Current;
+            return choose(shards[0].Routing) is int shard ? shards[Covers(shard) ? shard : Shard] : null;
+        }
+
+        /// <summary>Returns the dispatcher for a call, or throws if neither an id nor a player selects one.</summary>
+        public async Task<Dispatcher> RouteAsync(Call call, Progress progress, CancellationToken cancel)
+        {
+            Dispatcher target = Successor(routing => routing.OfCall(call));
+            if (target != null || !call.IsAction)
+                return target ?? throw Routing.ShardRequired();
+            // An unsettled call returns to its shard even without a token, so that it is reported as uncertain.
+            if (!Layout.IsAuto && Layout.Current.FirstOrDefault(each => each.IsUnsettled(call)) is Dispatcher earlier)
+                return earlier;
+            Credential credential = await CredentialAsync(progress, cancel).ConfigureAwait(false);
+            string player = Routing.PlayerOfToken(credential.Token) ?? throw Routing.ShardRequired();
+            return Successor(routing => routing.OfId(player));
+        }
+
+        /// <summary>Makes one attempt of a discovery.</summary>
+        public async Task ProbeAsync(int region)
+        {
+            Call call = Call.Discovery();
+            Attempt attempt = await AttemptAsync(Links[region], call, Begin(call), Lifetime).ConfigureAwait(false);
+            if (attempt.Suspends)
+                Links[region].Calls.Begin(attempt.RetryAfterMs);
+        }
+
         /// <summary>True if a write with this call's key is in progress or uncertain.</summary>
         public bool IsUnsettled(Call call) =>
             call.Key != null && !call.IsRead && (keyLocks.IsHeld(call.Key) || uncertainKeys.Find(call.Key) != null);
 
         /// <summary>Starts the call's time limit, and captures the caller's synchronization context.</summary>
-        public Progress Begin(Call call) => new Progress(call, call.Timeout ?? timeout);
+        public Progress Begin(Call call) => new Progress(call, call.Timeout ?? Layout.Timeout);
 
         /// <summary>Returns the access token before any attempt. Retries a failing provider, as attempts do.</summary>
         public async Task<Credential> CredentialAsync(Progress progress, CancellationToken cancel)
@@ -104,7 +143,7 @@ namespace GlobalState
             try
             {
                 Response response = await RetryAsync(call, progress, cancel).ConfigureAwait(false);
-                if (call.IsRead && routing.Count > 0)
+                if (call.IsRead && !Layout.IsAuto && Routing.Count > 0)
                     CheckShard(response.Header("Shard"));
                 return response;
             }
@@ -125,14 +164,14 @@ namespace GlobalState
             while (true)
             {
                 string key = keyPrefix + Interlocked.Increment(ref keys).ToString(CultureInfo.InvariantCulture);
-                if (!call.Creates || routing.OfKey(key) == shard)
+                if (!call.Creates || Routing.OfKey(key) == Shard)
                     return key;
             }
         }
 
         private void CheckShard(string header)
         {
-            string own = FormattableString.Invariant($"{shard}/{routing.Count}");
+            string own = FormattableString.Invariant($"{Shard}/{Routing.Count}");
             if (header != null && header != own)
             {
                 throw Routing.Problem(421, "wrong_shard",
@@ -142,11 +181,19 @@ namespace GlobalState
 
         private async Task<Response> RetryAsync(Call call, Progress progress, CancellationToken cancel)
         {
+            if (Layout.NeedsDiscovery && !call.Discovers)
+            {
+                long until = Timing.Now + (Timing.Until(progress.Deadline) / 2);
+                await Timing.EndsBy(Layout.DiscoverAsync(Choose(progress)), until, cancel).ConfigureAwait(false);
+            }
+            Dispatcher target = this;
             for (int retry = 0; ; retry++)
             {
                 ThrowIfCanceled(cancel);
-                Link link = Choose(progress);
-                Attempt attempt = await AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);
+                if (target.Routes && !call.Discovers)
+                    target = await FollowAsync(call, progress, cancel).ConfigureAwait(false);
+                Link link = target.Choose(progress);
+                Attempt attempt = await target.AttemptAsync(link, call, progress, cancel).ConfigureAwait(false);
                 progress.Record(link, attempt);
                 if (attempt.Suspends)
                     link.Calls.Begin(attempt.RetryAfterMs);
@@ -164,8 +211,8 @@ namespace GlobalState
                         continue;
                 }
                 ThrowIfCanceled(cancel);
-                Link next = Choose(progress);
-                long delay = next != link && !next.Calls.IsActive ? 0
+                Link next = target.Choose(progress);
+                long delay = (target.Routes && !call.Discovers) || (next != link && !next.Calls.IsActive) ? 0
                     : Math.Max(Timing.Backoff(retry), attempt.RetryAfterMs);
                 if (Timing.Now + delay >= progress.Deadline ||
                     (attempt.Outcome == Outcome.Uncertain && !call.IsRead && !call.CanRetryIfUncertain))
@@ -175,13 +222,31 @@ namespace GlobalState
             }
         }
 
+        private async Task<Dispatcher> FollowAsync(Call call, Progress progress, CancellationToken cancel)
+        {
+            try
+            {
+                return await RouteAsync(call, progress, cancel).ConfigureAwait(false);
+            }
+            catch (GlobalStateException error) when (progress.IsUncertain)
+            {
+                throw new UncertainException(call.Key, error);
+            }
+        }
+
+        // True if a response shows that the region has another number of shards.
+        private bool IsMisrouted(Call call, Attempt attempt) =>
+            attempt.Outcome == Outcome.Final && !call.Discovers && (call.IsRead || attempt.Error != null) &&
+            (attempt.Response.Header("Shard") is string named ? named != Name : Handshake.IsMisrouted(attempt.Error));
+
         private void ThrowIfCanceled(CancellationToken cancel)
         {
             cancel.ThrowIfCancellationRequested();
             Lifetime.ThrowIfCancellationRequested();
         }
 
-        private Link Choose(Progress progress) => progress.Pinned ?? Link.Choose(Links, link => link.Calls);
+        private Link Choose(Progress progress) =>
+            progress.Pinned != null ? Links[progress.Pinned.Index] : Link.Choose(Links, link => link.Calls);
 
         private bool DropsKey(Call call, ProblemException problem)
         {
@@ -209,6 +274,8 @@ namespace GlobalState
 
         private async Task<Attempt> AttemptAsync(Link link, Call call, Progress progress, CancellationToken cancel)
         {
+            if (call.Discovers)
+                return await SendAsync(link, call, null, progress, cancel).ConfigureAwait(false);
             try
             {
                 progress.Credential =
@@ -230,7 +297,8 @@ namespace GlobalState
             Link link, List<CausalTokens.Entry> foreign, Progress progress, CancellationToken cancel)
         {
             Call probe = Call.Probe();
-            var shared = new Progress(probe, timeout) { Credential = progress.Credential, Context = progress.Context };
+            var shared = new Progress(probe, Layout.Timeout)
+                { Credential = progress.Credential, Context = progress.Context };
             Task<Attempt[]> all = Task.WhenAll(foreign.Take(foreign.Count - 1).Select(
                 token => token.Deliver(link, entry => SendAsync(link, probe, entry, shared, Lifetime))));
             if (!await Timing.EndsBy(all, progress.Deadline, cancel).ConfigureAwait(false))
@@ -247,19 +315,29 @@ namespace GlobalState
             Link link, Call call, CausalTokens.Entry causal, Progress progress, CancellationToken cancel)
         {
             progress.WasCallSent = true;
-            RequestSocket socket = !useSockets || !call.IsSocketRoute ? null : await link.SocketAsync(
+            RequestSocket socket = !Layout.UsesSockets || !call.IsSocketRoute ? null : await link.SocketAsync(
                 progress.Credential, progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
             if (cancel.IsCancellationRequested || Lifetime.IsCancellationRequested)
                 return new Attempt(Outcome.NotApplied, new OperationCanceledException(), false);
             long deadline = Math.Min(Timing.Now + Attempt.TimeoutMs + call.WaitMs, progress.Deadline);
             long mark = Causal.Mark;
             Attempt attempt = await (socket != null ? socket.SendAsync(call, causal?.Token, deadline, cancel)
-                : http.SendAsync(link.Region, call, progress.Credential.Token, causal?.Token, deadline, cancel))
+                : http.SendAsync(link.Region, call, progress.Credential?.Token, causal?.Token, deadline, cancel))
                 .ConfigureAwait(false);
             if (call.IsAction && attempt.Error == null && attempt.Response.Body.Kind != JsonKind.Map) // From a proxy.
                 return new Attempt(Outcome.Uncertain, new FormatException($"{link.Region} sent no result."), true);
-            Causal.Record(link, mark, causal, attempt.Response);
-            return attempt;
+            if (!Layout.IsAuto || attempt.Response == null)
+            {
+                Causal.Record(link, mark, causal, attempt.Response);
+                return attempt;
+            }
+            Layout.Observe(this, link, call, mark, causal, attempt.Response);
+            if (!IsMisrouted(call, attempt))
+                return attempt;
+            if (!Routes)
+                await Timing.EndsBy(Layout.DiscoverAsync(link), progress.Deadline, cancel).ConfigureAwait(false);
+            var cause = new InvalidOperationException($"{link.Region} has another number of shards.");
+            return new Attempt(Outcome.NotApplied, cause, true);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
@@ -15,27 +16,21 @@ namespace GlobalState
     /// </summary>
     public sealed class GlobalStateClient : IDisposable
     {
-        private readonly Routing routing;
-        private readonly GlobalStateClient[] shards; // Without shards, the client itself is the only element.
-        private readonly Dispatcher own; // Null if this client passes its calls to shard clients.
+        private readonly Layout layout;
+        private readonly ConcurrentDictionary<Dispatcher, GlobalStateClient> clients;
+        private readonly Dispatcher own;
 
         public GlobalStateClient(ClientOptions options)
         {
-            int count = (options ?? throw new ArgumentNullException(nameof(options))).Shards;
-            if (count < 0 || count > Routing.MaxShards)
-                throw new ArgumentException("Shards must be from 1 to 64, or 0 for no shards.", nameof(options));
-            var tokens = new AccessTokens(options);
-            routing = new Routing(count);
-            shards = count == 0 ? new[] { this } : new GlobalStateClient[count];
-            own = count == 0 ? new Dispatcher(options, tokens, routing, 0) : null;
-            for (int i = 0; i < count; i++)
-                shards[i] = new GlobalStateClient(this, new Dispatcher(options, tokens, routing, i));
+            layout = new Layout(options ?? throw new ArgumentNullException(nameof(options)));
+            own = layout.Root;
+            clients = new ConcurrentDictionary<Dispatcher, GlobalStateClient> { [own] = this };
         }
 
         private GlobalStateClient(GlobalStateClient parent, Dispatcher dispatcher)
         {
-            routing = parent.routing;
-            shards = parent.shards;
+            layout = parent.layout;
+            clients = parent.clients;
             own = dispatcher;
         }
 
@@ -47,15 +42,16 @@ namespace GlobalState
         {
             get
             {
-                if (own != null)
+                if (!own.Routes)
                     return own.Causal.Newest;
-                string list = string.Join(",", shards.Select((shard, i) => shard.CausalToken is string token
-                    ? FormattableString.Invariant($"{i}:{token}") : null).Where(item => item != null));
+                string list = string.Join(",", layout.Within(own).Select(shard => shard.Causal.Newest is string token
+                    ? shard.Name + ":" + token : null).Where(item => item != null));
                 return list.Length > 0 ? list : null;
             }
         }
 
-        private IEnumerable<Dispatcher> Dispatchers => own != null ? new[] { own } : shards.Select(shard => shard.own);
+        /// <summary>The number of shards, or 1 without shards. With AutoShards, the number learned so far.</summary>
+        public int ShardCount => layout.Current.Length;
 
         /// <summary>Returns the player id for the sub claim of a player token.</summary>
         public static string PlayerIdOf(string subject)
@@ -72,33 +68,35 @@ namespace GlobalState
         /// Returns the client that sends all calls to one shard, such as lists, schemas, workers and live queries of a
         /// whole type. It shares this client's access token and lifetime. Without shards, shard 0 is this client.
         /// </summary>
-        public GlobalStateClient Shard(int index) => index >= 0 && index < shards.Length ? shards[index]
-            : throw new ArgumentOutOfRangeException(nameof(index), $"The shards are 0 to {shards.Length - 1}.");
+        public GlobalStateClient Shard(int index) => index >= 0 && index < ShardCount
+            ? clients.GetOrAdd(layout.Current[index], dispatcher => new GlobalStateClient(this, dispatcher))
+            : throw new ArgumentOutOfRangeException(nameof(index), $"The shards are 0 to {ShardCount - 1}.");
 
         /// <summary>Returns the shard of the aggregates with this id, or 0 without shards.</summary>
-        public int ShardOf(string id) => routing.OfId(id ?? throw new ArgumentNullException(nameof(id)));
+        public int ShardOf(string id) =>
+            layout.Current[0].Routing.OfId(id ?? throw new ArgumentNullException(nameof(id)));
+
+        /// <summary>Returns ShardCount. With AutoShards, it first asks a region for the current number.</summary>
+        public async Task<int> DiscoverShardsAsync(CancellationToken cancel = default)
+        {
+            if (layout.IsAuto)
+                await layout.Root.RunAsync(Call.Discovery(), cancel).ConfigureAwait(false);
+            return ShardCount;
+        }
 
         /// <summary>Makes later calls wait until their region has the writes that the token covers.</summary>
         public void AddCausalToken(string token)
         {
             if (string.IsNullOrEmpty(token))
                 return;
-            Call.HeaderText(token, nameof(token));
-            if (own != null)
-                own.Causal.Add(token);
-            else
-                routing.ParseTokens(token).ForEach(item => shards[item.Key].own.Causal.Add(item.Value));
+            layout.AddToken(own, Call.HeaderText(token, nameof(token)));
         }
 
         /// <summary>Stops waiting for earlier writes, for example for those of a destroyed region.</summary>
-        public void ClearCausalTokens()
-        {
-            foreach (Dispatcher dispatcher in Dispatchers)
-                dispatcher.Causal.Clear();
-        }
+        public void ClearCausalTokens() => layout.ClearTokens(own);
 
         /// <summary>Replaces the access token, or the AccessTokenProvider.</summary>
-        public void SetAccessToken(string token) => shards[0].own.Tokens.Set(token);
+        public void SetAccessToken(string token) => layout.Tokens.Set(token);
 
         /// <summary>Returns the state, or null if the aggregate does not exist.</summary>
         public async Task<State> GetStateAsync(
@@ -182,12 +180,13 @@ namespace GlobalState
             CancellationToken cancel = default)
         {
             var call = new Call(method, path, body, options);
-            if (routing.Count > 0 && call.Headers?.ContainsKey("Shard") == true)
+            if (!layout.IsAuto && layout.Current[0] == layout.Root)
+                return own.RunAsync(call, cancel);
+            if (call.Headers?.ContainsKey("Shard") == true)
                 throw new ArgumentException("Use client.Shard(0) instead of the header Shard.", nameof(options));
-            Dispatcher dispatcher = own ?? (routing.OfCall(call, body) is int shard ? shards[shard].own : null);
-            if (dispatcher == null && call.IsAction)
-                return RunInPlayersShardAsync(call, cancel);
-            return dispatcher?.RunAsync(call, cancel) ?? Task.FromException<Response>(Routing.ShardRequired());
+            if (call.Method == "POST")
+                call.BodyId = Routing.FirstId(body);
+            return own.Routes || layout.IsAuto ? RouteAsync(call, cancel) : own.RunAsync(call, cancel);
         }
 
         /// <summary>
@@ -198,12 +197,11 @@ namespace GlobalState
         {
             if ((query ?? throw new ArgumentNullException(nameof(query))).IsRunning)
                 throw new InvalidOperationException("This live query is already running.");
-            Dispatcher dispatcher = own ?? shards[routing.OfSelectors(query.Selectors)].own;
             query.IsRunning = true;
             try
             {
-                using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, dispatcher.Lifetime))
-                    await new Listener(dispatcher, query, stop.Token).RunAsync().ConfigureAwait(false);
+                using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, own.Lifetime))
+                    await new Listener(own, query, stop.Token).RunAsync().ConfigureAwait(false);
             }
             finally
             {
@@ -219,9 +217,10 @@ namespace GlobalState
         public async Task WorkAsync(string subscription, Func<Json, CancellationToken, Task> handler,
             WorkerOptions options = null, CancellationToken cancel = default)
         {
-            Dispatcher dispatcher = own ?? throw Routing.ShardRequired();
-            var worker = new Worker(dispatcher, subscription, handler, options ?? new WorkerOptions());
-            using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, dispatcher.Lifetime))
+            if (own.Routes && !layout.IsAuto)
+                throw Routing.ShardRequired();
+            var worker = new Worker(own, subscription, handler, options ?? new WorkerOptions());
+            using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, own.Lifetime))
                 await worker.RunAsync(stop.Token).ConfigureAwait(false);
         }
 
@@ -230,27 +229,35 @@ namespace GlobalState
         /// </summary>
         public void Dispose()
         {
-            if (routing.Count > 0 && own != null)
-                return;
-            foreach (Dispatcher dispatcher in Dispatchers)
-                dispatcher.Dispose();
-            shards[0].own.Tokens.Dispose();
+            if (own == layout.Root)
+                layout.Dispose();
         }
 
         private static string Path(string type, string id) => "/state" + Call.Segment(type) + Call.Segment(id);
 
-        // An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
-        private async Task<Response> RunInPlayersShardAsync(Call call, CancellationToken cancel)
+        // With AutoShards, the dispatcher chooses the shard of each attempt.
+        private async Task<Response> RouteAsync(Call call, CancellationToken cancel)
         {
-            Progress progress = shards[0].own.Begin(call);
-            Dispatcher dispatcher = Dispatchers.FirstOrDefault(each => each.IsUnsettled(call));
-            if (dispatcher == null)
+            Progress progress = own.Begin(call);
+            Dispatcher first = layout.IsAuto ? own : await own.RouteAsync(call, progress, cancel).ConfigureAwait(false);
+            Response response = await first.RunAsync(call, progress, cancel).ConfigureAwait(false);
+            string location = layout.IsAuto && layout.Root.Routes && call.Creates ? response.Header("Location") : null;
+            if (location == null || response.Status != 204)
+                return response;
+            // The successor that replays a creation from before a split may not have the aggregate.
+            var read = new Call("GET", location, null) { Timeout = call.Timeout };
+            if (layout.Root.Successor(routing => routing.OfCall(read))?.Name == response.Header("Shard"))
+                return response;
+            try
             {
-                Credential credential = await shards[0].own.CredentialAsync(progress, cancel).ConfigureAwait(false);
-                string player = Routing.PlayerOfToken(credential.Token) ?? throw Routing.ShardRequired();
-                dispatcher = shards[routing.OfId(player)].own;
+                Progress reading = own.Begin(read);
+                reading.Context = progress.Context;
+                return await layout.Root.RunAsync(read, reading, cancel).ConfigureAwait(false);
             }
-            return await dispatcher.RunAsync(call, progress, cancel).ConfigureAwait(false);
+            catch (GlobalStateException error)
+            {
+                throw new UncertainException(call.Key, error);
+            }
         }
 
         private async Task<Json> BodyAsync(

@@ -18,13 +18,18 @@ namespace GlobalState
         private Task<RequestSocket> opening;
         private long waitUntil;
 
-        public Link(Region region, AccessTokens tokens, Replacements replacements, CancellationToken lifetime)
+        public Link(
+            int index, Region region, AccessTokens tokens, Replacements replacements, CancellationToken lifetime)
         {
+            Index = index;
             Region = region;
             Replacements = replacements;
             this.tokens = tokens;
             this.lifetime = lifetime;
         }
+
+        /// <summary>The position of the region in ClientOptions.Regions.</summary>
+        public int Index { get; }
 
         public Region Region { get; }
 

@@ -13,11 +13,11 @@ namespace GlobalState
     {
         private const int LimitedMs = 2000;
         private const int LimitedRetries = 3; // This limit applies until the node has accepted the query.
-        private readonly Dispatcher dispatcher;
         private readonly LiveQuery query;
         private readonly CancellationToken cancel;
         private readonly SynchronizationContext context = SynchronizationContext.Current;
         private readonly HashSet<Link> missing = new HashSet<Link>(); // These regions serve no WebSocket.
+        private Dispatcher dispatcher;
         private int retries, limited;
         private bool hasJoined, isAccepted;
 
@@ -32,6 +32,12 @@ namespace GlobalState
         {
             while (true)
             {
+                if (dispatcher.Routes)
+                {
+                    dispatcher = dispatcher.Successor(routing => routing.OfSelectors(query.Selectors));
+                    missing.Clear();
+                    hasJoined = false;
+                }
                 await Task.Delay(dispatcher.Replacements.DelayMs, cancel).ConfigureAwait(true);
                 Link link = Choose();
                 Exception cause = await ConnectAsync(link).ConfigureAwait(true);
@@ -67,7 +73,7 @@ namespace GlobalState
             }
         }
 
-        // Returns why the connection ended or failed, or null if the query fell behind. Throws if the query must end.
+        // Returns why the connection ended or failed, or null to reconnect at once. Throws if the query must end.
         private async Task<Exception> ConnectAsync(Link link)
         {
             Credential credential;
@@ -92,6 +98,12 @@ namespace GlobalState
             finally
             {
                 socket.Remove(feed);
+            }
+            if (dispatcher.Layout.IsAuto && Handshake.IsMisrouted(feed.Failure))
+            {
+                link.LiveQueries.Begin();
+                await Timing.EndsBy(dispatcher.Layout.DiscoverAsync(link), long.MaxValue, cancel).ConfigureAwait(true);
+                return dispatcher.Routes ? null : feed.Failure;
             }
             bool isDenied = socket.Denied != null && feed.Failure is ProblemException denial && (denial.Status == 403 ||
                 await TokenOrNullAsync().ConfigureAwait(true) == (socket.Denied.Token ?? ""));

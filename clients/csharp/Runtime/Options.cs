@@ -47,6 +47,9 @@ namespace GlobalState
         /// <summary>The deployment's number of shards, up to 64, or 0. The regions are then the routers.</summary>
         public int Shards { get; set; }
 
+        /// <summary>Learns the number of shards, if any, and follows splits. Shards must then be 0.</summary>
+        public bool AutoShards { get; set; }
+
         public string AccessToken { get; set; }
 
         /// <summary>

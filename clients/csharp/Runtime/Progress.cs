@@ -8,7 +8,7 @@ namespace GlobalState
     internal sealed class Progress
     {
         private readonly Call call;
-        private HashSet<Link> uncertain; // The regions that may have applied the write.
+        private HashSet<int> uncertain; // The regions that may have applied the write.
         private ProblemException lastProblem;
         private Exception lastError;
 
@@ -36,7 +36,7 @@ namespace GlobalState
 
         public void MarkUncertain(Link link)
         {
-            (uncertain = uncertain ?? new HashSet<Link>()).Add(link);
+            (uncertain = uncertain ?? new HashSet<int>()).Add(link.Index);
             if (!call.IsRepeatable)
                 Pinned = link;
         }
@@ -51,8 +51,9 @@ namespace GlobalState
                 MarkUncertain(link);
             else if (attempt.Error == null)
                 uncertain = null;
-            else if (attempt.Outcome == Outcome.Final && WasCallSent && problem.Code != null && FollowsLookup(problem))
-                uncertain?.Remove(link);
+            else if (attempt.Outcome == Outcome.Final && WasCallSent && problem.Code != null &&
+                FollowsLookup(problem) && !Handshake.IsMisrouted(problem) && problem.Code != "cross_shard")
+                uncertain?.Remove(link.Index);
         }
 
         /// <summary>Returns the outcome after a final error response.</summary>

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Globalization;
 using System.Linq;
 using System.Text;
 using System.Threading;
@@ -22,7 +21,7 @@ namespace GlobalState
             new ProblemException(status, Json.Map().With("status", status).With("code", code).With("detail", detail));
 
         public static ProblemException ShardRequired() => Problem(400, "shard_required",
-            "no aggregate or player determines the shard of this call: use a shard client, such as client.Shard(0)");
+            "no aggregate or player determines the shard of this call: use a current shard, such as client.Shard(0)");
 
         /// <summary>
         /// Returns the player id of an access token, or null for a server's or a malformed token. The token is not
@@ -45,6 +44,8 @@ namespace GlobalState
             }
         }
 
+        public static string FirstId(Json body) => IdsIn(body ?? Json.Null).FirstOrDefault(id => id != null) ?? "";
+
         public int OfId(string id)
         {
             int separator = id.IndexOf("::", StringComparison.Ordinal);
@@ -65,7 +66,7 @@ namespace GlobalState
         }
 
         /// <summary>Returns null if the call names no aggregate.</summary>
-        public int? OfCall(Call call, Json body)
+        public int? OfCall(Call call)
         {
             string[] target = call.Target.Split('?', 2), parts = target[0].Split('/');
             if (call.IsAction && call.Parameter("player") is string player)
@@ -73,8 +74,9 @@ namespace GlobalState
             if (target[0] == "/me")
                 return 0;
             if (call.Method == "POST" && (target[0] == "/events" || target[0] == "/state/read"))
-                return OfId(IdsIn(body ?? Json.Null).FirstOrDefault(id => id != null) ?? "");
-            if (parts.Length > 3 && (parts[1] == "state" || parts[1] == "events" || parts[1] == "public"))
+                return OfId(call.BodyId);
+            if (parts.Length > 3 &&
+                (parts[1] == "state" || parts[1] == "events" || parts[1] == "public" || parts[1] == "timers"))
                 return OfId(Uri.UnescapeDataString(parts[3]));
             if (!call.Creates)
                 return null;
@@ -94,30 +96,13 @@ namespace GlobalState
                 "the live query selects aggregates of several shards: start one query for each shard");
         }
 
-        /// <summary>Parses a causal token of the form "0:TOKEN,2:TOKEN".</summary>
-        public List<KeyValuePair<int, string>> ParseTokens(string token)
-        {
-            var tokens = new List<KeyValuePair<int, string>>();
-            foreach (string[] item in token.Split(',').Select(text => text.Split(':', 2)))
-            {
-                if (item.Length != 2 || item[1].Length == 0 ||
-                    !int.TryParse(item[0], NumberStyles.None, CultureInfo.InvariantCulture, out int shard) ||
-                    shard >= Count)
-                {
-                    throw new ArgumentException($"A client with {Count} shards needs a causal token such as " +
-                        "\"0:TOKEN,1:TOKEN\". Add a plain token to its shard client.", nameof(token));
-                }
-                tokens.Add(new KeyValuePair<int, string>(shard, item[1]));
-            }
-            return tokens;
-        }
+        private static bool HasTag(string prefix) => prefix != null && prefix.Contains("::", StringComparison.Ordinal);
 
-        private IEnumerable<string> IdsIn(Json body) =>
+        private static IEnumerable<string> IdsIn(Json body) =>
             body["aggregates"].Items.Select(aggregate => aggregate["id"].Text).Prepend(body["aggregateId"].Text)
-                .Append(OfPrefix(body["prefix"].Text) != null ? body["prefix"].Text : null)
+                .Append(HasTag(body["prefix"].Text) ? body["prefix"].Text : null)
                 .Concat(body["changes"].Items.Concat(body["events"].Items).SelectMany(IdsIn));
 
-        private int? OfPrefix(string prefix) =>
-            prefix != null && prefix.Contains("::", StringComparison.Ordinal) ? OfId(prefix) : (int?)null;
+        private int? OfPrefix(string prefix) => HasTag(prefix) ? OfId(prefix) : (int?)null;
     }
 }

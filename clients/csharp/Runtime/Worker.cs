@@ -15,7 +15,7 @@ namespace GlobalState
         private const int WaitMs = 30000;
         private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
         private readonly Dispatcher dispatcher;
-        private readonly string path;
+        private readonly string subscription, path;
         private readonly Func<Json, CancellationToken, Task> handler;
         private readonly WorkerOptions options;
         private readonly Link link;
@@ -26,6 +26,7 @@ namespace GlobalState
             this.dispatcher = dispatcher;
             this.handler = handler ?? throw new ArgumentNullException(nameof(handler));
             this.options = options;
+            this.subscription = subscription;
             path = "/subscriptions" + Call.Segment(subscription);
             Region region = options.Region ?? dispatcher.Links[0].Region;
             link = dispatcher.Links.FirstOrDefault(known => known.Region.Origin == region.Origin)
@@ -35,7 +36,7 @@ namespace GlobalState
         public async Task RunAsync(CancellationToken cancel)
         {
             Json take = Json.Map().With("limit", options.Limit).With("waitMs", WaitMs);
-            for (int failures = 0; ;)
+            for (int failures = 0; !dispatcher.Routes;)
             {
                 cancel.ThrowIfCancellationRequested();
                 try
@@ -47,12 +48,17 @@ namespace GlobalState
                         await AcknowledgeAsync(batch, await HandleAsync(batch, cancel).ConfigureAwait(true), cancel)
                             .ConfigureAwait(true);
                 }
+                catch (GlobalStateException) when (dispatcher.Routes)
+                {
+                    break;
+                }
                 catch (GlobalStateException error) when (IsTemporary(error))
                 {
                     options.OnError?.Invoke(error, null);
                     await Task.Delay(Timing.Backoff(failures++), cancel).ConfigureAwait(true);
                 }
             }
+            await RunOnSuccessorsAsync(cancel).ConfigureAwait(true);
         }
 
         private static bool IsTemporary(GlobalStateException error) =>
@@ -62,6 +68,35 @@ namespace GlobalState
             item["changes"].Items.Concat(item["alsoChanged"].Items).Append(item)
                 .Where(change => !change["aggregateId"].IsNull)
                 .Select(change => change["aggregateType"].Text + "/" + change["aggregateId"].Text);
+
+        // Throws the first worker's exception, after all of them have stopped.
+        private async Task RunOnSuccessorsAsync(CancellationToken cancel)
+        {
+            using (var turn = new SemaphoreSlim(1))
+            using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel))
+            {
+                Func<Json, CancellationToken, Task> inTurn = async (item, token) =>
+                {
+                    await turn.WaitAsync(token).ConfigureAwait(true);
+                    try
+                    {
+                        await handler(item, token).ConfigureAwait(true);
+                    }
+                    finally
+                    {
+                        turn.Release();
+                    }
+                };
+                List<Task> workers = dispatcher.Layout.Within(dispatcher)
+                    .ConvertAll(each => new Worker(each, subscription, inTurn, options).RunAsync(stop.Token));
+                Task first = await Task.WhenAny(workers).ConfigureAwait(true);
+                stop.CancelAfter(0);
+                Task all = Task.WhenAll(workers);
+                Timing.Abandon(all);
+                await Task.WhenAny(all).ConfigureAwait(true);
+                await first.ConfigureAwait(true);
+            }
+        }
 
         // Returns the ids of the events that the handler did not complete.
         private async Task<Json> HandleAsync(Json batch, CancellationToken cancel)

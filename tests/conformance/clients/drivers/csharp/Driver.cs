@@ -105,6 +105,9 @@ static class Driver
             case "me":
                 result["me"] = await target.GetMeAsync();
                 break;
+            case "discover":
+                result["shards"] = await client.DiscoverShardsAsync(cancel);
+                break;
             case "shardOf":
                 result["shard"] = target.ShardOf(id);
                 break;
@@ -158,6 +161,7 @@ static class Driver
         var options = new ClientOptions
         {
             AccessToken = Text(command["token"]),
+            AutoShards = !command["autoShards"].IsNull,
             Shards = command["shards"].IsNull ? 0 : (int)command["shards"].AsInt64(),
             Timeout = TimeSpan.FromMilliseconds(command["timeoutMs"].AsInt64()),
             WebSocketRequests = command["webSocket"].IsNull || command["webSocket"].AsBoolean(),
