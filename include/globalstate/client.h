@@ -64,6 +64,9 @@ int gs_client_set_token(struct gs_client *client, const char *token);
 /* --- Shards (clients/SPECIFICATION.md, section 10) --- */
 
 enum { GS_CLIENT_SHARDS_MAX = 64 };
+/* In place of a number of shards, makes a client learn the number, if any, and follow splits (section 14). The client
+ * of a shard that was split stays valid, and passes its calls to the successors. */
+enum { GS_CLIENT_SHARDS_AUTO = 0x7fffffff };
 
 /* Like gs_client_new, for a deployment with `shards` shards; 0 means none. `regions` are then the routers' URLs. The
  * client sends each call to the shard of the aggregate that the call names, and rejects other calls with the code
@@ -75,6 +78,8 @@ struct gs_client *gs_client_new_sharded(const struct gs_client_options *options,
 struct gs_client *gs_client_shard(struct gs_client *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_client_shard_of(const struct gs_client *client, const char *id);
+/* Returns the number of shards, or 1 without shards. With GS_CLIENT_SHARDS_AUTO, it is the number learned so far. */
+uint32_t gs_client_shard_count(const struct gs_client *client);
 
 /* A response. The client owns the strings, which are never NULL and are valid until its next call. */
 struct gs_reply {
@@ -132,6 +137,9 @@ struct gs_client_action {
  * the reply has the code "guard_failed", and its JSON has "/reason". After GS_EUNCERTAIN, repeat the call on the same
  * client with the reply's key. With shards, the call goes to the shard of `player`, or else of the token's player. */
 int gs_client_call_action(struct gs_client *client, const struct gs_client_action *action, struct gs_reply *ret_reply);
+
+/* Calls GET /health. With GS_CLIENT_SHARDS_AUTO, that updates gs_client_shard_count. */
+int gs_client_discover_shards(struct gs_client *client, struct gs_reply *ret_reply);
 
 /* Returns the causal token that covers this client's reads and writes, initially "". Pass it to a client in another
  * thread or program to make that client see them. The text is valid until this client's next call. With shards, it

@@ -42,7 +42,7 @@ struct gs_async_options {
     uint32_t timeout_ms;     /* The timeout for a request with all its retries; 0 means 30,000. */
     uint32_t poll_budget_us; /* gs_async_poll starts no more work after this time; 0 means 250 */
     bool http_only;          /* sends no requests over the WebSocket; live queries still use it */
-    uint32_t shards;         /* the deployment's number of shards, or 0; `regions` are then the routers' URLs */
+    uint32_t shards;         /* a number of shards, 0 or GS_CLIENT_SHARDS_AUTO; with shards, `regions` are routers */
     const char *ca_file;     /* a PEM file of trusted certificates, instead of the system's; may be NULL */
 };
 
@@ -85,6 +85,10 @@ int gs_async_add_causal_token(struct gs_async *client, const char *token);
 struct gs_async *gs_async_shard(struct gs_async *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_async_shard_of(const struct gs_async *client, const char *id);
+/* Returns the number of shards, or 1 without shards. With GS_CLIENT_SHARDS_AUTO, it is the number learned so far. */
+uint32_t gs_async_shard_count(const struct gs_async *client);
+/* Starts GET /health, like gs_async_send. With GS_CLIENT_SHARDS_AUTO, that updates gs_async_shard_count. */
+int64_t gs_async_discover_shards(struct gs_async *client, gs_done_callback *done, void *context);
 
 /* --- Requests. Bodies are JSON texts; client_patch.h builds those with operations. Concurrent requests have no
  * guaranteed order. --- */

@@ -21,7 +21,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True
             return
         status, document, headers = reply
-        text = json.dumps(document).encode()
+        text = b"" if status == 204 else json.dumps(document).encode()
         self.send_response(status)
         for name, value in {"ETag": '"e"', "Content-Type": "application/json", **headers}.items():
             self.send_header(name, value)

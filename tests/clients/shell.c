@@ -6,6 +6,7 @@
  *     LISTEN [TYPE [SINCE]]  → each event as it comes, until stdin ends; then the cursor
  *     FOLLOW [ID]            → the result of one poll for the changes of a player, or of all players
  *     ME                     → the identity of the token
+ *     DISCOVER               → the number of shards, or an error
  *     SHARD [I]              → nothing; later requests and FOLLOW use this shard client, or the client itself
  *     TAKE COUNT SINCE       → the cursor after so many events
  *
@@ -78,9 +79,12 @@ int main(int count, char **arguments) {
                                               .token = getenv("TOKEN"),
                                               .timeout_ms = (uint32_t)strtoul(arguments[1], NULL, 10)};
     const char *shards = getenv("SHARDS");
-    struct gs_client *client = count <= 2       ? NULL
-                               : shards != NULL ? gs_client_new_sharded(&options, (uint32_t)strtoul(shards, NULL, 10))
-                                                : gs_client_new(&options);
+    struct gs_client *client =
+        count <= 2 ? NULL
+        : shards != NULL
+            ? gs_client_new_sharded(&options, strcmp(shards, "auto") == 0 ? GS_CLIENT_SHARDS_AUTO
+                                                                          : (uint32_t)strtoul(shards, NULL, 10))
+            : gs_client_new(&options);
     struct gs_client *target = client;
     while (target != NULL && fgets(line, sizeof line, stdin) != NULL) {
         char *words[3] = {NULL};
@@ -117,6 +121,12 @@ int main(int count, char **arguments) {
         if (strcmp(words[0], "ME") == 0) {
             struct gs_reply reply;
             printf("%s\n", gs_client_get_me(target, &reply) == 0 ? reply.json : reply.code);
+            fflush(stdout);
+            continue;
+        }
+        if (strcmp(words[0], "DISCOVER") == 0) {
+            int error = gs_client_discover_shards(target, &(struct gs_reply){0});
+            printf("%d\n", error != 0 ? error : (int)gs_client_shard_count(target));
             fflush(stdout);
             continue;
         }

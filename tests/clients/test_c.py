@@ -9,6 +9,7 @@ from support.cluster import REGIONS, Cluster
 from support.http_client import token
 from support.listener import events_of
 from support.players import player, player_id
+from support.shard_cluster import id_in, shard_of
 from mocks import LOST, Region, refusal
 
 PROGRAM, SHELL, EXAMPLE, BUILD = map(os.path.abspath, sys.argv[1:5])
@@ -85,6 +86,40 @@ class Sharded(unittest.TestCase):
         self.assertEqual((len(near.heard), far.sent("Idempotency-Key")), (1, [key] * 4))
         self.assertEqual(far.sent("Shard"), [self.shard(player_id("ada"))] * 4)
         self.assertEqual(self.open(near).send("ACTION", "open_box")[2], "shard_required")
+
+    def test_an_uncertain_write_follows_two_splits(self):
+        moved, path = refusal(400, "shard_required"), "/state/player/" + id_in(3, 4)
+        near = Region(self, (200, {}, {}), (200, {}, {"Causal-Token": "before"}), refusal(503, "starting"))
+        far = Region(self, LOST, moved, (200, {}, {"Shard": "0/2"}), moved, refusal(503, "starting"),
+                     moved, (200, {}, {"Shard": "2/4"}), (200, {}, {"Shard": "3/4", "Causal-Token": "after"}))
+        client = Client(self, near, far, SHARDS="auto")
+        client.send("GET", path)
+        error, _, _, key, _ = client.send("PATCH", path, INCREMENT)
+        self.assertEqual((error, len(near.heard)), (0, 3))
+        self.assertEqual(far.sent("Shard"), [None, None, None, "1/2", None, "1/2", None, "3/4"])
+        self.assertEqual((set(far.sent("Idempotency-Key")), far.sent("Causal-Token")[-1]), ({key, None}, "before"))
+        self.assertEqual(self.ask(client, "CAUSAL 0/2:new"), "0\t0/4:new,1/4:before,2/4:new,3/4:after")
+
+    def test_a_shard_client_outlives_its_split(self):
+        region = Region(self, (200, {}, {"Shard": "0/2"}), refusal(400, "shard_required"), (200, {}, {"Shard": "0/4"}),
+                        (200, {"events": [], "next": "c1"}, {}), (200, {}, {}))
+        client = Client(self, region, SHARDS="auto", TOKEN=player("ada"))
+        self.assertEqual(self.ask(client, "DISCOVER"), "2")
+        client.say("SHARD 1")
+        self.assertEqual(client.send("GET", "/state/player")[1:3], (400, "shard_required"))
+        self.assertEqual(self.ask(client, "FOLLOW " + id_in(3, 4)), "0")
+        client.say("SHARD")
+        client.send("ACTION", "open_box")
+        self.assertEqual(region.sent("Shard"), [None, "1/2", None, "3/4", f"{shard_of(player_id('ada'), 4)}/4"])
+
+    def test_a_replayed_creation_is_read_from_its_owner(self):
+        replay = (204, None, {"Shard": "0/2", "Location": "/state/player/" + id_in(1, 2)})
+        region = Region(self, (200, {}, {"Shard": "0/2"}), replay, (200, {"n": 1}, {}),
+                        replay, refusal(404, "not_found"))
+        client = Client(self, region, SHARDS="auto")
+        self.assertEqual(client.send("POST", "/state/player", "{}")[4], {"n": 1})
+        self.assertEqual((region.heard[2][0], region.sent("Shard")[2]), ("GET", "1/2"))
+        self.assertEqual(client.send("POST", "/state/player", "{}")[0], UNCERTAIN)
 
     def test_requests_name_their_shard(self):
         region = Region(self)

@@ -45,7 +45,7 @@ static int player_of_token(const char *token, char ret_id[GS_CLIENT_PLAYER_ID_SI
 }
 
 int gs_action_request_prepare(struct gs_action_request *prepared, const struct gs_client_action *action,
-                              const struct gs_routing *routing, const char *token) {
+                              const struct gs_policy *policy, const char *token) {
     if (action->name == NULL || action->name[0] == '\0' || !gs_text_is_printable(action->key)) {
         return GS_EINVAL;
     }
@@ -60,24 +60,26 @@ int gs_action_request_prepare(struct gs_action_request *prepared, const struct g
                                             .body = action->args != NULL ? action->args : "{}",
                                             .key = action->key,
                                             .headers = action->headers};
-    char player[GS_CLIENT_PLAYER_ID_SIZE] = "";
-    int error = routing->routes && action->player == NULL ? player_of_token(token, player) : 0;
-    prepared->shard = player[0] != '\0' ? (int)gs_route_id(player, routing->count) : GS_ROUTING_NO_SHARD;
+    const struct gs_routing *routing = &policy->routing;
+    char *player = prepared->player;
+    bool needs_player = action->player == NULL && (routing->routes || gs_policy_is_auto(policy));
+    int error = needs_player ? player_of_token(token, player) : 0;
+    prepared->shard =
+        routing->routes && player[0] != '\0' ? (int)gs_route_id(player, routing->count) : GS_ROUTING_NO_SHARD;
     return path->failed ? GS_ENOMEM : error;
 }
 
 int gs_client_call_action(struct gs_client *client, const struct gs_client_action *action, struct gs_reply *ret_reply) {
     struct gs_action_request prepared = {0};
-    int error =
-        gs_action_request_prepare(&prepared, action, &client->policy.routing, gs_text_or_empty(&client->root->token));
+    int error = gs_action_request_prepare(&prepared, action, &client->policy, gs_text_or_empty(&client->root->token));
     if (error == 0) {
         /* An uncertain call returns to its shard even without a token, so that it is still reported as uncertain. */
-        for (uint32_t i = 0; client->shards != NULL && action->player == NULL && i < client->policy.routing.count;
-             i++) {
+        for (uint32_t i = 0;
+             client->policy.routing.routes && action->player == NULL && i < client->policy.routing.count; i++) {
             prepared.shard = gs_policy_is_uncertain(&client->shards[i].policy, action->key) ? (int)i : prepared.shard;
         }
         client = prepared.shard >= 0 ? gs_client_shard(client, (uint32_t)prepared.shard) : client;
-        error = gs_client_send(client, &prepared.request, ret_reply);
+        error = gs_client_route(client, &prepared.request, prepared.player, ret_reply);
     } else {
         *ret_reply = (struct gs_reply){.json = "",
                                        .etag = "",

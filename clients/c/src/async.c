@@ -20,23 +20,71 @@ static bool open_links(struct gs_async *client, const struct gs_async_options *o
     return ready;
 }
 
-/* `root` is followed by the shard clients in one array. */
-static bool open_clients(struct gs_async *root, const struct gs_async_options *options) {
-    bool ready = true;
-    for (uint32_t i = 0; ready && i <= options->shards; i++) {
-        struct gs_async *client = &root[i];
-        client->loop = root->loop;
-        ready = gs_policy_open(&client->policy, options->regions, options->timeout_ms) == 0;
-        if (options->shards > 0) {
-            gs_policy_set_shard(&client->policy, i > 0 ? i - 1 : options->shards, options->shards);
-        }
-        ready = ready && (client->policy.routing.routes || open_links(client, options));
+static void close_client(struct gs_async *client) {
+    for (size_t i = 0; client->links != NULL && i < client->policy.region_count; i++) {
+        free(client->links[i].health.url.bytes);
+        gs_message_free(client->links[i].abort);
+    }
+    free(client->links);
+    gs_causal_clear(&client->causal);
+    gs_policy_close(&client->policy);
+}
+
+static void close_shards(struct gs_async *shards) {
+    for (uint32_t i = 0; i < shards->policy.routing.count; i++) {
+        close_client(&shards[i]);
+    }
+}
+
+static bool open_shard(struct gs_async *shard, const struct gs_async *from, uint32_t index, uint32_t count) {
+    shard->loop = from->loop;
+    shard->links = calloc(from->policy.region_count, sizeof *shard->links);
+    bool ready =
+        gs_policy_open_shard(&shard->policy, &from->loop->root->policy, index, count) == 0 && shard->links != NULL;
+    for (size_t i = 0; ready && i < from->policy.region_count; i++) {
+        shard->links[i].region = &shard->policy.regions[i];
+        ready = gs_text_set(&shard->links[i].health.url, from->links[i].health.url.bytes) == 0;
+    }
+    for (size_t i = 0; ready && i < from->causal.count; i++) {
+        const struct gs_causal_token *token = &from->causal.tokens[i];
+        ready = gs_causal_add(&shard->causal, token->text,
+                              gs_policy_same_region(&shard->policy, &from->policy, token->region)) == 0;
     }
     return ready;
 }
 
+static int add_causal_token(void *context, uint32_t shard, const char *token) {
+    struct gs_causal *causal = &((struct gs_loop *)context)->shards[shard].causal;
+    return causal->count < GS_ASYNC_TASKS_MAX ? gs_causal_add(causal, token, NULL) : GS_EBUSY;
+}
+
+int gs_async_grow(struct gs_loop *loop, uint32_t count) {
+    struct gs_async *shards = calloc(count, sizeof *shards);
+    if (shards == NULL) {
+        return GS_ENOMEM;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (!open_shard(&shards[i], &loop->shards[i % loop->shard_count], i, count)) {
+            close_shards(shards);
+            free(shards);
+            return GS_ENOMEM;
+        }
+    }
+    for (struct gs_async *retired = loop->shards; retired < loop->shards + loop->shard_count; retired++) {
+        for (size_t i = 0; i < retired->policy.region_count; i++) {
+            gs_link_close(retired, &retired->links[i], false);
+        }
+        gs_causal_clear(&retired->causal);
+        gs_queries_wake(retired);
+    }
+    shards->retired = loop->shards;
+    loop->shards = shards;
+    loop->shard_count = loop->root->policy.layout.count = count;
+    return gs_tokens_release(&loop->root->policy, (struct gs_token_sink){add_causal_token, loop});
+}
+
 struct gs_async *gs_async_new(const struct gs_async_options *options) {
-    struct gs_async *root = options->shards <= GS_CLIENT_SHARDS_MAX ? calloc(options->shards + 1, sizeof *root) : NULL;
+    struct gs_async *root = calloc(1, sizeof *root);
     struct gs_loop *loop = root != NULL ? calloc(1, sizeof *loop) : NULL;
     if (loop == NULL) {
         free(root);
@@ -44,14 +92,18 @@ struct gs_async *gs_async_new(const struct gs_async_options *options) {
     }
     root->loop = loop;
     loop->root = root;
-    loop->shards = options->shards > 0 ? root + 1 : root;
-    loop->shard_count = options->shards > 0 ? options->shards : 1;
+    loop->shards = root;
+    loop->shard_count = 1;
     loop->renew_token = options->renew_token;
     loop->context = options->context;
     loop->http_only = options->http_only;
     loop->budget_us = options->poll_budget_us != 0 ? options->poll_budget_us : BUDGET_US;
-    bool ready = open_clients(root, options) && gs_async_set_token(root, options->token) == 0;
-    loop->io = ready ? gs_io_new(root->policy.region_count, options->shards, options->ca_file) : NULL;
+    bool ready = gs_policy_open(&root->policy, options->regions, options->timeout_ms, options->shards) == 0 &&
+                 open_links(root, options) &&
+                 (!root->policy.routing.routes || gs_async_grow(loop, options->shards) == 0) &&
+                 gs_async_set_token(root, options->token) == 0;
+    uint32_t most_shards = root->policy.layout.is_auto ? GS_CLIENT_SHARDS_MAX : options->shards;
+    loop->io = ready ? gs_io_new(root->policy.region_count, most_shards, options->ca_file) : NULL;
     if (loop->io == NULL) {
         gs_async_free(root);
         return NULL;
@@ -64,8 +116,12 @@ struct gs_async *gs_async_shard(struct gs_async *client, uint32_t shard) {
     return shard < client->loop->shard_count ? &client->loop->shards[shard] : NULL;
 }
 
+uint32_t gs_async_shard_count(const struct gs_async *client) {
+    return client->loop->shard_count;
+}
+
 uint32_t gs_async_shard_of(const struct gs_async *client, const char *id) {
-    return gs_route_id(id, client->policy.routing.count);
+    return gs_route_id(id, client->loop->shard_count);
 }
 
 static void free_task(struct gs_task *task) {
@@ -80,15 +136,10 @@ static void free_members(void *context) {
         next = task->next;
         free_task(task);
     }
-    for (struct gs_async *client = loop->root; client < loop->shards + loop->shard_count; client++) {
-        for (size_t i = 0; client->links != NULL && i < client->policy.region_count; i++) {
-            free(client->links[i].health.url.bytes);
-            gs_message_free(client->links[i].abort);
-        }
-        free(client->links);
-        gs_causal_clear(&client->causal);
-        gs_policy_close(&client->policy);
+    for (struct gs_async *shards = loop->shards; shards != loop->root; shards = shards->retired) {
+        close_shards(shards);
     }
+    close_client(loop->root);
     gs_messages_clear(&loop->inbox);
     free(loop->token.bytes);
     free(loop->causal_list.bytes);
@@ -111,6 +162,10 @@ void gs_async_free(struct gs_async *client) {
         gs_io_free(loop->io);
     } else {
         free_members(loop);
+    }
+    for (struct gs_async *shards = loop->shards, *retired = NULL; shards != client; shards = retired) {
+        retired = shards->retired;
+        free(shards);
     }
     free(loop);
     free(client);
@@ -356,34 +411,29 @@ static const char *newest_token(const struct gs_causal *causal) {
 
 const char *gs_async_causal_token(const struct gs_async *client) {
     struct gs_loop *loop = client->loop;
-    if (!client->policy.routing.routes) {
+    if (!client->policy.routing.routes && !gs_policy_is_retired(&client->policy)) {
         return newest_token(&client->causal);
     }
     gs_text_clear(&loop->causal_list);
     for (uint32_t i = 0; i < loop->shard_count; i++) {
-        gs_routing_list_token(&loop->causal_list, i, newest_token(&loop->shards[i].causal));
+        if (gs_policy_covers(&client->policy, i)) {
+            gs_tokens_list(&loop->causal_list, &loop->shards[i].policy, newest_token(&loop->shards[i].causal));
+        }
     }
     return loop->causal_list.failed ? "" : gs_text_or_empty(&loop->causal_list);
 }
 
-static int add_causal_token(void *context, uint32_t shard, const char *token) {
-    struct gs_causal *causal = &((struct gs_loop *)context)->shards[shard].causal;
-    return causal->count < GS_ASYNC_TASKS_MAX ? gs_causal_add(causal, token, NULL) : GS_EBUSY;
-}
-
 int gs_async_add_causal_token(struct gs_async *client, const char *token) {
     struct gs_loop *loop = client->loop;
-    const struct gs_routing *routing = &client->policy.routing;
     if (token == NULL || token[0] == '\0') {
         for (uint32_t i = 0; i < loop->shard_count; i++) {
-            if (routing->routes || i == routing->index) {
+            if (gs_policy_covers(&client->policy, i)) {
                 gs_causal_clear(&loop->shards[i].causal);
             }
         }
+        gs_text_clear(&client->policy.layout.held);
         return 0;
     }
-    if (routing->routes) {
-        return gs_routing_each_token(token, routing->count, add_causal_token, loop);
-    }
-    return gs_text_is_printable(token) ? add_causal_token(loop, routing->index, token) : GS_EINVAL;
+    const struct gs_token_sink sink = {add_causal_token, loop};
+    return gs_text_is_printable(token) ? gs_tokens_import(&client->policy, token, sink) : GS_EINVAL;
 }

@@ -8,6 +8,7 @@
 #include "causal.h"
 #include "io.h"
 #include "json.h"
+#include "splits.h"
 #include "system.h"
 
 #include <globalstate/client_async.h>
@@ -54,6 +55,7 @@ struct gs_link {
     uint64_t busy_since_ms; /* when opening or token renewal began */
     uint64_t received_ms, pinged_ms, received_count;
     uint32_t unanswered_pings;
+    int64_t discovery; /* in the application's client, the id of the region's last discovery */
 };
 
 /* The event loop's state, which the application's client shares with its per-shard clients. */
@@ -86,6 +88,7 @@ struct gs_loop {
  * calls to per-shard clients (policy.routing.routes) has no causal tokens, WebSockets or live queries of its own. */
 struct gs_async {
     struct gs_loop *loop;
+    struct gs_async *retired; /* in the first element of loop->shards, the previous value of loop->shards */
     struct gs_policy policy;
     struct gs_causal causal;
     struct gs_link *links;
@@ -122,12 +125,20 @@ void gs_async_schedule(struct gs_async *client, uint64_t due_ms);
 /* Asks the application to replace the bearer token whose serial number is `token_serial`. Returns true if the
  * application has replaced it or has promised to. */
 bool gs_async_renew(struct gs_async *client, uint64_t token_serial);
+/* Creates the clients of `count` shards, which inherit the causal tokens and live queries. Runs no callback. Errors:
+ * GS_ENOMEM, GS_EBUSY. */
+int gs_async_grow(struct gs_loop *loop, uint32_t count);
 
 /* --- call.c --- */
 
 /* Like gs_async_send. If `region` is not NULL, the call uses only that region. */
 int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
                       uint32_t timeout_ms, gs_done_callback *done, void *context);
+/* Like gs_async_send, for an action. `player` selects the shard after a split, and may be "". */
+int64_t gs_call_start_action(struct gs_async *client, const struct gs_request *request, const char *player,
+                             gs_done_callback *done, void *context);
+/* Asks one of the client's regions for the number of shards, unless such a request is in progress. */
+void gs_call_discover(struct gs_async *client, const struct gs_region *region);
 void gs_call_receive_http(struct gs_async *root, struct gs_message *message);
 void gs_call_receive_response(struct gs_async *client, struct gs_json_part envelope);
 /* Schedules the calls that wait for a WebSocket or a token, and those whose WebSocket has closed. */

@@ -64,14 +64,14 @@ int64_t gs_async_call_action(struct gs_async *client, const struct gs_client_act
     struct gs_loop *loop = client->loop;
     const struct gs_routing *routing = &client->policy.routing;
     struct gs_action_request prepared = {0};
-    int64_t result = gs_action_request_prepare(&prepared, action, routing, gs_text_or_empty(&loop->token));
+    int64_t result = gs_action_request_prepare(&prepared, action, &client->policy, gs_text_or_empty(&loop->token));
     if (result == 0) {
         /* An uncertain call returns to its shard even without a token, so that it is still reported as uncertain. */
         for (uint32_t i = 0; routing->routes && action->player == NULL && i < routing->count; i++) {
             prepared.shard = gs_policy_is_uncertain(&loop->shards[i].policy, action->key) ? (int)i : prepared.shard;
         }
         client = prepared.shard >= 0 ? &loop->shards[prepared.shard] : client;
-        result = gs_async_send(client, &prepared.request, done, context);
+        result = gs_call_start_action(client, &prepared.request, prepared.player, done, context);
     }
     free(prepared.path.bytes);
     return result;

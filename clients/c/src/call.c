@@ -1,6 +1,7 @@
 /* One request with its attempts, over a WebSocket or HTTP. policy.h decides what follows each attempt. */
 #include "async.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +14,7 @@ enum {
     HELPERS_MAX = 32
 };
 
-enum state { DELAYED, AWAITS_KEY, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT };
+enum state { DELAYED, AWAITS_KEY, AWAITS_LINK, AWAITS_TOKEN, IN_FLIGHT, UNROUTABLE };
 
 struct call {
     struct gs_task task;
@@ -22,8 +23,10 @@ struct call {
     int64_t connection, attempt_id;
     uint64_t link_received, token_serial;
     uint64_t causal_serial, carried;
-    uint64_t helps_with; /* if not 0, the call only carries the causal token with this serial, in one attempt */
-    bool fits_websocket;
+    uint64_t helps_with;       /* if not 0, the call only carries the causal token with this serial, in one attempt */
+    uint64_t discovery_end_ms; /* the call waits for a discovery until this time at most */
+    char player[GS_CLIENT_PLAYER_ID_SIZE]; /* selects the shard of an action after a split, or is "" */
+    bool fits_websocket, tries_once;
     bool needs_turn;  /* an earlier call with the same idempotency key may be in progress */
     int64_t follower; /* the id of the call that waits for this one to end, or 0 */
     struct gs_retry retry;
@@ -53,8 +56,8 @@ static bool take_turn(struct gs_async *client, struct call *call) {
     }
     for (struct gs_task *task = call->task.previous; task != NULL; task = task->previous) {
         struct call *other = (struct call *)task;
-        if (task->kind == &call_kind && task->client == client && other->retry.key_hash == call->retry.key_hash &&
-            !other->retry.reads && !other->retry.repeatable) {
+        if (task->kind == &call_kind && task->client->policy.shared == client->policy.shared &&
+            other->retry.key_hash == call->retry.key_hash && !other->retry.reads && !other->retry.repeatable) {
             other->follower = call->task.id;
             return false;
         }
@@ -130,7 +133,7 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
     call->carried = 0;
     call->causal_serial = client->causal.serial;
     call->retry.preparing = false;
-    for (size_t i = 0; i < client->causal.count && helpers < HELPERS_MAX; i++) {
+    for (size_t i = 0; i < client->causal.count && helpers < HELPERS_MAX && !call->retry.discovers; i++) {
         struct gs_causal_token *token = &client->causal.tokens[i];
         if (token->region == region || (call->helps_with != 0 && token->serial != call->helps_with)) {
             continue;
@@ -146,6 +149,7 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
             struct call *helper = (struct call *)gs_task_find(client, id, &call_kind);
             if (helper != NULL) {
                 helper->helps_with = token->serial;
+                helper->tries_once = true;
                 gs_task_schedule(&helper->task, 0);
             }
             token->sent_to = region;
@@ -155,6 +159,66 @@ static const char *choose_causal_token(struct gs_async *client, struct call *cal
     return text;
 }
 
+static void on_discovered(void *context, int error, const struct gs_reply *reply) {
+    (void)error;
+    (void)reply;
+    struct gs_async *root = context;
+    root->policy.layout.needs_discovery = false;
+    gs_calls_wake(root);
+}
+
+/* With a `region`, the discovery makes only one attempt. */
+static int64_t start_discovery(struct gs_async *root, struct gs_region *region, gs_done_callback *done, void *context) {
+    int64_t id = create(root, &gs_discovery_request, region, root->policy.timeout_ms, done, context);
+    struct call *call = (struct call *)gs_task_find(root, id, &call_kind);
+    if (call != NULL) {
+        call->retry.discovers = true;
+        call->tries_once = region != NULL;
+        gs_task_schedule(&call->task, 0);
+    }
+    return id;
+}
+
+int64_t gs_async_discover_shards(struct gs_async *client, gs_done_callback *done, void *context) {
+    return start_discovery(client->loop->root, NULL, done, context);
+}
+
+void gs_call_discover(struct gs_async *client, const struct gs_region *region) {
+    struct gs_async *root = client->loop->root;
+    struct gs_link *link = &root->links[region - client->policy.regions];
+    if (gs_task_find(root, link->discovery, &call_kind) == NULL) {
+        link->discovery = start_discovery(root, link->region, on_discovered, root);
+    }
+}
+
+static void move(struct call *call, struct gs_async *to) {
+    gs_retry_move(&call->retry, &call->task.client->policy, &to->policy);
+    call->task.client = to;
+}
+
+/* Moves the call to a successor if its shard was split. Returns false, and schedules the call, if it cannot proceed. */
+static bool find_shard(struct gs_async *client, struct call *call) {
+    if (client->policy.shared->layout.needs_discovery && gs_system_ms() < call->discovery_end_ms) {
+        gs_retry_choose(&client->policy, &call->retry);
+        gs_call_discover(client, call->retry.region);
+        call->state = AWAITS_LINK;
+        gs_task_schedule(&call->task, call->discovery_end_ms);
+        return false;
+    }
+    if (!gs_policy_is_retired(&client->policy)) {
+        return true;
+    }
+    int shard = gs_policy_follow(&client->policy, &call->request, gs_text_or_empty(&call->key), call->player);
+    if (shard < 0) {
+        gs_routing_reject(shard, &call->response);
+        call->state = UNROUTABLE;
+        gs_task_schedule(&call->task, 0);
+        return false;
+    }
+    move(call, &client->loop->shards[shard]);
+    return true;
+}
+
 /* Starts an attempt, or waits for its turn or the region's WebSocket. Runs no callback. Error: GS_ENOMEM. */
 static int attempt(struct gs_async *client, struct call *call) {
     if (!take_turn(client, call)) {
@@ -162,6 +226,10 @@ static int attempt(struct gs_async *client, struct call *call) {
         gs_task_schedule(&call->task, call->retry.end_ms);
         return 0;
     }
+    if (!call->retry.discovers && !find_shard(client, call)) {
+        return 0;
+    }
+    client = call->task.client;
     uint32_t timeout_ms = gs_retry_choose(&client->policy, &call->retry);
     struct gs_link *link = &client->links[call->retry.region - client->policy.regions];
     uint64_t ready_ms = call->fits_websocket ? gs_link_prepare(client, link) : GS_NEVER;
@@ -201,7 +269,7 @@ static void evaluate(struct gs_async *client, struct call *call, enum gs_sent se
                                 client->policy.timeout_ms, &call->key);
         result = result == 0 ? GS_RETRY : result;
     }
-    if (result == GS_RETRY && call->helps_with == 0) {
+    if (result == GS_RETRY && !call->tries_once) {
         call->state = DELAYED;
         gs_task_schedule(&call->task, delay_ms > 0 ? gs_system_ms() + delay_ms : 0);
     } else {
@@ -209,12 +277,50 @@ static void evaluate(struct gs_async *client, struct call *call, enum gs_sent se
     }
 }
 
+/* Follows the split that call->response reveals, and records its causal token for the shard that issued it. */
+static int observe(struct gs_async *client, struct call *call) {
+    struct gs_loop *loop = client->loop;
+    uint32_t count = gs_split_revealed(&client->policy, &call->retry, &call->response);
+    loop->root->policy.layout.needs_discovery &= !call->retry.discovers;
+    int error = count > 0 ? gs_async_grow(loop, count) : 0;
+    if (call->retry.reads && !call->retry.discovers && !gs_policy_is_auto(&client->policy)) {
+        error = gs_routing_check_read(&client->policy.routing, &call->response);
+    }
+    for (uint32_t i = 0; i < loop->shard_count && error == 0 && !call->retry.discovers; i++) {
+        struct gs_async *shard = &loop->shards[i];
+        if (gs_split_owns_token(&shard->policy, &client->policy, &call->response)) {
+            const struct gs_region *region = gs_policy_same_region(&shard->policy, &client->policy, call->retry.region);
+            error = gs_causal_record(&shard->causal, region, shard == client ? call->causal_serial : 0,
+                                     shard == client ? call->carried : 0, &call->response);
+        }
+    }
+    return error;
+}
+
+/* Replaces the request with a read of the response's location. */
+static void read_location(struct call *call) {
+    free(call->strings.bytes);
+    call->strings = call->response.location;
+    call->response.location = (struct gs_text){0};
+    call->request = (struct gs_request){.method = "GET", .path = call->strings.bytes};
+    move(call, call->task.client->loop->root);
+    call->state = DELAYED;
+    gs_task_schedule(&call->task, 0);
+}
+
 /* Handles call->response. */
 static void handle_response(struct gs_async *client, struct call *call) {
     const struct gs_client_response *response = &call->response;
-    if ((call->retry.reads && gs_routing_check_read(&client->policy.routing, &call->response) != 0) ||
-        gs_causal_record(&client->causal, call->retry.region, call->causal_serial, call->carried, response) != 0) {
+    if (observe(client, call) != 0) {
         evaluate(client, call, GS_SENT_MAYBE);
+    } else if (gs_split_is_misrouted(&client->policy, &call->retry, response)) {
+        if (!gs_policy_is_retired(&client->policy)) {
+            gs_call_discover(client, call->retry.region);
+        }
+        gs_split_discard(&call->response);
+        evaluate(client, call, GS_SENT_NOT);
+    } else if (gs_split_needs_read(&client->policy, &call->retry, response)) {
+        read_location(call);
     } else if (response->status == 401 && gs_async_renew(client, call->token_serial)) {
         /* The delay limits the request rate if every new token is invalid too. */
         uint64_t retry_ms = gs_system_ms() + gs_policy_backoff_ms(&client->policy, call->retry.attempts++);
@@ -319,6 +425,8 @@ static void step(struct gs_async *client, struct gs_task *task) {
         gs_retry_abandon(&client->policy, &call->retry, in_flight);
         gs_client_response_clear(&call->response);
         end(call, GS_ECANCELED);
+    } else if (call->state == UNROUTABLE) {
+        end(call, call->retry.uncertain ? gs_retry_abandon(&client->policy, &call->retry, false) : 0);
     } else if (in_flight) {
         fail_attempt(client, call);
     } else if (expired && (call->state == AWAITS_KEY || !take_turn(client, call))) {
@@ -329,7 +437,8 @@ static void step(struct gs_async *client, struct gs_task *task) {
     } else if (expired) {
         end(call, gs_retry_abandon(&client->policy, &call->retry, false));
     } else if (attempt(client, call) != 0) {
-        end(call, gs_retry_abandon(&client->policy, &call->retry, false) == GS_EUNCERTAIN ? GS_EUNCERTAIN : GS_ENOMEM);
+        int error = gs_retry_abandon(&task->client->policy, &call->retry, false); /* the call may have moved */
+        end(call, error == GS_EUNCERTAIN ? GS_EUNCERTAIN : GS_ENOMEM);
     }
 }
 
@@ -402,14 +511,15 @@ static int64_t create(struct gs_async *client, const struct gs_request *request,
             gs_retry_begin(&client->policy, &call->retry, request, gs_request_wait_ms(request), timeout_ms, &call->key);
     }
     call->retry.pinned = region != NULL ? region : call->retry.pinned;
+    call->discovery_end_ms = call->retry.end_ms - timeout_ms / 2;
     call->needs_turn =
         request->key != NULL && call->retry.key_hash != 0 && !call->retry.reads && !call->retry.repeatable;
     call->fits_websocket = !client->loop->http_only && fits_websocket(request);
     return gs_task_start(client, &call->task, &call_kind, error, done, context);
 }
 
-int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
-                      uint32_t timeout_ms, gs_done_callback *done, void *context) {
+static int64_t start(struct gs_async *client, const struct gs_request *request, const char *player,
+                     struct gs_region *region, uint32_t timeout_ms, gs_done_callback *done, void *context) {
     int error = client->loop->task_count < GS_ASYNC_TASKS_MAX ? check(request) : GS_EBUSY;
     if (error != 0) {
         return error;
@@ -418,12 +528,25 @@ int64_t gs_call_start(struct gs_async *client, const struct gs_request *request,
     if (shard < 0) {
         return gs_task_reject(client, shard, done, context);
     }
-    client = &client->loop->shards[shard];
+    client = client->policy.routing.routes ? &client->loop->shards[shard] : client;
     int64_t id = create(client, request, region, timeout_ms, done, context);
     struct gs_task *task = gs_task_find(client, id, &call_kind);
+    if (task != NULL && player[0] != '\0') {
+        snprintf(((struct call *)task)->player, GS_CLIENT_PLAYER_ID_SIZE, "%s", player);
+    }
     /* The call starts now, unless it would overtake calls that are waiting for the next poll. */
     if (task != NULL && (client->loop->due_ms == 0 || attempt(client, (struct call *)task) != 0)) {
         gs_task_schedule(task, 0);
     }
     return id;
+}
+
+int64_t gs_call_start(struct gs_async *client, const struct gs_request *request, struct gs_region *region,
+                      uint32_t timeout_ms, gs_done_callback *done, void *context) {
+    return start(client, request, "", region, timeout_ms, done, context);
+}
+
+int64_t gs_call_start_action(struct gs_async *client, const struct gs_request *request, const char *player,
+                             gs_done_callback *done, void *context) {
+    return start(client, request, player, NULL, client->policy.timeout_ms, done, context);
 }

@@ -12,6 +12,7 @@ void gs_client_response_clear(struct gs_client_response *response) {
     gs_text_clear(&response->body);
     gs_text_clear(&response->etag);
     gs_text_clear(&response->causal_token);
+    gs_text_clear(&response->location);
     response->status = 0;
     response->retry_after_ms = 0;
     response->shard[0] = response->error[0] = '\0';
@@ -21,6 +22,7 @@ void gs_client_response_close(struct gs_client_response *response) {
     free(response->body.bytes);
     free(response->etag.bytes);
     free(response->causal_token.bytes);
+    free(response->location.bytes);
 }
 
 static bool is_named(const char *name, size_t length, const char *wanted) {
@@ -34,6 +36,9 @@ int gs_client_response_add_header(struct gs_client_response *response, const cha
     }
     if (is_named(name, name_length, "Causal-Token")) {
         return gs_text_append(&response->causal_token, value, length);
+    }
+    if (is_named(name, name_length, "Location")) {
+        return gs_text_append(&response->location, value, length);
     }
     if (is_named(name, name_length, "Shard") && length > 0 && length < sizeof response->shard) {
         snprintf(response->shard, sizeof response->shard, "%.*s", (int)length, value);

@@ -11,7 +11,7 @@
 struct gs_client_response {
     long status; /* 0 if there was no response */
     uint32_t retry_after_ms;
-    struct gs_text body, etag, causal_token;
+    struct gs_text body, etag, causal_token, location;
     char shard[16];              /* the Shard header, or "" */
     char error[CURL_ERROR_SIZE]; /* the reason why there was no response */
 };

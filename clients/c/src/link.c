@@ -214,6 +214,8 @@ static void handle_closed(struct gs_async *client, struct gs_link *link, const s
     link->is_missing = has_code(response, "unknown_route");
     if (link->is_missing && was_live) {
         reject_if_all_missing(client);
+    } else if (gs_split_is_misrouted(&client->policy, &(struct gs_retry){0}, response)) {
+        gs_call_discover(client, link->region);
     } else if (response->status == REPLACED) {
         delay_reopening(client);
     } else if (response->status == TOKEN_ENDED) {

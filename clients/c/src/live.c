@@ -76,7 +76,7 @@ static int fetch(struct gs_live *live, struct gs_client *client, const char *sin
     error = error == 0 && live->limit > 0 ? gs_text_append(&path, limit, strlen(limit)) : error;
     if (error == 0) {
         const struct gs_request request = {.method = "GET", .path = path.bytes, .headers = headers};
-        error = gs_client_send_for(client, &request, wait_ms, RESPONSE_MS, &reply);
+        error = gs_client_send_for(client, &request, gs_text_or_empty(&live->id), wait_ms, RESPONSE_MS, &reply);
     }
     free(path.bytes);
     bool passes = client->response.status == 429 || client->response.status == 503 ||
@@ -157,7 +157,7 @@ static int deliver(struct gs_live *live, int (*heard)(void *context, const char 
 
 int gs_live_listen(struct gs_live *live, struct gs_client *client, uint32_t wait_ms,
                    int (*heard)(void *context, const char *event), void *context) {
-    if (client->shards != NULL) {
+    if (client->policy.routing.routes) {
         int shard = gs_route_selector(live->id.bytes, NULL, client->policy.routing.count);
         if (shard < 0) {
             return gs_client_reject(client, shard, &(struct gs_reply){0});

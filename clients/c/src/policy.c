@@ -21,12 +21,8 @@ enum {
 /* The class of an attempt's result is a combination of these flags, and 0 if the result is final. */
 enum { NOT_APPLIED = 1, UNCERTAIN = 2, SUSPENDS = 4 };
 
-int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms) {
-    size_t count = 0;
+static int initialize(struct gs_policy *policy, size_t count, uint32_t timeout_ms) {
     uint8_t bytes[16];
-    while (urls != NULL && urls[count] != NULL) {
-        count++;
-    }
     if (count == 0 || !gs_system_random(bytes, sizeof bytes)) {
         return count == 0 ? GS_EINVAL : GS_EIO;
     }
@@ -36,7 +32,21 @@ int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t t
     policy->random = gs_text_hash(policy->key_base, 32) | 1;
     policy->timeout_ms = timeout_ms != 0 ? timeout_ms : TIMEOUT_MS;
     policy->regions = calloc(count, sizeof *policy->regions);
-    int error = policy->regions == NULL ? GS_ENOMEM : 0;
+    return policy->regions == NULL ? GS_ENOMEM : 0;
+}
+
+int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms, uint32_t shards) {
+    size_t count = 0;
+    while (urls != NULL && urls[count] != NULL) {
+        count++;
+    }
+    bool is_auto = shards == GS_CLIENT_SHARDS_AUTO;
+    shards = is_auto ? 0 : shards;
+    int error = shards <= GS_CLIENT_SHARDS_MAX ? initialize(policy, count, timeout_ms) : GS_EINVAL;
+    policy->shared = policy;
+    policy->layout = (struct gs_layout){.is_auto = is_auto, .needs_discovery = is_auto};
+    policy->routing =
+        (struct gs_routing){.count = shards, .routes = shards > 0, .rotation = (uint32_t)(policy->random >> 32)};
     for (size_t i = 0; i < count && error == 0; i++) {
         size_t length = strlen(urls[i]);
         while (length > 0 && urls[i][length - 1] == '/') {
@@ -47,10 +57,25 @@ int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t t
     return error;
 }
 
-void gs_policy_set_shard(struct gs_policy *policy, uint32_t index, uint32_t count) {
-    policy->routing = (struct gs_routing){
-        .index = index, .count = count, .routes = index == count, .rotation = (uint32_t)(policy->random >> 32)};
-    snprintf(policy->routing.name, sizeof policy->routing.name, "%" PRIu32, index);
+int gs_policy_open_shard(struct gs_policy *policy, struct gs_policy *root, uint32_t index, uint32_t count) {
+    policy->shared = root->layout.is_auto ? root : policy;
+    policy->layout.count = count;
+    policy->routing = (struct gs_routing){.index = index, .count = count};
+    if (root->layout.is_auto) { /* a router with another number of shards rejects this form */
+        snprintf(policy->routing.name, sizeof policy->routing.name, "%" PRIu32 "/%" PRIu32, index, count);
+    } else {
+        snprintf(policy->routing.name, sizeof policy->routing.name, "%" PRIu32, index);
+    }
+    int error = initialize(policy, root->region_count, root->timeout_ms);
+    for (size_t i = 0; i < root->region_count && error == 0; i++) {
+        error = gs_text_set(&policy->regions[policy->region_count++].url, root->regions[i].url.bytes);
+    }
+    return error;
+}
+
+struct gs_region *gs_policy_same_region(const struct gs_policy *to, const struct gs_policy *from,
+                                        const struct gs_region *region) {
+    return region != NULL ? &to->regions[region - from->regions] : NULL;
 }
 
 void gs_policy_close(struct gs_policy *policy) {
@@ -58,6 +83,7 @@ void gs_policy_close(struct gs_policy *policy) {
         free(policy->regions[i].url.bytes);
     }
     free(policy->regions);
+    free(policy->layout.held.bytes);
 }
 
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms) {
@@ -104,6 +130,10 @@ static int classify(long status, const char *code) {
     return status >= 500 && code[0] == '\0' ? UNCERTAIN | SUSPENDS : 0; /* from a proxy in front of the region */
 }
 
+bool gs_policy_is_final(long status, const char *code) {
+    return classify(status, code) == 0;
+}
+
 bool gs_policy_is_transient(int error, const struct gs_reply *reply) {
     return error == GS_ENOANSWER || error == GS_EUNCERTAIN || classify(reply->status, reply->code) != 0;
 }
@@ -132,9 +162,9 @@ bool gs_request_is_take_or_done(const struct gs_request *request) {
 }
 
 static struct gs_region *find_uncertain(const struct gs_policy *policy, uint64_t key_hash) {
-    for (uint32_t i = 0; i < policy->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
-        if (policy->uncertain[i].key == key_hash) {
-            return policy->uncertain[i].region;
+    for (uint32_t i = 0; i < policy->shared->uncertain_count && i < GS_UNCERTAIN_KEYS; i++) {
+        if (policy->shared->uncertain[i].key == key_hash) {
+            return &policy->regions[policy->shared->uncertain[i].region];
         }
     }
     return NULL;
@@ -173,8 +203,8 @@ int gs_retry_begin(struct gs_policy *policy, struct gs_retry *retry, const struc
     bool creates = type_length > 0 && type[type_length] != '/';
     retry->generated_key = request->key == NULL && !retry->reads &&
                            (!posts || creates || retry->is_action || gs_text_starts_with(path, "/events"));
-    for (uint32_t i = 0; i < policy->volatile_count && i < GS_VOLATILE_TYPES; i++) {
-        retry->generated_key = retry->generated_key && policy->volatile_types[i] != retry->type_hash;
+    for (uint32_t i = 0; i < policy->shared->volatile_count && i < GS_VOLATILE_TYPES; i++) {
+        retry->generated_key = retry->generated_key && policy->shared->volatile_types[i] != retry->type_hash;
     }
     char generated[64] = "";
     /* The key of a creation determines its shard, so that the application can resend an uncertain one. */
@@ -222,15 +252,18 @@ int gs_retry_abandon(struct gs_policy *policy, struct gs_retry *retry, bool in_f
     }
     if (retry->uncertain && retry->pinned != NULL && retry->key_hash != 0 &&
         (retry->generated_key || find_uncertain(policy, retry->key_hash) == NULL)) {
-        uint32_t slot = policy->uncertain_count++ % GS_UNCERTAIN_KEYS;
-        policy->uncertain[slot].key = retry->key_hash;
-        policy->uncertain[slot].region = retry->pinned;
+        uint32_t slot = policy->shared->uncertain_count++ % GS_UNCERTAIN_KEYS;
+        policy->shared->uncertain[slot].key = retry->key_hash;
+        policy->shared->uncertain[slot].region = (size_t)(retry->pinned - policy->regions);
     }
     return retry->uncertain ? GS_EUNCERTAIN : GS_ENOANSWER;
 }
 
 static bool follows_key_lookup(const struct gs_retry *retry, long status) {
     const char *code = retry->code;
+    if (strcmp(code, "wrong_shard") == 0 || strcmp(code, "cross_shard") == 0 || strcmp(code, "shard_required") == 0) {
+        return false; /* the earlier attempt may have preceded a split */
+    }
     if (!retry->is_action) {
         return status != 401 && status != 403;
     }
@@ -291,11 +324,11 @@ bool gs_retry_drops_key(struct gs_policy *policy, const struct gs_retry *retry,
         return false;
     }
     bool known = retry->type_hash == 0;
-    for (uint32_t i = 0; i < policy->volatile_count && i < GS_VOLATILE_TYPES; i++) {
-        known = known || policy->volatile_types[i] == retry->type_hash;
+    for (uint32_t i = 0; i < policy->shared->volatile_count && i < GS_VOLATILE_TYPES; i++) {
+        known = known || policy->shared->volatile_types[i] == retry->type_hash;
     }
     if (!known) {
-        policy->volatile_types[policy->volatile_count++ % GS_VOLATILE_TYPES] = retry->type_hash;
+        policy->shared->volatile_types[policy->shared->volatile_count++ % GS_VOLATILE_TYPES] = retry->type_hash;
     }
     return true;
 }

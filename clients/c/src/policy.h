@@ -13,7 +13,19 @@ struct gs_region {
     uint32_t failures; /* the number of consecutive failures */
 };
 
+/* What a client and its shard clients know about the deployment's shards. */
+struct gs_layout {
+    uint32_t count;       /* the current number of shards, or 0 */
+    bool is_auto;         /* the client learns `count`, and follows splits */
+    bool needs_discovery; /* the next call waits for a discovery */
+    struct gs_text held;  /* a list of causal tokens of shards that the client has not learned yet */
+};
+
 struct gs_policy {
+    /* Borrowed. The policy that has the layout, the volatile types and the uncertain keys: that of the application's
+     * client if it follows splits, and otherwise this one. */
+    struct gs_policy *shared;
+    struct gs_layout layout;
     struct gs_region *regions;
     size_t region_count;
     struct gs_routing routing;
@@ -27,7 +39,7 @@ struct gs_policy {
     /* A ring buffer of the writes whose outcome is unknown, so that a resent write goes to the same region. */
     struct {
         uint64_t key;
-        struct gs_region *region;
+        size_t region;
     } uncertain[GS_UNCERTAIN_KEYS];
     uint32_t uncertain_count;
 };
@@ -39,6 +51,7 @@ struct gs_retry {
     uint64_t end_ms, key_hash, type_hash;
     uint32_t wait_ms, attempts;
     bool reads, repeatable, may_repeat, generated_key, is_action;
+    bool discovers;                 /* the call asks for the number of shards */
     bool preparing;                 /* the current attempt only sends a causal token, not the request */
     bool uncertain;                 /* a region may have applied the write */
     struct gs_region *uncertain_in; /* the region that may have applied the write, or NULL if several may have */
@@ -51,12 +64,14 @@ struct gs_retry {
     char code[64]; /* the problem code of the last attempt, or "" */
 };
 
-/* Initializes a zeroed `policy` with the regions' URLs, which end with NULL. Call gs_policy_close even after a
- * failure. */
-int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms);
-/* Configures the policy for the client of shard `index`, out of `count` shards. If `index` equals `count`, configures
- * it for the client that only passes calls to the per-shard clients. */
-void gs_policy_set_shard(struct gs_policy *policy, uint32_t index, uint32_t count);
+/* Initializes the zeroed policy of the application's client. `urls` ends with NULL. `shards` is a number, 0 or
+ * GS_CLIENT_SHARDS_AUTO. Call gs_policy_close even after a failure. */
+int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t timeout_ms, uint32_t shards);
+/* Like gs_policy_open, for the client of shard `index` out of `count`. `root` must outlive it. */
+int gs_policy_open_shard(struct gs_policy *policy, struct gs_policy *root, uint32_t index, uint32_t count);
+/* Returns the region of `to` that corresponds to a region of `from`, or NULL for NULL. */
+struct gs_region *gs_policy_same_region(const struct gs_policy *to, const struct gs_policy *from,
+                                        const struct gs_region *region);
 void gs_policy_close(struct gs_policy *policy);
 
 void gs_region_suspend(struct gs_region *region, uint32_t retry_after_ms);
@@ -66,6 +81,8 @@ uint32_t gs_policy_backoff_ms(struct gs_policy *policy, uint32_t attempts);
 uint32_t gs_policy_jitter_ms(struct gs_policy *policy, uint32_t longest_ms);
 /* Returns true if a write with this key, which may be NULL, has ended with an uncertain outcome. */
 bool gs_policy_is_uncertain(const struct gs_policy *policy, const char *key);
+/* Returns true if a response with this status and problem code allows no retry. */
+bool gs_policy_is_final(long status, const char *code);
 /* Returns true if a later request may succeed after this error of a call. */
 bool gs_policy_is_transient(int error, const struct gs_reply *reply);
 

@@ -51,11 +51,53 @@ static void unsubscribe_and_end(struct gs_async *client, struct query *query, in
     gs_task_end(&query->task, error, NULL);
 }
 
+static int read_text(struct gs_json_part body, const char *pointer, struct gs_text *out) {
+    gs_text_clear(out);
+    gs_json_decode(gs_json_at(body, pointer), out);
+    return out->failed ? GS_ENOMEM : 0;
+}
+
+/* Returns the current shard of all selectors, or a gs_routing_problem. Uses the buffers `id` and `type`. */
+static int route(struct query *query, uint32_t count) {
+    struct gs_json_items items = gs_json_items(gs_json_whole(query->filter.bytes + strcspn(query->filter.bytes, "[")));
+    int shard = GS_ROUTING_NO_SHARD;
+    while (gs_json_next(&items)) {
+        bool is_read =
+            read_text(items.value, "/id", &query->id) == 0 && read_text(items.value, "/prefix", &query->type) == 0;
+        int own = gs_route_selector(query->id.length > 0 ? query->id.bytes : NULL, query->type.bytes, count);
+        if (!is_read || own < 0) {
+            return GS_ROUTING_NO_SHARD;
+        }
+        shard = shard == GS_ROUTING_NO_SHARD || own == shard ? own : GS_ROUTING_SEVERAL_SHARDS;
+    }
+    return shard;
+}
+
+/* Passes the query to the client of its shard, or ends it if no single shard has its aggregates. */
+static void move_to_shard(struct gs_async *client, struct query *query) {
+    int shard = gs_policy_successor(&client->policy, route(query, client->loop->shard_count));
+    if (shard < 0) {
+        struct gs_client_response response = {0};
+        int error = query->id.failed || query->type.failed ? GS_ENOMEM : gs_routing_reject(shard, &response);
+        gs_task_end_with(&query->task, error, &response, "");
+        gs_client_response_close(&response);
+        return;
+    }
+    client->query_count--;
+    query->task.client = &client->loop->shards[shard];
+    query->task.client->query_count++;
+    gs_task_schedule(&query->task, 0);
+}
+
 static void step(struct gs_async *client, struct gs_task *task) {
     struct query *query = (struct query *)task;
     struct gs_link *link = client->live;
     if (task->canceled) {
         unsubscribe_and_end(client, query, GS_ECANCELED);
+        return;
+    }
+    if (client->policy.routing.routes || gs_policy_is_retired(&client->policy)) {
+        move_to_shard(client, query);
         return;
     }
     if (link == NULL || link->state != GS_LINK_OPEN || link->renewing || link->id == query->connection) {
@@ -93,12 +135,6 @@ static void notify(struct query *query, enum gs_update_kind kind, bool deleted) 
     if (query->update != NULL) {
         query->update(query->task.context, &update);
     }
-}
-
-static int read_text(struct gs_json_part body, const char *pointer, struct gs_text *out) {
-    gs_text_clear(out);
-    gs_json_decode(gs_json_at(body, pointer), out);
-    return out->failed ? GS_ENOMEM : 0;
 }
 
 static bool is_true(struct gs_json_part body, const char *pointer) {
@@ -372,29 +408,11 @@ static int write_filter(struct gs_text *out, const struct gs_watch_options *opti
     return 0;
 }
 
-/* Returns the shard of all selectors, or a gs_routing_problem. */
-static int route(const struct gs_routing *routing, const struct gs_watch_options *options) {
-    int shard = (int)routing->index;
-    for (size_t i = 0; routing->routes && i < options->aggregate_count; i++) {
-        int own = gs_route_selector(options->aggregates[i].id, options->aggregates[i].prefix, routing->count);
-        if (own < 0) {
-            return own;
-        }
-        shard = i == 0 || own == shard ? own : GS_ROUTING_SEVERAL_SHARDS;
-    }
-    return shard;
-}
-
 int64_t gs_async_watch(struct gs_async *client, const struct gs_watch_options *options, gs_done_callback *done,
                        void *context) {
     if (options->aggregates == NULL || options->aggregate_count == 0) {
         return GS_EINVAL;
     }
-    int shard = route(&client->policy.routing, options);
-    if (shard < 0) {
-        return gs_task_reject(client, shard, done, context);
-    }
-    client = &client->loop->shards[shard];
     struct query *query = calloc(1, sizeof *query);
     if (query == NULL) {
         return GS_ENOMEM;

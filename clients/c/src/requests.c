@@ -3,13 +3,22 @@
 
 #include <stdlib.h>
 
-int gs_client_send(struct gs_client *client, const struct gs_request *request, struct gs_reply *ret_reply) {
+int gs_client_route(struct gs_client *client, const struct gs_request *request, const char *id,
+                    struct gs_reply *ret_reply) {
     int shard = gs_route_request(&client->policy.routing, request);
     if (shard < 0) {
         return gs_client_reject(client, shard, ret_reply);
     }
-    return gs_client_send_for(gs_client_shard(client, (uint32_t)shard), request, gs_request_wait_ms(request),
-                              client->policy.timeout_ms, ret_reply);
+    client = client->policy.routing.routes ? gs_client_shard(client, (uint32_t)shard) : client;
+    return gs_client_send_for(client, request, id, gs_request_wait_ms(request), client->policy.timeout_ms, ret_reply);
+}
+
+int gs_client_send(struct gs_client *client, const struct gs_request *request, struct gs_reply *ret_reply) {
+    return gs_client_route(client, request, "", ret_reply);
+}
+
+int gs_client_discover_shards(struct gs_client *client, struct gs_reply *ret_reply) {
+    return gs_client_send_for(client->root, &gs_discovery_request, "", 0, client->policy.timeout_ms, ret_reply);
 }
 
 /* Valid types and ids need no percent-encoding, and the node rejects invalid ones. */

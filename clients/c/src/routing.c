@@ -152,7 +152,8 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     if (posts && (has_path(request, "/events") || has_path(request, "/state/read"))) {
         return shard_of_body(request->body, routing->count);
     }
-    if (!is_state && !gs_text_starts_with(path, "/events/") && !gs_text_starts_with(path, "/public/")) {
+    if (!is_state && !gs_text_starts_with(path, "/events/") && !gs_text_starts_with(path, "/public/") &&
+        !gs_text_starts_with(path, "/timers/")) {
         return GS_ROUTING_NO_SHARD;
     }
     const char *type = path + strcspn(path + 1, "/") + 2;
@@ -184,7 +185,7 @@ int gs_routing_reject(enum gs_routing_problem problem, struct gs_client_response
                        problem == GS_ROUTING_OWN_HEADER
                            ? "the client sets the Shard header: use gs_async_shard(client, 0) or "
                              "gs_client_shard(client, 0) instead"
-                           : "no aggregate or player determines the shard of this call: use a shard client, "
+                           : "no aggregate or player determines the shard of this call: use a current shard, "
                              "such as gs_async_shard(client, 0) or gs_client_shard(client, 0)");
 }
 
@@ -200,39 +201,4 @@ int gs_routing_check_read(const struct gs_routing *routing, struct gs_client_res
     snprintf(detail, sizeof detail, "the response is from shard %s, not %s: check the client's number of shards",
              response->shard, own);
     return set_problem(response, 421, "wrong_shard", detail);
-}
-
-void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token) {
-    if (token[0] != '\0') {
-        gs_text_add(list, list->length > 0 ? "," : "");
-        gs_text_add_integer(list, shard);
-        gs_text_add(list, ":");
-        gs_text_add(list, token);
-    }
-}
-
-/* With a NULL `add`, only validates the list. */
-static int read_tokens(const char *list, uint32_t count, int (*add)(void *context, uint32_t shard, const char *token),
-                       void *context) {
-    struct gs_text token = {0};
-    int error = 0;
-    for (const char *at = list; at != NULL && error == 0;) {
-        size_t digits = strspn(at, "0123456789"), length = strcspn(at, ",");
-        unsigned long shard = strtoul(at, NULL, 10);
-        error = digits == 0 || at[digits] != ':' || length == digits + 1 || shard >= count ? GS_EINVAL : 0;
-        if (error == 0 && add != NULL) {
-            gs_text_clear(&token);
-            error = gs_text_append(&token, at + digits + 1, length - digits - 1);
-            error = error == 0 ? add(context, (uint32_t)shard, token.bytes) : error;
-        }
-        at = at[length] == ',' ? at + length + 1 : NULL;
-    }
-    free(token.bytes);
-    return error;
-}
-
-int gs_routing_each_token(const char *list, uint32_t count,
-                          int (*add)(void *context, uint32_t shard, const char *token), void *context) {
-    int error = gs_text_is_printable(list) ? read_tokens(list, count, NULL, NULL) : GS_EINVAL;
-    return error == 0 ? read_tokens(list, count, add, context) : error;
 }

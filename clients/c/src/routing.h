@@ -9,7 +9,7 @@
 struct gs_routing {
     uint32_t index, count;
     bool routes;       /* the client only passes calls to its shard clients, and `index` is unused */
-    char name[12];     /* the shard's number in decimal; "" without shards */
+    char name[24];     /* "I", or "I/N" if the client follows splits; "" without shards */
     uint32_t rotation; /* a round-robin counter that selects the shard when the node chooses an id */
 };
 
@@ -36,12 +36,5 @@ int gs_routing_reject(enum gs_routing_problem problem, struct gs_client_response
 /* Replaces a successful response to a read with 421 `wrong_shard` if it comes from another shard, or from a deployment
  * with another number of shards. Error: GS_ENOMEM. */
 int gs_routing_check_read(const struct gs_routing *routing, struct gs_client_response *response);
-
-/* Appends a shard's causal token to a list of the form "0:TOKEN,2:TOKEN", unless the token is "". */
-void gs_routing_list_token(struct gs_text *list, uint32_t shard, const char *token);
-/* Calls `add` for each causal token in a list of the form "0:TOKEN,2:TOKEN", until a call fails. `count` is the number
- * of shards. Returns 0, GS_ENOMEM or the error of `add`. A malformed list returns GS_EINVAL before any call. */
-int gs_routing_each_token(const char *list, uint32_t count,
-                          int (*add)(void *context, uint32_t shard, const char *token), void *context);
 
 #endif

@@ -6,12 +6,17 @@
 
 enum { LIMIT = 100, LIMIT_MAX = 1000, WAIT_MS = 30000 };
 
-enum state { IDLE, TAKING, HANDLING, PENDING, ACKNOWLEDGING };
+enum state { IDLE, TAKING, HANDLING, PENDING, ACKNOWLEDGING, SPLIT };
 
 struct worker {
     struct gs_task task;
     enum gs_work_result (*handle)(void *context, const char *event);
     struct gs_region *region;
+    /* After a split, a worker only waits for its children, one for each successor. `top` is the application's worker,
+     * whose `pending` is the worker that waits for gs_async_finish_event, or NULL. */
+    struct worker *top, *parent, *pending;
+    uint32_t children;
+    int error; /* why a child could not start, or 0 */
     uint32_t limit, failures;
     enum state state;
     int64_t call;
@@ -24,6 +29,8 @@ struct worker {
     struct gs_client_response rejection; /* the response that ends the worker, if its status is not 0 */
 };
 
+static void step(struct gs_async *client, struct gs_task *task);
+
 static void close_worker(struct gs_task *task) {
     struct worker *worker = (struct worker *)task;
     free(worker->take_path.bytes);
@@ -34,6 +41,8 @@ static void close_worker(struct gs_task *task) {
     free(worker->blocked.bytes);
     gs_client_response_close(&worker->rejection);
 }
+
+static const struct gs_task_kind worker_kind = {step, close_worker};
 
 static void back_off(struct worker *worker) {
     worker->state = IDLE;
@@ -52,7 +61,7 @@ static void on_reply(void *context, int error, const struct gs_reply *reply) {
         gs_text_clear(&worker->blocked);
         gs_text_clear(&worker->failed_ids);
     }
-    if (error == 0 || (error == GS_EGONE && !took)) {
+    if (error == 0 || (error == GS_EGONE && !took) || gs_policy_is_retired(&worker->task.client->policy)) {
         worker->failures = 0;
     } else if (reply->status < 400 || gs_policy_is_transient(error, reply)) {
         back_off(worker);
@@ -133,13 +142,18 @@ static void fail_event(struct worker *worker) {
 }
 
 static void handle_events(struct gs_async *client, struct worker *worker) {
+    if (worker->top->pending != NULL) {
+        return;
+    }
     while (gs_json_next(&worker->events)) {
         gs_text_clear(&worker->event);
-        bool skips = worker->task.canceled || check_blocked(worker, false) ||
+        bool skips = worker->task.canceled || worker->top->task.canceled || check_blocked(worker, false) ||
                      gs_text_append(&worker->event, worker->events.value.at, worker->events.value.length) != 0;
-        enum gs_work_result result = skips ? GS_WORK_FAILED : worker->handle(worker->task.context, worker->event.bytes);
+        enum gs_work_result result =
+            skips ? GS_WORK_FAILED : worker->handle(worker->top->task.context, worker->event.bytes);
         if (result == GS_WORK_PENDING) {
             worker->state = PENDING;
+            worker->top->pending = worker;
             return;
         }
         if (result != GS_WORK_DONE) {
@@ -153,26 +167,95 @@ static void handle_events(struct gs_async *client, struct worker *worker) {
     acknowledge(client, worker);
 }
 
+/* Ends the pending event, and wakes the workers that share the handler. */
+static void finish_event(struct worker *worker, bool succeeded) {
+    if (!succeeded) {
+        fail_event(worker);
+    }
+    worker->state = HANDLING;
+    worker->top->pending = NULL;
+    gs_task_schedule(&worker->task, 0);
+    for (struct gs_task *task = &worker->top->task; task != NULL && worker->parent != NULL; task = task->next) {
+        const struct worker *other = (struct worker *)task;
+        if (task->kind == &worker_kind && other->top == worker->top && other->state == HANDLING) {
+            gs_task_schedule(task, 0);
+        }
+    }
+}
+
+static void on_child_done(void *context, int error, const struct gs_reply *reply) {
+    struct worker *worker = context;
+    if (reply->status >= 400 && worker->rejection.status == 0) {
+        worker->rejection.status = reply->status;
+        gs_text_add(&worker->rejection.body, reply->json);
+    } else if (reply->status < 400 && error != GS_ECANCELED) {
+        worker->error = error;
+    }
+    worker->children--;
+    gs_task_schedule(&worker->task, 0);
+}
+
+static int start_child(struct worker *parent, struct gs_async *shard) {
+    struct worker *child = calloc(1, sizeof *child);
+    if (child == NULL) {
+        return GS_ENOMEM;
+    }
+    *child = (struct worker){.handle = parent->handle, .limit = parent->limit, .top = parent->top, .parent = parent};
+    child->region = gs_policy_same_region(&shard->policy, &parent->task.client->policy, parent->region);
+    int error = gs_text_set(&child->take_path, parent->take_path.bytes);
+    error = error == 0 ? gs_text_set(&child->done_path, parent->done_path.bytes) : error;
+    int64_t id = gs_task_start(shard, &child->task, &worker_kind, error, on_child_done, parent);
+    if (id < 0) {
+        return (int)id;
+    }
+    parent->children++;
+    gs_task_schedule(&child->task, 0);
+    return 0;
+}
+
+static void split(struct gs_async *client, struct worker *worker) {
+    worker->state = SPLIT;
+    for (uint32_t i = 0; i < client->loop->shard_count && worker->error == 0; i++) {
+        worker->error = gs_policy_covers(&client->policy, i) ? start_child(worker, &client->loop->shards[i]) : 0;
+    }
+    if (worker->error != 0) {
+        gs_task_schedule(&worker->task, 0);
+    }
+}
+
+/* A split worker runs only to stop: it was canceled, or a child has ended. */
+static void stop_children(struct gs_async *client, struct worker *worker) {
+    for (struct gs_task *task = worker->task.next; task != NULL; task = task->next) {
+        if (task->kind == &worker_kind && ((struct worker *)task)->parent == worker) {
+            gs_async_cancel(client, task->id);
+        }
+    }
+    if (worker->children == 0) {
+        gs_task_end_with(&worker->task, worker->task.canceled ? GS_ECANCELED : worker->error, &worker->rejection, "");
+    }
+}
+
 /* A canceled worker reports its unhandled events as failed, and ends when the node has received that report. */
 static void step(struct gs_async *client, struct gs_task *task) {
     struct worker *worker = (struct worker *)task;
     if (task->canceled && worker->state == PENDING) {
-        fail_event(worker);
-        worker->state = HANDLING;
+        finish_event(worker, false);
     }
-    if (worker->state == HANDLING) {
+    if (worker->state == SPLIT) {
+        stop_children(client, worker);
+    } else if (worker->state == HANDLING) {
         handle_events(client, worker);
     } else if (task->canceled && worker->state != ACKNOWLEDGING) {
         gs_task_disown(client, worker->call, true);
         gs_task_end(task, GS_ECANCELED, NULL);
     } else if (worker->rejection.status != 0) {
         gs_task_end_with(task, 0, &worker->rejection, "");
+    } else if (worker->state == IDLE && gs_policy_is_retired(&client->policy)) {
+        split(client, worker);
     } else if (worker->state == IDLE) {
         take(client, worker);
     }
 }
-
-static const struct gs_task_kind worker_kind = {step, close_worker};
 
 int64_t gs_async_work(struct gs_async *client, const struct gs_work_options *options, gs_done_callback *done,
                       void *context) {
@@ -187,6 +270,7 @@ int64_t gs_async_work(struct gs_async *client, const struct gs_work_options *opt
     if (worker == NULL) {
         return GS_ENOMEM;
     }
+    worker->top = worker;
     worker->handle = options->handle;
     worker->region = &client->policy.regions[options->region];
     worker->limit = options->limit != 0 ? options->limit : LIMIT;
@@ -204,13 +288,9 @@ int64_t gs_async_work(struct gs_async *client, const struct gs_work_options *opt
 
 int gs_async_finish_event(struct gs_async *client, int64_t id, bool succeeded) {
     struct worker *worker = (struct worker *)gs_task_find(client, id, &worker_kind);
-    if (worker == NULL || worker->state != PENDING) {
+    if (worker == NULL || worker->pending == NULL) {
         return GS_ENOTFOUND;
     }
-    if (!succeeded) {
-        fail_event(worker);
-    }
-    worker->state = HANDLING;
-    gs_task_schedule(&worker->task, 0);
+    finish_event(worker->pending, succeeded);
     return 0;
 }

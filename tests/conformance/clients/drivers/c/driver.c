@@ -104,6 +104,8 @@ static void print_result(const struct command *command, int error, const struct 
             printf(",\"aggregate\":\"%s\"", text_of(reply->json, "/aggregateId"));
         } else if (is(command->line, "/do", "read")) {
             print_values(reply->json);
+        } else if (is(command->line, "/do", "discover")) {
+            printf(",\"shards\":%" PRIu32, gs_async_shard_count(client));
         } else if (is(command->line, "/do", "me")) {
             printf(",\"me\":%.*s", (int)strcspn(reply->json, "\n"), reply->json);
         }
@@ -159,7 +161,9 @@ static void open_client(const char *line) {
                                              .token = text_of(line, "/token"),
                                              .timeout_ms = (uint32_t)gs_json_find_integer(line, "/timeoutMs", 0),
                                              .http_only = websocket != NULL && *websocket == 'f',
-                                             .shards = (uint32_t)gs_json_find_integer(line, "/shards", 0)};
+                                             .shards = gs_json_find_boolean(line, "/autoShards", false)
+                                                           ? GS_CLIENT_SHARDS_AUTO
+                                                           : (uint32_t)gs_json_find_integer(line, "/shards", 0)};
     client = gs_async_new(&options);
     check(client != NULL ? 0 : GS_EINVAL);
 }
@@ -400,6 +404,8 @@ static void start(const char *line) {
         gs_done_callback *done = is(line, "/do", "get") ? on_done : on_read_for_copy;
         command->task = check(
             gs_async_get_state(client_of(line), text_of(line, "/type"), text_of(line, "/aggregate"), done, command));
+    } else if (is(line, "/do", "discover")) {
+        command->task = check(gs_async_discover_shards(client, on_done, command));
     } else if (is(line, "/do", "me")) {
         command->task = check(gs_async_get_me(client, on_done, command));
     } else if (is(line, "/do", "action")) {
