@@ -1,4 +1,4 @@
-"""The cases for section 10 of clients/SPECIFICATION.md. test_clients.py runs them.
+"""The cases for sections 10 and 14 of clients/SPECIFICATION.md. test_clients.py runs them.
 
 Three shards run in two regions. Each region has the shipped router, and a recording proxy in front of that router."""
 import itertools
@@ -12,7 +12,7 @@ from action_cases import define_add
 from defects import NoDefect
 from driver import WAIT_SECONDS, Driver
 from support.http_client import token
-from proxy import Proxy, Rules, lose_response, problem, reply
+from proxy import Proxy, Response, Rules, lose_response, problem, reply
 from support.players import player, player_id
 from support.shard_cluster import ShardCluster, id_in, shard_of
 from support.waits import wait_for
@@ -32,9 +32,14 @@ def is_creation(request):
     return request.method == "POST" and request.key is not None
 
 
+def is_discovery(request):
+    return request.path == "/health"
+
+
 class ShardCase(unittest.TestCase):
     node_program = program = None
     web_socket = True
+    timeout_seconds = WAIT_SECONDS
 
     @classmethod
     def setUpClass(cls):
@@ -56,7 +61,8 @@ class ShardCase(unittest.TestCase):
         driver = Driver(self.program)
         self.addCleanup(driver.close)
         driver.start("open", regions=[proxy.address for proxy in proxies or [self.near]], token=token(),
-                     timeoutMs=WAIT_SECONDS * 1000, webSocket=self.web_socket, shards=shards).ok()
+                     timeoutMs=self.timeout_seconds * 1000, webSocket=self.web_socket,
+                     **({"autoShards": True} if shards == "auto" else {"shards": shards})).ok()
         return driver
 
     def sent(self):
@@ -130,6 +136,18 @@ class ShardCalls:
     def test_me_needs_no_shard(self):
         self.assertTrue(self.client().start("me").ok()["me"]["subject"])
 
+    def test_concurrent_calls_share_a_discovery(self):
+        driver = self.client(shards="auto")
+        calls = [self.increment(driver, each) for each in IDS * 10]
+        self.assertEqual(max(call.value() for call in calls), 10)
+        self.assertIn(sum(map(is_discovery, self.sent())), range(1, 5))  # an attempt may time out
+        self.assertEqual(driver.start("discover").ok()["shards"], SHARDS)
+        self.assert_rejected(self.increment(driver, IDS[1], shard=2), 421, "wrong_shard")
+
+    def test_failed_discoveries_are_repeated(self):
+        rule = self.faults.once(is_discovery, *[reply(problem(503, "starting"))] * 2)
+        self.assertEqual((self.stored(self.create(self.client(shards="auto"), 7)), rule.hits), (7, 2))
+
     def test_wrong_number_of_shards(self):
         def id_for(client_shard, count, actual_shard):
             return next(each for each in (f"p{number}" for number in itertools.count())
@@ -163,6 +181,41 @@ class WebSocketShards(ShardCalls, ShardCase):
         self.assert_rejected(self.listen(driver, aggregates=IDS[1:]), 422, "cross_shard")
         self.assert_rejected(driver.start("work", subscription="mail"), 400, "shard_required")
         self.assertEqual(self.near.wires, [])
+
+    def test_the_number_of_shards_only_multiplies(self):
+        driver = self.client(shards="auto")
+        self.faults.once(is_creation, reply(problem(503, "starting", shard="0/6")))
+        self.create(driver)
+        for named in (None, "0/1", "0/4", "0/66", "0/0", "x"):
+            headers = {"content-type": "application/json", **({"shard": named} if named else {})}
+            self.faults.once(is_discovery, reply(Response(200, headers, {"status": "ok"})))
+            self.assertEqual(driver.start("discover").ok()["shards"], SHARDS, named)
+
+    def test_a_region_with_another_number_of_shards_is_skipped(self):
+        self.far.open()
+        self.faults.always(lambda request: request.proxy is self.near and request.method == "PATCH",
+                           reply(problem(400, "shard_required")))
+        self.assertEqual(self.increment(self.client(self.near, self.far, shards="auto"), IDS[1]).value(), 1)
+
+    def test_placement_errors_do_not_settle_an_uncertain_write(self):
+        driver = self.client()
+        for status, code in ((421, "wrong_shard"), (422, "cross_shard"), (400, "shard_required")):
+            self.faults.clear()
+            self.faults.once(lambda request: request.key, lose_response)
+            self.faults.always(lambda request: request.key, reply(problem(status, code)))  # fetch resends after a 421
+            self.assertEqual(self.increment(driver, IDS[1]).result()["outcome"], "uncertain")
+
+    def test_tokens_of_unknown_shards_are_held(self):
+        driver, fixed = self.client(shards="auto"), self.client(shards=4)
+        driver.start("causal", token="1:a,2/3:b,5/6:c").ok()
+        self.assertEqual(driver.start("discover").ok()["shards"], SHARDS)
+        self.assertEqual(driver.start("causal").ok()["token"], "1/3:a,2/3:b")
+        self.assertEqual(driver.start("causal", token="d").ok()["token"], "0/3:d,1/3:d,2/3:d")
+        self.assertEqual(fixed.start("causal", token="1/2:a").ok()["token"], "1:a,3:a")
+
+    def test_a_worker_of_all_shards_ends_if_one_rejects_it(self):
+        self.assertLess(self.node(0).call("PUT", f"/subscriptions/{self.type}", {"types": [self.type]}).status, 300)
+        self.assert_rejected(self.client(shards="auto").start("work", subscription=self.type), 404, "not_found")
 
     def test_several_aggregates(self):
         driver, together, apart = self.client(), [IDS[2] + "::a", IDS[2] + "::b"], [IDS[2] + "::a", IDS[1]]

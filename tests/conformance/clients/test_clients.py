@@ -25,6 +25,7 @@ from maintenance_cases import BehindProxy, BehindRouter, MaintenanceCase  # noqa
 from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request, lose_response, problem,
                    relay, reply, truncate_response, withhold_response)
 from shard_cases import HttpShards, ShardCase, WebSocketShards  # noqa: F401
+from split_cases import Splits  # noqa: F401
 from support.players import player, put_schema
 from support.shard_cluster import RegionProxy, addresses_of
 from support.waits import wait_for
