@@ -247,7 +247,7 @@ class Mocked(unittest.TestCase):
     def test_causal_token(self):
         """Another region gets to know what this one has answered."""
         near = Region(self, *[(200, {}, {"Causal-Token": name}) for name in ("n1", "n2")],
-                      refusal(503, "shutting_down"))
+                      refusal(503, "shutting_down", {"Retry-After": "3600"}))
         far = Region(self, refusal(409, "not_caught_up", {"Causal-Token": "f0"}),
                      *[(200, {}, {"Causal-Token": name}) for name in ("f1", "f2")])
         client = Client(self, near, far)

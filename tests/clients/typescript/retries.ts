@@ -140,7 +140,7 @@ test("a volatile type gets no key", async (t) => {
 
 test("another region gets to know all that was answered", async (t) => {
     const told = (token: string): Reply => ({ headers: { "Causal-Token": token } });
-    const near = await region(t, told("n1"), told("n2"), refusal(503, "shutting_down"));
+    const near = await region(t, told("n1"), told("n2"), refusal(503, "shutting_down", {}, { "Retry-After": "60" }));
     const far = await region(t, refusal(409, "not_caught_up", {}, { "Causal-Token": "f0" }), told("f1"), told("f2"));
     const gs = client([near, far]);
     await gs.patchState("player", "ada", increment);
