@@ -58,7 +58,7 @@ def _copy_database(url):
     return url_of(target)
 
 
-def _copy_node(node, successor):
+def _copy_node(node, successor, copied_url):
     settings, other = node.environment(), objects.copy(node)
     other.cluster, other.process, other.starts = successor, None, 0
     other.directory = os.path.join(successor.directory, node.region)
@@ -70,7 +70,7 @@ def _copy_node(node, successor):
     if url.startswith("sqlite:"):
         shutil.copy(url[len("sqlite:"):], os.path.join(other.directory, "data", "globalstate.db"))
     else:
-        other.extra["DATABASE_URL"] = _copy_database(url)
+        other.extra["DATABASE_URL"] = copied_url or _copy_database(url)
     return other
 
 
@@ -79,14 +79,15 @@ def _inherited(settings):
             if name not in ("DATABASE_URL", "GS_DATA_DIR", "GS_SHARD", "GS_SPLIT")}
 
 
-def copy(cluster, shard, network=None):
-    """A stopped Cluster with a copy of each region's store and no other files, configured as `shard` = (J, M)."""
+def copy(cluster, shard, network=None, url=None):
+    """A stopped Cluster with a copy of each region's store and no other files, configured as `shard` = (J, M).
+    For one region on PostgreSQL, `url` can name a copy that the caller has made."""
     successor = objects.copy(cluster)
     successor.directory = tempfile.mkdtemp(prefix="shard-%d-of-%d-" % shard, dir=cluster.directory)
     successor.shard, successor.network, successor.is_new = shard, network, False
     successor.successors, successor.owns_witness = (), False
     successor.extra = {**_inherited(cluster.extra), "GS_SHARD": "%d/%d" % shard}
-    successor.nodes = {node.region: _copy_node(node, successor) for node in regions(cluster)}
+    successor.nodes = {node.region: _copy_node(node, successor, url) for node in regions(cluster)}
     for node in successor:
         node.seeds = [successor.address(node, peer) for peer in successor if peer is not node]
     cluster.successors += (successor,)
