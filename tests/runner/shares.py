@@ -82,6 +82,7 @@ DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
     "simulate": lambda words, seed, part: [] if after(words, "--seeds") == 1 else [
         "--first", str(seed * SEEDS_APART + after(words, "--first")), *scaled(words, "--seeds", part)],
     "simulation/test_timers": lambda words, seed, part: DRAWS["simulate"](words, seed, part),
+    "simulation/test_splits": lambda words, seed, part: DRAWS["simulate"](words, seed, part),
     "harness.py": lambda words, seed, part: ["--seed", str(seed * SEEDS_APART), *scaled(words, "--programs", part)],
     "test_linearizable.py": lambda words, seed, part: [str(seed)],
     "test_contention.py": lambda words, seed, part: [str(seed)],

@@ -37,16 +37,20 @@ void sim_disk_note(struct sim_world *world, struct sim_disk *disk, struct gs_cor
     }
 }
 
+static void copy_keeps(struct sim_disk *to, const struct sim_disk *from) {
+    to->keeps = calloc(SIM_KEEPS_MAX, sizeof *to->keeps);
+    for (uint32_t i = 0; i < from->keep_count; i++) {
+        to->keeps[to->keep_count++] = sim_keep_copy(from->keeps[i]);
+    }
+}
+
 /* Without records that are gone a log is nothing but with what was kept beside it. */
 static void copy_base(struct sim_disk *to, const struct sim_disk *from) {
     if (from->base.position == 0) {
         return;
     }
     (void)gs_base_copy(&to->base, &from->base);
-    to->keeps = calloc(SIM_KEEPS_MAX, sizeof *to->keeps);
-    for (uint32_t i = 0; i < from->keep_count; i++) {
-        to->keeps[to->keep_count++] = sim_keep_copy(from->keeps[i]);
-    }
+    copy_keeps(to, from);
     to->safe_keeps = to->keep_count;
 }
 
@@ -66,6 +70,13 @@ void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from) {
         to->notes[i] = from->notes[i];
         to->notes[i].bytes = (struct gs_buffer){0};
         gs_buffer_append(&to->notes[i].bytes, from->notes[i].bytes.bytes, from->notes[i].bytes.length);
+    }
+}
+
+void sim_disk_copy_exactly(struct sim_disk *to, const struct sim_disk *from) {
+    sim_disk_copy(to, from);
+    if (to->keeps == NULL) {
+        copy_keeps(to, from);
     }
 }
 

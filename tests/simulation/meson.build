@@ -99,6 +99,14 @@ test('simulation-timers', executable(
   include_directories: root_include,
 ), args: ['--first', '1', '--seeds', '60'], suite: 'simulation', timeout: 1200)
 
+test('simulation-splits', executable(
+  'test_splits',
+  files('sessions.c', 'split_clients.c', 'split_feed.c', 'split_model.c', 'splits.c', 'test_splits.c'),
+  link_with: simulation,
+  dependencies: [core, script, service, runtime, test_batches, cmocka],
+  include_directories: root_include,
+), args: ['--first', '1', '--seeds', '12'], suite: 'simulation', timeout: 1200)
+
 test('simulation-logs', executable(
   'test_logs',
   files('sessions.c', 'test_logs.c'),

@@ -31,10 +31,12 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
             (world->plan.seed + (uint64_t)(node - world->nodes)) % 2 == 0, /* packed and unpacked replicas must agree */
         .max_skew_ms = 60000,
         .sync_interval_ms = 500,
-        .ack_interval_ms = 1500,
+        .ack_interval_ms = world->plan.has_default_delays ? 5000 : 1500,
         .start_wait_ms = 1500,
         .catch_up_timeout_ms = world->plan.catches_up ? 4000 : 0,
-        .close_after_ms = 1000,
+        .close_after_ms = world->plan.has_default_delays ? 30000 : 1000,
+        .shard = world->plan.shard,
+        .is_successor = world->plan.shard.count > 0,
         .verify_interval_ms = world->plan.seed % 4 == 0 ? 4000 : 0, /* in some runs: it costs steps */
         .now_ms = sim_node_wall_ms(world, node),
         .retention = world->plan.retention_ms > 0 ? &world->retention : NULL,

@@ -64,6 +64,22 @@ static void replace(char *text, char from, char to) {
     }
 }
 
+struct gs_slice sim_session_parse(struct gs_arena *arena, const char *json) {
+    struct gs_buffer value = {0};
+    char *copy = gs_arena_copy(arena, json, strlen(json) + 1);
+    replace(copy, '\'', '"');
+    assert_int_equal(gs_json_parse(copy, strlen(copy), GS_VALUE_DEPTH_MAX, &value, NULL), 0);
+    return sim_copy_value(arena, &value);
+}
+
+struct gs_command *sim_session_submit(struct sim_world *world, uint32_t node, struct gs_command *command) {
+    command->owner = (void *)&world->asked;
+    command->wait_ms = SIM_SESSION_WAIT_MS;
+    command->waits_max = 4;
+    sim_node_step(world, &world->nodes[node], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
+    return command;
+}
+
 static int write_ops(struct sim_world *world, uint32_t node, const char *of, const char *id, const char *ops) {
     const struct gs_slice name = gs_slice_make(of, strlen(of));
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);

@@ -22,6 +22,12 @@ struct sim_session {
 struct sim_world *sim_sessions_open(uint64_t seed, uint32_t nodes, bool cold);
 void sim_sessions_close(struct sim_world *world);
 
+/* Parses JSON with single instead of double quotes into a canonical value in `arena`. */
+struct gs_slice sim_session_parse(struct gs_arena *arena, const char *json);
+/* Sends a command without waiting, and returns it. The response clears its `owner`. The caller frees it after the
+ * response or the node's crash. */
+struct gs_command *sim_session_submit(struct sim_world *world, uint32_t node, struct gs_command *command);
+
 /* Writes to the session `id` at a running node. `ops` is a JSON array of operations, with single instead of double
  * quotes. Returns 0, or the error with which the write was rejected. */
 int sim_session_write(struct sim_world *world, uint32_t node, const char *id, const char *ops);

@@ -77,25 +77,6 @@ static struct gs_slice text(const char *string) {
     return gs_slice_make(string, strlen(string));
 }
 
-static struct gs_slice parse(struct gs_arena *arena, const char *json) {
-    struct gs_buffer value = {0};
-    char *copy = gs_arena_copy(arena, json, strlen(json) + 1);
-    for (char *at = strchr(copy, '\''); at != NULL; at = strchr(at, '\'')) {
-        *at = '"';
-    }
-    assert_int_equal(gs_json_parse(copy, strlen(copy), GS_VALUE_DEPTH_MAX, &value, NULL), 0);
-    return sim_copy_value(arena, &value);
-}
-
-/* The response clears the command's owner. */
-static struct gs_command *submit(struct sim_world *world, uint32_t node, struct gs_command *command) {
-    command->owner = (void *)&world->asked;
-    command->wait_ms = SIM_SESSION_WAIT_MS;
-    command->waits_max = 4;
-    sim_node_step(world, &world->nodes[node], &(struct gs_core_event){.type = GS_CORE_COMMAND, .command = command});
-    return command;
-}
-
 static void await_success(struct sim_world *world, struct gs_command *command) {
     for (int ms = 0; command->owner != NULL && ms < SETTLE_MS; ms++) {
         sim_run(world, 1);
@@ -111,12 +92,12 @@ static struct gs_command *new_call(const char *args) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_action_call *call = gs_command_add_call(command);
     call->write.event_type = call->write.actor = text("job");
-    call->args = parse(&command->arena, args);
+    call->args = sim_session_parse(&command->arena, args);
     return command;
 }
 
 static void call(struct sim_world *world, uint32_t node, const char *args) {
-    await_success(world, submit(world, node, new_call(args)));
+    await_success(world, sim_session_submit(world, node, new_call(args)));
 }
 
 static void define_action(struct sim_world *world) {
@@ -133,7 +114,7 @@ static void define_action(struct sim_world *world) {
     const struct gs_write write = {.event_type = field, .internal = true, .change_count = 1, .changes = &change};
     command->request.write.writes = &write;
     command->request.write.count = 1;
-    await_success(world, submit(world, 0, command));
+    await_success(world, sim_session_submit(world, 0, command));
 }
 
 /* The plan's faults do not begin yet. */
@@ -164,7 +145,8 @@ static int64_t count(struct sim_world *world, uint32_t node, const char *id, con
     const struct sim_session thing = sim_session_read(world, node, id);
     int64_t number = 0;
     assert_int_equal(thing.error, 0);
-    const struct gs_slice value = thing.exists ? gs_map_get(parse(&arena, thing.state), name) : (struct gs_slice){0};
+    const struct gs_slice value =
+        thing.exists ? gs_map_get(sim_session_parse(&arena, thing.state), name) : (struct gs_slice){0};
     assert_true(value.length == 0 || gs_whole_read(value, &number));
     gs_arena_close(&arena);
     return number;
@@ -381,7 +363,7 @@ static void run_world(uint64_t seed, struct totals *totals) {
     for (uint32_t i = 0; i < CALLS_MAX && !world->failed; i++) {
         const struct sim_node *node = &world->nodes[sim_below(&world->rng, world->plan.nodes)];
         if (node->core != NULL && node->paused_until_ms <= world->now_ms) {
-            calls[i] = submit(world, node->index, draw_call(world, i));
+            calls[i] = sim_session_submit(world, node->index, draw_call(world, i));
         }
         sim_run(world, sim_below(&world->rng, 120));
     }

@@ -407,7 +407,7 @@ void sim_run(struct sim_world *world, uint64_t for_ms) {
     run_until(world, world->now_ms + for_ms, false);
 }
 
-void sim_world_open(struct sim_world *world, const struct sim_plan *plan) {
+static void prepare(struct sim_world *world, const struct sim_plan *plan) {
     *world = (struct sim_world){.plan = *plan, .rng = {.state = plan->seed ^ UINT64_C(0xa5a5a5a5)}};
     world->trace = UINT64_C(14695981039346656037);
     world->cluster = gs_cluster_from_name("simulation");
@@ -425,6 +425,19 @@ void sim_world_open(struct sim_world *world, const struct sim_plan *plan) {
         world->nodes[plan->nodes].index = plan->nodes;
         sim_forker_open(world);
     }
+}
+
+void sim_world_open_stopped(struct sim_world *world, const struct sim_plan *plan, uint64_t now_ms) {
+    prepare(world, plan);
+    world->now_ms = now_ms;
+    for (uint32_t i = 0; i < plan->nodes; i++) {
+        world->nodes[i].index = i;
+    }
+    schedule_beginning(world);
+}
+
+void sim_world_open(struct sim_world *world, const struct sim_plan *plan) {
+    prepare(world, plan);
     for (uint32_t i = 0; i < plan->nodes && !world->failed; i++) {
         world->nodes[i].index = i;
         world->nodes[i].clock_offset_ms = (int64_t)sim_below(&world->rng, 10000) - 5000;

@@ -62,20 +62,22 @@ struct sim_plan {
     uint64_t retention_ms; /* logs forget what is older; 0: nothing */
     bool asides; /* nodes that are left behind put their logs aside by themselves (node/core/snapshot/left_behind.c) */
     bool forks;  /* a member signs two histories, and an operator decides: forker.h */
-    bool wrong_clocks;   /* one region's clock is wrong at times: clocks.c */
-    bool rules;          /* clients give their type schemas: rules.c */
-    bool cold;           /* nodes have no memory for all of their state: cold.c */
-    bool volatiles;      /* any node writes volatile aggregates: volatiles.c */
-    bool homes;          /* any node writes aggregates that have one home each: homes.c */
-    bool verdicts;       /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
-    bool grants;         /* players receive and spend grants in any region: grants.h */
-    bool gains_homes;    /* … and their type is switched to homes halfway */
-    bool clones, images; /* a copy of a region runs beside it; of its whole machine: clones.c */
-    bool standbys;       /* most regions have standbys that take over: standbys.h */
-    bool drains;         /* an operator drains and recalls regions: drains.h */
-    bool mixed;          /* some nodes are of an older version at first: forms.c */
-    bool stored_in;      /* half of the calls ask for `Stored-In`: stored_in.c */
-    bool tells;          /* what happens is printed: story.c */
+    bool wrong_clocks;       /* one region's clock is wrong at times: clocks.c */
+    bool rules;              /* clients give their type schemas: rules.c */
+    bool cold;               /* nodes have no memory for all of their state: cold.c */
+    bool volatiles;          /* any node writes volatile aggregates: volatiles.c */
+    bool homes;              /* any node writes aggregates that have one home each: homes.c */
+    bool verdicts;           /* all nodes write aggregates with tight rules, and run the judge: verdicts.h */
+    bool grants;             /* players receive and spend grants in any region: grants.h */
+    bool gains_homes;        /* … and their type is switched to homes halfway */
+    bool clones, images;     /* a copy of a region runs beside it; of its whole machine: clones.c */
+    bool standbys;           /* most regions have standbys that take over: standbys.h */
+    bool drains;             /* an operator drains and recalls regions: drains.h */
+    bool mixed;              /* some nodes are of an older version at first: forms.c */
+    bool stored_in;          /* half of the calls ask for `Stored-In`: stored_in.c */
+    bool tells;              /* what happens is printed: story.c */
+    bool has_default_delays; /* closings and acknowledgments take as long as with the program's default settings */
+    struct gs_shard shard;   /* of a successor (splits.h); otherwise zeroed */
     uint64_t chaos_ms;
     uint64_t settle_ms;
     const struct gs_script_calls *scripts; /* NULL: the nodes run no checks or actions */
@@ -346,6 +348,8 @@ struct sim_world {
 void sim_plan_draw(uint64_t seed, uint32_t nodes, struct sim_plan *ret_plan);
 /* Makes a world and starts its nodes; sim_run lets time pass in it. */
 void sim_world_open(struct sim_world *world, const struct sim_plan *plan);
+/* The same, at the time `now_ms`, but the caller fills the disks and starts the nodes. */
+void sim_world_open_stopped(struct sim_world *world, const struct sim_plan *plan, uint64_t now_ms);
 void sim_run(struct sim_world *world, uint64_t for_ms);
 /* Runs one world from beginning to end. True if every check held; else `failure` says what did not. */
 bool sim_world_run(struct sim_world *world, const struct sim_plan *plan);
@@ -448,6 +452,8 @@ void sim_disk_append(struct sim_disk *disk, const uint8_t *bytes, size_t length,
 void sim_disk_note(struct sim_world *world, struct sim_disk *disk, struct gs_core_note *note);
 /* `to` is overwritten. */
 void sim_disk_copy(struct sim_disk *to, const struct sim_disk *from);
+/* The same, with all checkpoints, which sim_disk_copy omits if the log is complete. */
+void sim_disk_copy_exactly(struct sim_disk *to, const struct sim_disk *from);
 /* The last records are gone. */
 void sim_disk_cut(struct sim_disk *disk, uint32_t records);
 void sim_disk_clear(struct sim_disk *disk);
