@@ -95,6 +95,9 @@ def check_saved_elements(intent: Intent, path: Path, before: Document, after: Do
     lost = (old - new) & (old - collections.Counter(read))
     if is_log and lost.total() <= (collections.Counter(each for each in read if each not in saved) - old).total():
         edited |= set(lost)  # the client deleted these entries, which another write had updated since the read
+    # The count above misses such an update if the entry's former value occurs several times.
+    updated = [(was, now) for was, now in zip(read, elements(before, path)) if was != now][:1]
+    edited |= {now for was, now in updated if is_log and was not in saved and read.count(was) > 1 and now in lost}
     for element in {*old, *new} - edited:
         require(new[element] == old[element] or may_drop and new[element] < old[element],
                 UNTOUCHED if old[element] else RETURNED, path, before, after)
