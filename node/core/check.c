@@ -1,6 +1,7 @@
 #include "node/core/check.h"
 #include "node/core/receive/causal.h"
 #include "node/core/state/foreign.h"
+#include "node/core/state/foreign_record.h"
 #include "node/core/storage.h"
 
 #include <string.h>
@@ -104,7 +105,7 @@ static bool cells_are_counted(const struct gs_core *core) {
         dirty += cell->dirty ? 1 : 0;
         listed += cell->listed ? 1 : 0;
         if (cell->last_group > core->log.open.number ||
-            (cell->aggregate != NULL && cell->listed != (!cell->expired && gs_aggregate_exists(cell->aggregate)))) {
+            (cell->aggregate != NULL && cell->listed != gs_cell_is_visible(core, cell))) {
             return false;
         }
     }

@@ -177,6 +177,7 @@ core_lib = static_library(
     'state/erasure.c',
     'state/erasure_repeat.c',
     'state/foreign_erasure.c',
+    'state/foreign_record.c',
     'state/expiry.c',
     'state/expiry_grants.c',
     'state/expiry_races.c',

@@ -10,6 +10,7 @@
 #include "node/core/state/compact.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/foreign_record.h"
 #include "node/core/timers/timers.h"
 #include "node/core/write/backlog.h"
 #include "node/model/actor.h"
@@ -168,8 +169,8 @@ int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_mark
 }
 
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state) {
-    /* Only the record has the name of an erased foreign aggregate. */
-    const bool is_needed = core->config.is_successor && gs_slice_is(state->type, GS_ERASURE_TYPE);
+    /* Only a record's state tells whether its subject is foreign. */
+    const bool is_needed = core->config.is_successor && gs_record_has_subject(state->type);
     return !gs_cold_is_off(core) && state->marks.known && !is_permanent(state->type) && !is_needed;
 }
 

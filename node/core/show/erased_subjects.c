@@ -5,7 +5,6 @@
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
-#include "node/core/state/foreign.h"
 #include "node/model/actor.h"
 #include "node/model/violations.h"
 
@@ -40,8 +39,7 @@ bool gs_cell_quotes_erased(const struct gs_core *core, const struct gs_cell *cel
     bool quotes =
         gs_aggregate_write_value(cell->aggregate, &state) != 0 ||
         (gs_violation_subject(gs_map_get(gs_slice_make(state.bytes, state.length), "violation"), &subject) &&
-         (gs_erasure_has(core, subject.type, subject.id) || gs_core_hides_actor(core, subject.actor, subject.clock) ||
-          gs_core_is_foreign(core, subject.type, subject.id)));
+         (gs_erasure_has(core, subject.type, subject.id) || gs_core_hides_actor(core, subject.actor, subject.clock)));
     gs_buffer_close(&state);
     return quotes;
 }

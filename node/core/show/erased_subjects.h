@@ -16,8 +16,7 @@ struct gs_update;
 bool gs_core_hides_actor(const struct gs_core *core, struct gs_slice actor, gs_hlc clock);
 
 /* True if `cell` holds the record of a schema violation whose aggregate or actor has been erased. The record may quote
- * erased data, so responses show it as empty. The same holds if the aggregate is foreign. The record's state must be in
- * memory. */
+ * erased data, so responses show it as empty. The record's state must be in memory. */
 bool gs_cell_quotes_erased(const struct gs_core *core, const struct gs_cell *cell);
 
 /* Calls `visit` for each subject whose erasure is reported in `update`, or for all erased subjects if `update` is NULL.

@@ -9,6 +9,7 @@
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
+#include "node/core/state/foreign_record.h"
 #include "node/model/render/document.h"
 #include "node/model/view.h"
 
@@ -74,7 +75,7 @@ static struct gs_view *new_view(const struct gs_core *core, const struct gs_cell
                                       : NULL;
     gs_buffer_close(&tag);
     if (view != NULL) {
-        view->exists = !cell->expired && gs_aggregate_exists(cell->aggregate);
+        view->exists = gs_cell_is_visible(core, cell);
         view->is_expired = cell->expired;
         view->expires_ms = view->exists && cell->expiry != 0 ? gs_expiry_at(cell) : 0;
         view->version = cell->version;

@@ -5,6 +5,7 @@
 #include "node/core/index/follow.h"
 #include "node/core/replica.h"
 #include "node/core/state/foreign.h"
+#include "node/core/state/foreign_record.h"
 #include "node/model/view.h"
 
 #include <globalstate/parts.h>
@@ -158,7 +159,7 @@ void gs_cells_forget_views(struct gs_core *core) {
 }
 
 int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
-    bool exists = !cell->expired && gs_aggregate_exists(cell->aggregate);
+    bool exists = gs_cell_is_visible(core, cell);
     const struct gs_aggregate *shown = exists ? cell->aggregate : NULL;
     if (gs_indexes_follow_delta(core, gs_cell_type(cell), gs_cell_id(cell), shown, delta) != 0) {
         return GS_ENOMEM;

@@ -5,6 +5,7 @@
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/core/state/foreign.h"
 #include "node/core/state/ledger.h"
 #include "node/core/state/private.h"
 #include "node/core/volatile/volatile.h"
@@ -24,7 +25,7 @@ bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, st
     char record_id[GS_ERASURE_ID_SIZE];
     const struct gs_cell *record = gs_cell_find(core, gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
                                                 gs_erasure_id(type, id, record_id));
-    return record != NULL && record->listed && gs_erasure_has(core, type, id);
+    return record != NULL && (record->listed || gs_core_is_foreign(core, type, id)) && gs_erasure_has(core, type, id);
 }
 
 /* This node's newest events enter the applied vector only when their batch is sealed. */

@@ -41,7 +41,7 @@ int gs_route_check_erased(const struct gs_request *request, struct gs_fault *fau
 /* Reads the record in a view of gs.erasure/ID. The result borrows from `value`. GS_ENOTFOUND or GS_ENOMEM. */
 static int read_record(const struct gs_view *view, struct gs_buffer *value, struct gs_erasure_record *ret_record) {
     value->length = 0;
-    if (!view->exists) {
+    if (view->json.length == 0) { /* a foreign aggregate's record has a document, although `exists` is false */
         return GS_ENOTFOUND;
     }
     if (gs_json_parse((const char *)view->json.bytes, view->json.length, GS_VALUE_DEPTH_MAX + 8, value, NULL) != 0) {
@@ -194,7 +194,6 @@ struct listing {
 static bool is_wanted(const struct gs_request *request, const struct gs_erasure_record *record) {
     struct gs_slice type = gs_query_text(request, "type");
     return gs_principal_covers(request->principal, record->type, record->id) &&
-           !gs_is_foreign(request->service->shard, record->type, record->id) &&
            record->at_ms >= gs_query_time(request, "since", 0) &&
            (type.length == 0 || gs_slice_compare(type, record->type) == 0);
 }

@@ -146,6 +146,7 @@ class Erasure(unittest.TestCase):
             us.start()
             wait_for("the snapshot is logged", lambda: "a snapshot was installed" in us.log(), PATIENCE)
             self.wait_completed(us, GONE)
+            self.assertEqual(self.ok(us, "GET", "/state/gs.erasure")["items"], [])
             self.erase(eu, STAYS)
             for node in shard:
                 self.wait_completed(node, STAYS)
@@ -192,7 +193,11 @@ class Erasure(unittest.TestCase):
                 self.assertEqual(other.call("GET", f"/state/hero/{GONE}/erase").status, 404)
                 done = erase_command(cluster, router.url, "hero/" + GONE, "--json")
                 self.assertEqual((done.returncode, json.loads(done.stdout)["aggregateId"]), (0, GONE), done)
+                record = self.ok(owner, "GET", "/state/gs.erasure")["items"][0]["aggregateId"]
                 for count, node in enumerate(nodes):
+                    self.assertEqual(len(self.ok(node, "GET", "/state/gs.erasure")["items"]), count)
+                    self.assertEqual(node.call("GET", "/state/gs.erasure/" + record).status, (404, 200)[count])
+                    self.assertIn("erasedAt", self.erase(node, GONE))
                     self.wait_completed(node, GONE)
                     self.assertEqual(set(marks_in_files(node)), {STAYS})
                     self.assertEqual(len(self.ok(node, "GET", "/erasures")["items"]), count)

@@ -43,14 +43,14 @@ class Violations(unittest.TestCase):
         self.assertIn(cluster[EU].call("PUT", "/schema/pot", SCHEMA).status, (200, 201))
         cluster.wait_converged(PATIENCE)
 
-    def assert_recorded(self, shard, expected, inherited=0):
-        """`expected` maps ids to outcomes. `inherited` records about foreign aggregates are stored, but are empty."""
+    def assert_recorded(self, shard, expected):
+        """`expected` maps ids to outcomes."""
         for node in shard:
             wait_for(lambda: f"{violations(node)} are {expected}", lambda: sorted(expected.items()) == sorted(
                 (one["aggregateId"], one["done"]) for one in violations(node)), PATIENCE)
             records = node.call("GET", "/state/gs.violation").json["items"]
-            self.assertEqual(sorted(bool(one["state"]) for one in records),
-                             [False] * inherited + [True] * len(expected))
+            self.assertEqual([bool(one["state"]) for one in records], [True] * len(expected))
+            self.assertEqual(node.call("GET", "/state/gs.violation?count=true").json["count"], len(expected))
         for name, done in expected.items():
             assert_replicated("pot/" + name, {"n": 6 if done == "compensated" else 12}, *shard)
 
@@ -61,11 +61,16 @@ class Violations(unittest.TestCase):
             self.violate(cluster, old[:1], old[1:])
             cluster.network.heal()
             self.assert_recorded(cluster, dict.fromkeys(old, "compensated"))
+            records = cluster[EU].call("GET", "/state/gs.violation").json["items"]
             self.violate(cluster, late[:1], late[1:], shared)
             for index, shard in enumerate(split(cluster, 2)):
                 self.assert_recorded(
-                    shard, {old[index]: "compensated", late[index]: "compensated", shared[index]: "flagged"}, 1)
+                    shard, {old[index]: "compensated", late[index]: "compensated", shared[index]: "flagged"})
                 node = shard[EU]
+                for record in records:
+                    is_own = record["state"]["violation"][0]["aggregateId"] == old[index]
+                    response = node.call("GET", "/state/gs.violation/" + record["aggregateId"])
+                    self.assertEqual(response.status, 200 if is_own else 404, response)
                 self.assertIn("another shard", "".join(one.get("reason", "") for one in violations(node)))
                 job = node.call("POST", "/rules/check", {"type": "pot", "schema": SCHEMA}).json
                 result = wait_for("the backtest ends", lambda: (found := node.call(
