@@ -5,11 +5,11 @@
 #include "node/backup/files.h"
 #include "node/backup/manifest.h"
 #include "node/backup/point_in_time.h"
+#include "node/backup/successor.h"
 #include "node/backup/timeline.h"
 #include "node/history/verify_checkpoint.h"
 #include "node/store/engine.h"
 #include "node/store/shared.h"
-#include "node/store/split.h"
 #include "node/store/store.h"
 
 #include <errno.h>
@@ -29,8 +29,9 @@ static void on_progress(void *context, uint64_t done) {
     (void)done;
 }
 
-static int look_through(const char *url, const struct gs_trust *trust, struct gs_backup *backup,
-                        struct gs_problem *problem) {
+/* With `cluster_name`, it also determines the shard. */
+static int look_through(const char *url, const char *cluster_name, const struct gs_trust *trust,
+                        struct gs_backup *backup, struct gs_problem *problem) {
     struct gs_history_reader *reader = NULL;
     struct gs_verify_report report = {0};
     int error = gs_store_look(url, &reader, problem);
@@ -41,6 +42,9 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
     error = gs_verify_checkpoint(&verify, &report);
     error = error != 0 ? error : reader->methods->begin(reader);
     error = error != 0 ? error : gs_verify_run(&verify, &report);
+    if (error == 0 && cluster_name != NULL) {
+        backup->shard = gs_backup_read_shard(reader, cluster_name);
+    }
     reader->methods->end(reader);
     reader->methods->close(reader);
     backup->records = report.records;
@@ -52,11 +56,11 @@ static int look_through(const char *url, const struct gs_trust *trust, struct gs
 }
 
 /* Verifies the copy of an embedded store. */
-static int verify_copy(const struct gs_store_engine *engine, const char *file, const struct gs_trust *trust,
-                       struct gs_backup *backup, struct gs_problem *problem) {
+static int verify_copy(const struct gs_store_engine *engine, const char *file, const char *cluster_name,
+                       const struct gs_trust *trust, struct gs_backup *backup, struct gs_problem *problem) {
     char url[2 * PATH_MAX];
     (void)snprintf(url, sizeof url, "%s%s", engine->prefixes[0], file);
-    return look_through(url, trust, backup, problem);
+    return look_through(url, cluster_name, trust, backup, problem);
 }
 
 static int copy_audit(const struct gs_store_engine *engine, const char *data_dir, const char *folder,
@@ -75,8 +79,8 @@ static int copy_store(const struct gs_backup_location *from, const char *folder,
     int error = gs_backup_path(folder, engine->dump_file, to, problem);
     error = error != 0 ? error : engine->dump(gs_store_location(engine, from->store), to, problem);
     if (error == 0) {
-        error = engine->is_server ? look_through(from->store, trust, backup, problem)
-                                  : verify_copy(engine, to, trust, backup, problem);
+        error = engine->is_server ? look_through(from->store, from->cluster_name, trust, backup, problem)
+                                  : verify_copy(engine, to, from->cluster_name, trust, backup, problem);
     }
     if (error == 0 && backup->findings > 0) {
         return gs_problem_set(
@@ -158,36 +162,17 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
     if (error == 0 && engine->is_server && engine->check_dump(file, &obstacle) != 0) {
         gs_backup_add_finding(ret_backup, "%s", obstacle.detail);
     }
-    return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, ret_backup, problem);
-}
-
-/* A sealed store can still become the shard. If the store's shard is unknown, the node checks it at its start. */
-static int check_shard(struct gs_store *store, struct gs_shard configured, struct gs_problem *problem) {
-    struct gs_split_state split;
-    struct gs_shard stored;
-    if (gs_split_read(store, &split) != 0 || split.stage == GS_SPLIT_SEALED ||
-        store->methods->read_shard(store, &stored) != 0 || !gs_shard_descends(configured, stored)) {
-        return 0;
-    }
-    return gs_problem_set(
-        problem, GS_EINVAL, NULL,
-        "GS_SHARD is %u/%u, but the backup is from before the split that creates this shard. Use a later "
-        "backup, or restore this one without GS_SHARD and then split it like the other regions",
-        configured.index, configured.count);
+    return error != 0 || engine->is_server ? error : verify_copy(engine, file, NULL, NULL, ret_backup, problem);
 }
 
 /* Migrates the restored store, and truncates it to the requested time. */
 static int settle(const struct gs_backup_location *to, struct gs_restore_options *back, struct gs_problem *problem) {
     struct gs_store *store = NULL;
     int error = gs_store_open(to->store, &store, problem);
-    error = error != 0 ? error : check_shard(store, back->shard, problem);
+    error = error != 0 ? error : gs_backup_settle_shard(store, back, problem);
     error = error != 0 ? error : gs_data_files_share(to, problem);
     if (error == 0 && back->has_at) {
         error = gs_point_in_time_restore(store, back->at_ms, &back->ret_dropped, problem);
-    }
-    /* For a successor that has never run, the backup's files replace those that --become installed. */
-    if (error == 0) {
-        (void)gs_split_finish(store); /* after a failure, the node asks for that step to be repeated */
     }
     if (store != NULL) {
         store->methods->close(store);
@@ -266,6 +251,9 @@ int gs_backup_restore(const char *path, const struct gs_backup_location *to, str
         int length = (int)(end != NULL ? (size_t)(end - backup.named.bytes) : backup.named.length);
         error = gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check lists all damage)", length,
                                (const char *)backup.named.bytes);
+    }
+    if (error == 0 && backup.shard.count > 0) {
+        error = gs_backup_check_shard(backup.shard, back->shard, problem);
     }
     const bool converts = engine->conversion != NULL && strcmp(backup.engine, engine->conversion->source) == 0;
     if (error == 0 && !converts && (engine->dump == NULL || strcmp(backup.engine, engine->name) != 0)) {

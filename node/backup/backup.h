@@ -46,9 +46,10 @@ enum { GS_BACKUP_NAMED_MAX = 100 /* The most defects that a report lists. Furthe
 
 /* The location of a region's data. The strings are borrowed. */
 struct gs_backup_location {
-    const char *store;    /* The value of DATABASE_URL. */
-    const char *data_dir; /* The value of GS_DATA_DIR. */
-    bool has_standbys;    /* The setting GS_STANDBY is on. */
+    const char *store;        /* The value of DATABASE_URL. */
+    const char *data_dir;     /* The value of GS_DATA_DIR. */
+    const char *cluster_name; /* The value of GS_CLUSTER, or NULL. */
+    bool has_standbys;        /* The setting GS_STANDBY is on. */
 };
 
 struct gs_backup {
@@ -58,6 +59,7 @@ struct gs_backup {
     char region[72];        /* The region's name, or "" if none was given. */
     char made_at[32];       /* When the backup was created, in RFC 3339 format. */
     char timeline[40];      /* The timeline's name, or "" for the original timeline. */
+    struct gs_shard shard;  /* 0/1 without shards. Zeroed if it is unknown, or the store is sealed. */
     uint64_t findings;      /* The number of defects found. */
     struct gs_buffer named; /* One line of text for each listed defect. */
 };
@@ -79,13 +81,14 @@ int gs_backup_check(const char *path, struct gs_backup *ret_backup, struct gs_pr
 
 struct gs_restore_options {
     const char *region;    /* The region to restore. If it is "", the node's metadata files (notes) are not restored. */
-    struct gs_shard shard; /* GS_SHARD, or zeroed. Except in a conversion, an unsealed ancestor is rejected. */
+    struct gs_shard shard; /* GS_SHARD, or zeroed. An unsealed ancestor is rejected. */
+    struct gs_shard become; /* Unless zeroed, the successor to recreate as of the split. It excludes `has_at`. */
     bool has_at;
     uint64_t at_ms;
     const char *timeline;             /* With `has_at`, the timeline to join, or NULL to start a new one. */
     struct gs_copy_progress progress; /* Receives the progress of a conversion. */
     char ret_timeline[40];
-    uint64_t ret_dropped; /* The number of records discarded as later than `at_ms`. */
+    uint64_t ret_dropped; /* The number of records discarded as later than `at_ms` or the split. */
     bool ret_has_notes;   /* The backup's notes were restored. */
     bool ret_converts;    /* A conversion has begun. It is also set on failure, and the database is then unfinished. */
     bool ret_has_old_store;   /* The conversion found an embedded store in the data directory. */

@@ -4,6 +4,7 @@
 #include "node/backup/files.h"
 #include "node/backup/log_copy.h"
 #include "node/backup/point_in_time.h"
+#include "node/backup/successor.h"
 #include "node/store/audit/copy.h"
 #include "node/store/engine.h"
 #include "node/store/lock_file.h"
@@ -108,6 +109,7 @@ static int fill_database(const struct conversion *conversion, struct gs_history_
     uint64_t last = 0;
     int error = conversion->methods->copy_tables(store, gs_store_file(conversion->source), &options->progress, problem);
     error = error != 0 ? error : gs_log_copy(reader, store, &options->progress, &last, problem);
+    error = error != 0 ? error : gs_backup_settle_shard(store, options, problem);
     if (error == 0 && options->has_at) {
         error = gs_point_in_time_restore(store, options->at_ms, &options->ret_dropped, problem);
     }

@@ -136,12 +136,16 @@ static int remove_note(void *context, const char *name, struct gs_slice bytes) {
 int gs_data_files_restore(const char *path, const char *data_dir, const struct gs_backup *backup,
                           struct gs_restore_options *back, struct gs_problem *problem) {
     char from[PATH_MAX], notes[PATH_MAX];
-    bool same = !back->has_at && back->region[0] != '\0' && strcmp(back->region, backup->region) == 0;
+    bool same = !back->has_at && back->become.count == 0 && back->region[0] != '\0' &&
+                strcmp(back->region, backup->region) == 0;
     int error = gs_backup_path(path, "notes", from, problem);
     error = error != 0 ? error : gs_backup_path(data_dir, "notes", notes, problem);
     error = error != 0 ? error : gs_data_files_copy_keys(path, data_dir, problem);
     back->ret_has_notes = same;
     error = error != 0 ? error : gs_notes_visit(notes, remove_note, notes, problem);
+    if (error == 0) {
+        (void)gs_notes_remove(data_dir, GS_NOTE_SPLIT); /* otherwise a later split asks for an empty directory */
+    }
     if (error == 0 && same) {
         error = copy_notes(from, notes, problem);
     }

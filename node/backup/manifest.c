@@ -162,7 +162,7 @@ static int store_text(const char *folder, const struct gs_buffer *text) {
 
 int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_problem *problem) {
     struct gs_buffer out = {0}, value = {0}, text = {0};
-    char checksum[2 * HASH_SIZE + 1];
+    char checksum[2 * HASH_SIZE + 1], shard[GS_SHARD_TEXT_SIZE];
     struct writing writing = {
         .folder = folder, .backup = backup, .out = &out, .block = malloc(GS_MANIFEST_BLOCK), .problem = problem};
     gs_json_object(&out, NULL);
@@ -171,6 +171,8 @@ int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_pr
     gs_json_text(&out, "region", backup->region);
     gs_json_text(&out, "madeAt", backup->made_at);
     gs_json_text(&out, "timeline", backup->timeline);
+    gs_shard_format(backup->shard, shard);
+    gs_json_text(&out, "shard", shard);
     gs_json_uint(&out, "records", backup->records);
     gs_json_text(&out, "notIncluded", "the region's key, the trust file, the secrets and keys of tokens");
     gs_json_array(&out, "files");
@@ -296,7 +298,7 @@ static int load(const char *folder, struct gs_buffer *ret_value, struct gs_probl
 
 int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem) {
     struct gs_buffer value = {0};
-    char checksum[2 * HASH_SIZE + 1], expected[2 * HASH_SIZE + 2];
+    char checksum[2 * HASH_SIZE + 1], expected[2 * HASH_SIZE + 2], shard[GS_SHARD_TEXT_SIZE];
     int error = load(folder, &value, problem);
     if (error == GS_EIO || error == GS_ENOMEM) {
         gs_buffer_close(&value);
@@ -315,6 +317,8 @@ int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct g
     read_text(manifest, "region", ret_backup->region, sizeof ret_backup->region);
     read_text(manifest, "madeAt", ret_backup->made_at, sizeof ret_backup->made_at);
     read_text(manifest, "timeline", ret_backup->timeline, sizeof ret_backup->timeline);
+    read_text(manifest, "shard", shard, sizeof shard);
+    (void)gs_shard_parse(gs_slice_make(shard, strlen(shard)), &ret_backup->shard); /* it may be absent */
     ret_backup->records = read_number(manifest, "records");
     error = read_number(manifest, "format") == FORMAT
                 ? 0

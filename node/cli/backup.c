@@ -10,6 +10,7 @@
 #include "node/cli/options.h"
 #include "node/cli/progress.h"
 #include "node/history/past.h"
+#include "node/model/shard_cluster.h"
 #include "node/store/engine.h"
 #include "node/store/last_backup.h"
 
@@ -32,6 +33,7 @@ static void find_place(const char *store, const char *data_dir, char buffer[PATH
     ret_place->data_dir = setting(data_dir, "GS_DATA_DIR", "data");
     (void)snprintf(buffer, PATH_MAX, GS_STORE_DEFAULT_PREFIX "%.4000s" GS_STORE_DEFAULT_FILE, ret_place->data_dir);
     ret_place->store = setting(store, "DATABASE_URL", buffer);
+    ret_place->cluster_name = setting(NULL, "GS_CLUSTER", GS_CLUSTER_DEFAULT);
     ret_place->has_standbys = strcmp(setting(NULL, "GS_STANDBY", "off"), "on") == 0;
 }
 
@@ -162,6 +164,11 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
     gs_print("restored from %s; start the node: it begins a new incarnation and fetches newer events from the other "
              "regions\n",
              path);
+    if (back->become.count > 0) {
+        gs_print("The store is shard %u/%u as of the split. Keep the other shard, whose %" PRIu64
+                 " later records were omitted. Repeat later erasures, bans and schema changes.\n",
+                 back->become.index, back->become.count, back->ret_dropped);
+    }
     if (back->has_at) {
         gs_print(
             "%" PRIu64
@@ -173,7 +180,7 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
 }
 
 static void explain_conversion(const struct gs_backup_location *to, const struct gs_restore_options *back, bool json) {
-    if (!back->has_at && !back->ret_has_notes) {
+    if (!back->has_at && back->become.count == 0 && !back->ret_has_notes) {
         (void)gs_cli_fail("restore", "warning: sync jobs, fork records and quarantined batches were not restored, "
                                      "because GS_REGION is unset or is not the backup's region");
     }
@@ -211,9 +218,9 @@ static int restore(const char *path, const struct gs_backup_location *to, struct
 }
 
 int gs_cli_restore(int argc, char **argv) {
-    const char *store = NULL, *data_dir = NULL, *at = NULL, *timeline = NULL, *path = NULL;
+    const char *store = NULL, *data_dir = NULL, *at = NULL, *timeline = NULL, *become = NULL, *path = NULL;
     char buffer[PATH_MAX];
-    enum { STORE, DATA, AT, TIMELINE, JSON };
+    enum { STORE, DATA, AT, TIMELINE, BECOME, JSON };
     struct gs_option options[] = {
         [STORE] = {"store", &store, 1, 0,
                    "store to create (default: DATABASE_URL, else globalstate.db in the data directory)"},
@@ -222,12 +229,15 @@ int gs_cli_restore(int argc, char **argv) {
                 "recover to this point in time, such as 2026-01-31T12:00:00Z; ALL regions must be restored this way"},
         [TIMELINE] = {"timeline", &timeline, 1, 0,
                       "with --at: name of the timeline that the restore of the first region printed"},
+        [BECOME] = {"become", &become, 1, 0,
+                    "recreate the missing shard J/M as of its split, from the backup of another successor"},
         [JSON] = {"json", NULL, 1, 0, "print JSON"},
         {NULL, NULL, 0, 0, NULL},
     };
     uint32_t words = 0;
-    int parsed = gs_options_parse("restore", "DIR [--store URL] [--data-dir DIR] [--at TIME [--timeline NAME]]", argc,
-                                  argv, options, &path, 1, &words);
+    int parsed =
+        gs_options_parse("restore", "DIR [--store URL] [--data-dir DIR] [--at TIME [--timeline NAME] | --become J/M]",
+                         argc, argv, options, &path, 1, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
@@ -242,6 +252,9 @@ int gs_cli_restore(int argc, char **argv) {
     if (timeline != NULL && (at == NULL || !gs_timeline_valid(timeline))) {
         return gs_cli_usage(
             "restore", "--timeline requires --at, and must be the name that the restore of the first region printed");
+    }
+    if (become != NULL && (at != NULL || !gs_shard_parse(gs_slice_make(become, strlen(become)), &back.become))) {
+        return gs_cli_usage("restore", "--become must be a shard J/M, and cannot be combined with --at");
     }
     const char *shard = setting(NULL, "GS_SHARD", "");
     (void)gs_shard_parse(gs_slice_make(shard, strlen(shard)), &back.shard); /* the node reports an invalid value */

@@ -28,7 +28,8 @@ static void print_result(const struct task *task, const struct gs_split_state *s
                  state->shard.count, state->shard.index, state->shard.count);
         gs_print("An empty region that joins this shard also needs GS_SPLIT=%s\n", setting);
     } else {
-        gs_print("The split is canceled, and the store is unsealed. Delete all other copies of the sealed store.\n");
+        gs_print("The split is canceled, and the store is unsealed. Delete all other copies of the sealed store, and "
+                 "use a new name for the next split.\n");
     }
 }
 

@@ -13,6 +13,8 @@
 
 #include <globalstate/error.h>
 
+#define GS_CLUSTER_DEFAULT "globalstate" /* the name without GS_CLUSTER */
+
 /* Returns the cluster id of a shard of the cluster `name`. Without shards, it is gs_cluster_from_name(name). */
 gs_cluster gs_shard_cluster(const char *name, struct gs_shard shard);
 

@@ -11,8 +11,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char marker_name[] = "split";
-
 /* The content of the marker. All members consist of bytes, so the layout is portable. */
 struct marker {
     struct gs_seal_id id;
@@ -33,7 +31,7 @@ static bool read_prefix(const char *directory, const char *name, void *ret_bytes
 }
 
 static bool read_marker(const struct gs_split_region *region, struct marker *ret_marker) {
-    return read_prefix(region->settings.data_dir, marker_name, ret_marker, sizeof *ret_marker);
+    return read_prefix(region->settings.data_dir, GS_NOTE_SPLIT, ret_marker, sizeof *ret_marker);
 }
 
 static bool read_incarnation(const struct gs_split_region *region, gs_incarnation *ret_incarnation) {
@@ -79,7 +77,7 @@ int gs_split_directory_mark(const struct gs_split_region *region, const struct g
         return gs_problem_set(problem, GS_EIO, GS_SPLIT_DIRECTORY, "cannot create or write to the data directory: %s",
                               strerror(errno));
     }
-    const int error = gs_notes_put(directory, marker_name, gs_slice_make(&marker, sizeof marker));
+    const int error = gs_notes_put(directory, GS_NOTE_SPLIT, gs_slice_make(&marker, sizeof marker));
     return error == 0 ? 0 : gs_problem_set(problem, error, GS_SPLIT_DIRECTORY, "cannot write to the data directory");
 }
 

@@ -137,7 +137,7 @@ static int check_repetition(const struct gs_split_state *state, struct gs_shard 
         return REJECT(
             problem,
             "the store is already shard %u/%u, and a node has written to it; for shard %u/%u, use another copy "
-            "of the sealed store, or start an empty region with GS_SPLIT if another region has that shard",
+            "of the sealed store, or back up this one and run globalstate restore with --become",
             state->shard.index, state->shard.count, shard.index, shard.count);
     }
     return 0;

@@ -10,6 +10,8 @@
 
 struct gs_store;
 
+#define GS_NOTE_SPLIT "split" /* links a data directory to its store (node/split/directory.h) */
+
 enum { GS_SPLIT_PATH_MAX = 255, GS_SPLIT_PART_BYTES_MAX = 4 * 1024 * 1024 };
 
 /* Stores record these numbers. */

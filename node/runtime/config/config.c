@@ -3,6 +3,7 @@
 #include "node/base/system/log.h"
 #include "node/base/system/process.h"
 #include "node/cache/redis_url.h"
+#include "node/model/shard_cluster.h"
 #include "node/model/split_setting.h"
 #include "node/runtime/config/injected.h"
 #include "node/runtime/config/stray.h"
@@ -117,7 +118,7 @@ static const struct {
     [LOCATION] = {"GS_LOCATION", "location", "",
                   "latitude, longitude and place for the dashboard's map: `53.3,-6.3 Dublin`"},
     [REGION] = {"GS_REGION", "region", NULL, "region name, as in the trust file (required)"},
-    [CLUSTER] = {"GS_CLUSTER", "cluster", "globalstate", "cluster name; peers with another name are rejected"},
+    [CLUSTER] = {"GS_CLUSTER", "cluster", GS_CLUSTER_DEFAULT, "cluster name; peers with another name are rejected"},
     [SHARD] = {"GS_SHARD", "shard", NULL,
                "I/N: this process serves shard I of N, with I from 0 and N up to 64; only a split changes it for a "
                "store (default: "

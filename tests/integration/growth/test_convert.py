@@ -265,6 +265,7 @@ class Conversion(unittest.TestCase):
         self.node.start()
         self.convert()
         self.refuses("before the split", "restore", self.backup, "--at", at, DATABASE_URL=self.new_database())
+        self.refuses("before the split", "restore", self.backup, DATABASE_URL=self.new_database(), GS_SHARD="3/8")
         self.check_same(before)
         self.assertEqual(list(self.node.states("hero")), ["hero/a"])
 

@@ -156,6 +156,35 @@ class Common:
         self.restore_backup("successor")
         self.check_serves(self.node)
 
+    def command(self, *arguments, status=0):
+        done = self.cluster.run(*arguments, **self.node.environment())
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done.stderr
+
+    def test_a_missing_shard_is_restored_from_another(self):
+        node, old, new = self.node, self.node.directory + "/old", self.node.directory + "/new"
+        self.command("backup", old)
+        step(node, *SEAL)
+        step(node, *become("1/2"))
+        node.extra["GS_SHARD"] = "1/2"
+        node.start()
+        node.write("player/a", increment("/gold"))
+        self.assertEqual(node.call("PUT", "/schema/later", {"fields": {}}).status, 200)
+        node.stop()
+        self.command("backup", new)
+        node.extra.update(self.settings() or {"DATABASE_URL": f"sqlite:{node.directory}/new.db"}, GS_SHARD="0/2")
+        files = sorted(data(node).rglob("*"))
+        self.assertIn("before the split", self.command("restore", old, status=1))
+        self.assertEqual(sorted(data(node).rglob("*")), files)
+        if isinstance(self, OnSqlite):  # in PostgreSQL, these attempts leave a schema behind
+            for shard in ("1/2", "0/4"):
+                self.assertIn("another successor", self.command("restore", new, "--become", shard, status=1))
+        self.command("restore", new, "--become", "0/2")
+        self.check_serves(node)
+        self.assertEqual(node.call("GET", "/schema/later").status, 404)
+        node.stop()
+        step(node, "--seal", "4")
+
     def test_kills(self):
         """Each attempt begins with what the last one left, and is killed one step later."""
         self.put_note("example", b"kept")
