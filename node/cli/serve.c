@@ -24,7 +24,7 @@
 #include "node/runtime/health/notify.h"
 #include "node/runtime/health/relatives.h"
 #include "node/runtime/loop/node.h"
-#include "node/runtime/recovery/store_shard.h"
+#include "node/runtime/recovery/shard_settings.h"
 #include "node/script/script.h"
 #include "node/store/audit/audit.h"
 #include "node/store/engine.h"

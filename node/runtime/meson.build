@@ -73,6 +73,7 @@ runtime_lib = static_library(
     'recovery/recovery.c',
     'recovery/shared_files.c',
     'recovery/store_opener.c',
+    'recovery/shard_settings.c',
     'recovery/store_shard.c',
     'repair/evacuator.c',
     'repair/healer.c',

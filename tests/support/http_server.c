@@ -11,7 +11,7 @@
 #include "node/front/http/server.h"
 #include "node/history/finding.h"
 #include "node/runtime/lease/lease.h"
-#include "node/runtime/recovery/store_shard.h"
+#include "node/runtime/recovery/shard_settings.h"
 #include "node/script/script.h"
 #include "node/service/route.h"
 #include "node/store/audit/audit.h"

@@ -5,7 +5,7 @@
 
 #include "gossip/family.h"
 #include "node/core/show/trouble.h"
-#include "node/runtime/recovery/store_shard.h"
+#include "node/runtime/recovery/shard_settings.h"
 
 enum { GS_RELATIVES_MAX = 8 };
 

@@ -6,7 +6,7 @@
 #include "node/base/system/output.h"
 #include "node/model/shard_cluster.h"
 #include "node/runtime/lease/policy.h"
-#include "node/runtime/recovery/store_shard.h"
+#include "node/runtime/recovery/shard_settings.h"
 #include "node/store/engine.h"
 
 #include <sodium.h>
@@ -127,7 +127,7 @@ static void publish_failure(struct gs_lease *lease, int error) {
 /* Ends a process that must not serve this store, before it can become the successor of the active process. */
 static bool reject_other_shard(struct gs_lease *lease, const struct gs_lease_row *row) {
     struct gs_problem problem;
-    if (!row->has_shard || (gs_store_shard_check_split(&row->split, &lease->settings, &problem) == 0 &&
+    if (!row->has_shard || (gs_shard_settings_check(&row->split, &lease->settings, &problem) == 0 &&
                             gs_shard_check_store(row->shard, lease->settings.shard, &problem) == 0)) {
         return false;
     }

@@ -2,18 +2,8 @@
 #ifndef GS_NODE_RUNTIME_RECOVERY_STORE_SHARD_H
 #define GS_NODE_RUNTIME_RECOVERY_STORE_SHARD_H
 
-#include "node/store/split.h"
+#include "node/runtime/recovery/shard_settings.h"
 #include "node/store/store.h"
-
-/* The settings that select a shard. */
-struct gs_shard_settings {
-    struct gs_shard shard;     /* GS_SHARD, or zeroed */
-    struct gs_lineage lineage; /* GS_SPLIT, or zeroed */
-};
-
-/* Returns GS_ECLUSTER if a split is in progress, or has given the store a shard that contradicts the settings. */
-int gs_store_shard_check_split(const struct gs_split_state *split, const struct gs_shard_settings *settings,
-                               struct gs_problem *problem);
 
 /* Checks that a node with these settings may serve the store, and records them if the store has none. If a store has
  * a log but no recorded shard, as in earlier releases, the log's cluster id determines its shard. Returns 0, an error
