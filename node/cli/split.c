@@ -55,7 +55,8 @@ static int run(const struct task *task, const struct gs_serve_config *config) {
                                                .notes_directory = config->notes_directory,
                                                .cluster_name = config->cluster,
                                                .shard = config->shard,
-                                               .key = has_key ? &keys.public_key : NULL};
+                                               .key = has_key ? &keys.public_key : NULL,
+                                               .may_migrate = task->step == SEAL};
     int error = gs_split_region_open(&region, &settings, &problem);
     if (error == 0) {
         error = task->step == SEAL     ? gs_split_seal(&region, task->shard.count, task->name, &problem)

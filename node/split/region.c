@@ -37,10 +37,10 @@ static int open_store(struct gs_split_region *region, struct gs_problem *problem
                               "the store does not exist or is empty, so it is not sealed and cannot be split; check "
                               "DATABASE_URL and GS_DATA_DIR");
     }
-    if (error == 0 && !is_current) {
-        return gs_problem_set(problem, GS_EVERSION, GS_SPLIT_STORE,
-                              "the store was last used by an earlier release, and is not sealed; upgrade all regions "
-                              "and run them with this version before the split");
+    if (error == 0 && !is_current && !region->settings.may_migrate) {
+        return gs_problem_set(
+            problem, GS_EVERSION, GS_SPLIT_STORE,
+            "the store was last used by an earlier release, and is not sealed; it may be an outdated copy");
     }
     error = error != 0 ? error : gs_store_open(region->settings.url, &region->store, &cause);
     return error == 0 ? 0

@@ -23,6 +23,7 @@ struct gs_split_settings {
     const char *cluster_name;
     struct gs_shard shard;    /* zeroed if GS_SHARD is not set */
     const gs_public_key *key; /* NULL if the key file is unavailable */
+    bool may_migrate;         /* the store of an earlier release is migrated, as at the start of a node */
 };
 
 struct gs_split_region {
@@ -37,7 +38,7 @@ struct gs_split_region {
     gs_cluster cluster;          /* the id that the log signs, if `position` is not 0 */
 };
 
-/* Fails if the store is missing, was never used, has the schema of an earlier release, or has a running node or
+/* Fails if the store is missing, was never used, needs a migration that is not allowed, or has a running node or
  * standby. The caller closes the region in any case. */
 int gs_split_region_open(struct gs_split_region *region, const struct gs_split_settings *settings,
                          struct gs_problem *problem);

@@ -2,16 +2,19 @@
 
 usage: test_released.py GLOBALSTATE
 """
+import re
 import signal
 import sys
 import unittest
 
 from features import features_of
 from released import REPEATED, Released, ask, op, patch
+from support import splitting
 from support.backups import without_incarnations
 from support.cluster import assert_equal_digests, wait_for
 from support.postgres import Postgres
 from support.releases import RELEASES
+from support.shard_cluster import shard_of
 
 PROGRAM = sys.argv.pop(1)
 FEED = "/events?limit=1000"
@@ -118,6 +121,22 @@ class ReleasedData(unittest.TestCase):
                     with self.subTest(release, feature=type(feature).__name__):
                         feature.check(self)
                 self.assertNotIn("the checkpoint was discarded", node.log())
+
+    def test_a_split_migrates_the_stores(self):
+        for release in RELEASES:
+            with self.subTest(release), Postgres() as server, \
+                    Released(PROGRAM, server, release.commit, start=False, GS_CLOSE_AFTER="0") as cluster:
+                successors = splitting.split(cluster, 2)
+                for region in cluster.nodes:
+                    wanted = cluster.expected[region]
+                    reads = list(filter(None, (re.match(r"/(?:state|events)/\w+/(\w+).*", path) for path in wanted)))
+                    self.assertGreater(len(reads), 10)
+                    for read in reads:
+                        answer = without_incarnations(ask(successors[shard_of(read[1], 2)][region], read[0]))
+                        self.assertEqual(list(differences(wanted[read[0]], answer, read[0])), [])
+                for successor in successors:
+                    assert_equal_digests(*successor)
+                    self.assertNotIn("the checkpoint was discarded", "".join(node.log() for node in successor))
 
     def test_a_backup_needs_no_migration(self):
         for release in RELEASES:

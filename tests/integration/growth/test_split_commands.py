@@ -324,7 +324,8 @@ class OnSqlite(WithoutStandbys, unittest.TestCase):
         released = (self.extract_release() / "eu-west/data/globalstate.db").read_bytes()
         for content, words in ((b"", "is empty"), (b"text" * 999, "not a database"), (released, "earlier release")):
             file.write_bytes(content)
-            self.rejects(self.node, SEAL, words, GS_DATA_DIR=self.node.directory)
+            arguments = become("0/2") if content == released else SEAL
+            self.rejects(self.node, arguments, words, GS_DATA_DIR=self.node.directory)
             self.assertTrue(file.read_bytes() == content)
 
     def test_the_file_is_complete_despite_another_connection(self):
@@ -362,7 +363,7 @@ class OnPostgres(WithServer, WithoutStandbys, unittest.TestCase):
         self.rejects(self.node, SEAL, "is empty")
         self.assertEqual(self.query(self.node, "SELECT 1 FROM pg_namespace WHERE nspname = 'global_state'"), [])
         self.server.load(self.extract_release() / "us-east/dump.sql", "unsuitable")
-        self.rejects(self.node, SEAL, "earlier release")
+        self.rejects(self.node, become("0/2"), "earlier release")
         self.assertLess(self.number(self.node, "SELECT max(version) FROM schema_migrations"), 12)
 
     def test_a_promoted_replica(self):
