@@ -191,9 +191,19 @@ void gs_cells_free(struct gs_table *cells) {
     gs_table_close(cells);
 }
 
+void gs_cells_abandon(struct gs_core *core) {
+#ifdef __SANITIZE_ADDRESS__
+    (void)core;
+#else
+    core->cells.is_abandoned = true;
+#endif
+}
+
 void gs_cells_close(struct gs_core *core) {
     gs_order_close(&core->cells.listed);
-    gs_cells_free(&core->cells.table);
+    if (!core->cells.is_abandoned) {
+        gs_cells_free(&core->cells.table);
+    }
     gs_arena_close(&core->cells.restored);
     gs_aggregate_free(core->cells.empty);
 }

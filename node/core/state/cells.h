@@ -156,6 +156,7 @@ struct gs_cells {
     struct gs_packer packer;
     uint64_t packed_mono_ms;    /* when the queue of aggregates to pack (packing.h) was last empty */
     bool names_changed;         /* cached views contain outdated names of origins, fields or owner regions */
+    bool is_abandoned;          /* see gs_cells_abandon */
     struct gs_aggregate *empty; /* stands for any aggregate that was never written */
 };
 
@@ -214,6 +215,9 @@ void gs_cell_discard(struct gs_core *core, struct gs_cell *cell);
 /* Frees a table of aggregates, including its entries and their states. */
 void gs_cells_free(struct gs_table *cells);
 void gs_cells_close(struct gs_core *core);
+/* Makes gs_core_free leave the aggregates allocated, for a process that is about to exit. Freeing them one by one takes
+ * seconds for each gigabyte. It has no effect with AddressSanitizer, which checks for leaks. */
+void gs_cells_abandon(struct gs_core *core);
 
 /* Marks all cached views as outdated, because a name, an owner region or an access rule in them has changed. */
 void gs_cells_invalidate_views(struct gs_core *core);

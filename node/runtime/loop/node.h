@@ -75,7 +75,8 @@ void gs_node_end_waits(struct gs_node *node);
 /* Refuses new commands from now on; what is under way is finished. */
 void gs_node_shut(struct gs_node *node);
 /* Tells peers that the region leaves, unless it has failed, and says goodbye, finishes and closes the store; then
- * `closed` is called and the node is gone. No thread may be inside the gateway. */
+ * `closed` is called and the node is gone. No thread may be inside the gateway. The aggregates are not freed, so the
+ * process should then exit. */
 void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *context);
 
 /* The trust file was read again: `trust` is borrowed in place of the old one, which may be freed afterwards. */

@@ -1,6 +1,7 @@
 /* Creates the parts of a node, and closes them. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/state/cells.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/removal_clock.h"
 
@@ -228,6 +229,9 @@ void gs_node_stop(struct gs_node *node, void (*closed)(void *context), void *con
     node->closed_context = context;
     node->closing = 1;
     gs_rewriter_give_up(&node->rewriter, node->gateway, GS_ESHUTDOWN);
+    if (node->core != NULL) {
+        gs_cells_abandon(node->core);
+    }
     gs_core_free(node->core);
     gs_core_free(node->successor);
     node->core = node->successor = NULL;
