@@ -247,7 +247,7 @@ static void log_incarnation(struct gs_node *node, const struct gs_node_status *s
         gs_log(GS_LOG_INFO, "new_life", "%s",
                empty ? "this region starts with an empty disk, as a new incarnation"
                      : "this region continues as a new incarnation: its disk was out of date or came from another "
-                       "machine, or not every region could be reached");
+                       "machine, the cluster was split, or not every region could be reached");
     }
     node->troubles.incarnations = status->core.incarnations;
 }
