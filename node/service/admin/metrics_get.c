@@ -118,7 +118,7 @@ static void write_checks(const struct gs_node_status *node, struct gs_buffer *ou
          core->clock_wrong ? 1 : 0},
         {"gs_quarantine_batches", "gauge", "Signed batches in quarantine.", core->held},
         {"gs_forked_origins", "gauge", "Origins that are known to have signed two histories.", core->forks},
-        {"gs_foreign_states_pending", "gauge", "1 after a split, until the stored states of other shards are deleted.",
+        {"gs_split_cleanup_pending", "gauge", "1 after a split, until the stored states of other shards are deleted.",
          node->has_foreign_states ? 1 : 0},
         {"gs_conflict_ledger_entries", "gauge", "Entries in the conflict ledger.", core->conflicts_known},
         {"gs_verify_runs_total", "counter", "Finished digest comparisons with a peer.", core->verify_runs},

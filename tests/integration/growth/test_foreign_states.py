@@ -51,7 +51,7 @@ def store_of(node):
 
 def wait_deleted(node):
     wait_for(lambda: f"the deletion: {node.log()[-2000:]}",
-             lambda: "no more states of other" in node.log() and not node.metric("gs_foreign_states_pending"), 90)
+             lambda: "no more states of other" in node.log() and not node.metric("gs_split_cleanup_pending"), 90)
 
 
 class ForeignStates(unittest.TestCase):
@@ -145,7 +145,7 @@ class ForeignStates(unittest.TestCase):
             self.assertEqual(listed(node, "&where=/gold:gte:1"), share(ids, even))
             conflicts = node.call("GET", "/conflicts").json["conflicts"]
             self.assertEqual(sorted(conflict["aggregateId"] for conflict in conflicts), ["d", "e"])
-            wait_for("the metric", lambda: node.metric("gs_foreign_states_pending"))
+            wait_for("the metric", lambda: node.metric("gs_split_cleanup_pending"))
             wait_for("its own checkpoint", lambda: self.has_scope(node))
             node.kill()
             self.assertEqual(self.stored(node), sorted(ids), "the other region has not started")
