@@ -70,3 +70,8 @@ int gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell) {
     cell->listed = true;
     return gs_order_insert(&core->cells.listed, &cell->entry);
 }
+
+bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    const struct gs_cell *cell = core->erasures->all.count > 0 ? gs_cell_find(core, type, id) : NULL;
+    return cell != NULL ? cell->erased : core->config.is_successor && gs_foreign_erasure_has(core, type, id);
+}

@@ -16,11 +16,6 @@
 
 enum { LOOKUPS_MAX = 4096 };
 
-bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const struct gs_cell *cell = core->erasures->all.count > 0 ? gs_cell_find(core, type, id) : NULL;
-    return cell != NULL ? cell->erased : core->config.is_successor && gs_foreign_erasure_has(core, type, id);
-}
-
 bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     char record_id[GS_ERASURE_ID_SIZE];
     const struct gs_cell *record = gs_cell_find(core, gs_slice_make(GS_ERASURE_TYPE, sizeof GS_ERASURE_TYPE - 1),
