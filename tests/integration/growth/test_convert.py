@@ -67,7 +67,8 @@ class Conversion(unittest.TestCase):
         return [value for value, in self.server.query("SET search_path = global_state; " + sql, self.database)]
 
     def command(self, *arguments, status=0, **settings):
-        done = self.cluster.run(*map(str, arguments), **{**self.node.environment(), **settings})
+        """`verify` makes about 15,000 round trips. On busy cores, each of them waits for a time slice."""
+        done = self.cluster.run(*map(str, arguments), timeout=240, **{**self.node.environment(), **settings})
         self.assertEqual(done.returncode, status, done)
         return done
 
