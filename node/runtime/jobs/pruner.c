@@ -78,7 +78,7 @@ static void on_step_done(void *context, int error) {
                "the store has no more states of other shards (%llu rows deleted)",
                (unsigned long long)pruner->scan.deleted);
     } else if (gs_mono_ms() < pruner->pause_mono_ms) {
-        pruner->is_working = gs_store_thread_call(pruner->store, step, on_step_done, pruner) == 0;
+        pruner->is_working = gs_store_thread_step(pruner->store, step, on_step_done, pruner) == 0;
     }
 }
 
@@ -96,7 +96,7 @@ void gs_pruner_tick(struct gs_pruner *pruner, struct gs_store_thread *store, con
     if (pruner->phase == GS_PRUNER_DELETING && !pruner->is_working && gs_mono_ms() >= pruner->retry_mono_ms) {
         pruner->store = store;
         pruner->pause_mono_ms = gs_mono_ms() + RUN_MS;
-        pruner->is_working = gs_store_thread_call(store, step, on_step_done, pruner) == 0;
+        pruner->is_working = gs_store_thread_step(store, step, on_step_done, pruner) == 0;
     }
 }
 

@@ -73,7 +73,7 @@ void gs_sweeper_tick(struct gs_sweeper *sweeper, struct gs_store_thread *store, 
         sweeper->due_mono_ms = now_ms;
     }
     if (now_ms >= sweeper->due_mono_ms) {
-        sweeper->is_working = gs_store_thread_call(store, step, on_step_done, sweeper) == 0;
+        sweeper->is_working = gs_store_thread_step(store, step, on_step_done, sweeper) == 0;
     }
 }
 

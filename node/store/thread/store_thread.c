@@ -46,6 +46,7 @@ struct job {
     size_t bytes_max;
     bool more;
     bool scrub;
+    bool is_step; /* a call that counts as stalled if it waits too long */
     int (*call)(struct gs_store *store, void *context);
     void (*called)(void *context, int error);
     void *context;
@@ -362,7 +363,7 @@ static void work_on_first(struct gs_store_thread *thread) {
     struct job *job = pop(&thread->waiting);
     bool stopping = thread->stopping;
     /* Appends time each attempt themselves. An erasure or a call may scan the whole database in one statement. */
-    bool is_limited = job->type == JOB_READ || job->type == JOB_KEEP || job->type == JOB_TRUNCATE;
+    bool is_limited = job->type == JOB_READ || job->type == JOB_KEEP || job->type == JOB_TRUNCATE || job->is_step;
     gs_stall_begin(&thread->stall, is_limited ? GS_STALL_BACKGROUND : GS_STALL_UNLIMITED, 0);
     uv_mutex_unlock(&thread->mutex);
     perform(thread, job, stopping);
@@ -601,17 +602,28 @@ int gs_store_thread_read(struct gs_store_thread *thread, uint64_t tag, struct gs
     return 0;
 }
 
-int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
-                         void (*called)(void *context, int error), void *context) {
+static int submit_call(struct gs_store_thread *thread, bool is_step, int (*call)(struct gs_store *store, void *context),
+                       void (*called)(void *context, int error), void *context) {
     struct job *job;
     int error = make_job(thread, JOB_CALL, 0, &job);
     if (error == 0) {
+        job->is_step = is_step;
         job->call = call;
         job->called = called;
         job->context = context;
         submit(thread, job);
     }
     return error;
+}
+
+int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
+                         void (*called)(void *context, int error), void *context) {
+    return submit_call(thread, false, call, called, context);
+}
+
+int gs_store_thread_step(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
+                         void (*called)(void *context, int error), void *context) {
+    return submit_call(thread, true, call, called, context);
 }
 
 bool gs_store_thread_check(struct gs_store_thread *thread) {

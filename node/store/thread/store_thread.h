@@ -62,6 +62,10 @@ void gs_store_thread_truncate(struct gs_store_thread *thread, struct gs_truncati
  * comes. Errors as gs_store_thread_read. */
 int gs_store_thread_call(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
                          void (*called)(void *context, int error), void *context);
+/* Like gs_store_thread_call, for a call whose statements each do a bounded amount of work. A store that hangs during
+ * such a step is reported (stall.h), whereas a plain call may take any time. */
+int gs_store_thread_step(struct gs_store_thread *thread, int (*call)(struct gs_store *store, void *context),
+                         void (*called)(void *context, int error), void *context);
 
 /* Call it several times a second: it reports an operation that hangs (stall.h), and its end, through `away`. Returns
  * false if the probe of an idle store has found it unavailable; the next append is tried all the same. */

@@ -14,6 +14,7 @@ import unittest
 
 from support.cluster import Cluster, wait_for
 from support.postgres import Postgres
+from support.waits import wait_for_progress
 
 PROGRAM, FAIL_FSYNC = sys.argv.pop(1), sys.argv.pop(1)
 SANITIZED = any(name in pathlib.Path(PROGRAM).read_bytes() for name in (b"__asan_init", b"__tsan_init"))
@@ -105,6 +106,19 @@ class HangingStore(unittest.TestCase):
             self.wait_recovered(node)
             self.assertEqual(write(node, "frozen").status, 200)
             self.assertEqual(node.state("t/frozen"), {"n": 1})
+
+    def test_a_freeze_during_the_sweep_of_stored_states(self):
+        """The sweep begins 5 s after the start. While it occupies the store's thread, the node sends no probe."""
+        server = self.enterContext(Postgres())
+        node = self.enterContext(Cluster(PROGRAM, regions=(REGION,), DATABASE_URL=server.url()))[REGION]
+        waiting = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'SELECT type, id, v%'"
+        with server.transaction("LOCK aggregate_states"):
+            wait_for_progress("the sweep", lambda: server.query(waiting), every=0.5)
+            with frozen(server):
+                self.wait_reported(node)
+                self.assertEqual(write(node, "swept").status, 503)
+        self.wait_recovered(node)
+        self.assertEqual(write(node, "swept").status, 200)
 
     def start_with_history(self):
         server = self.enterContext(Postgres())
