@@ -34,21 +34,23 @@ enum gs_op_property {
     GS_OPS_OFFERS_RIGHTS = 1 << 13, /* The operation can give rights to an origin that did not request them. */
     /* The operation's effect on rights is known only after gs_aggregate_prepare has resolved it against the state. */
     GS_OPS_IMPLIES_RIGHTS = 1 << 14,
+    /* The operation can name an existing bounded counter, or a map above one, but never changes its rights. */
+    GS_OPS_KEEPS_RIGHTS = 1 << 15,
 
     /* Properties that determine how rollbacks and compensations treat an operation. */
     /* A rollback with this operation would count twice if two regions wrote it, so it needs a lock (the "turn"). */
-    GS_OPS_NEEDS_TURN = 1 << 15,
-    GS_OPS_UNDOES_ENTRIES = 1 << 16, /* A rollback uses the operation to restore or delete entries of a list or log. */
-    GS_OPS_CONTINUED = 1 << 17, /* Later changes build on the amount or the list position that the operation wrote. */
+    GS_OPS_NEEDS_TURN = 1 << 16,
+    GS_OPS_UNDOES_ENTRIES = 1 << 17, /* A rollback uses the operation to restore or delete entries of a list or log. */
+    GS_OPS_CONTINUED = 1 << 18, /* Later changes build on the amount or the list position that the operation wrote. */
     /* Later changes assume that the data which the operation cleared is gone, even if a rollback cancels it. */
-    GS_OPS_SETS_BASELINE = 1 << 18,
-    GS_OPS_INDEPENDENT = 1 << 19, /* The operation can refer to earlier changes, but does not depend on their values. */
+    GS_OPS_SETS_BASELINE = 1 << 19,
+    GS_OPS_INDEPENDENT = 1 << 20, /* The operation can refer to earlier changes, but does not depend on their values. */
     /* The operation replaces the values that its writer saw in the same field, element or member. */
-    GS_OPS_SUPERSEDES = 1 << 20,
+    GS_OPS_SUPERSEDES = 1 << 21,
     /* The operation can leave a later one without effect, as a high `max` does with a lower one. */
-    GS_OPS_MAY_BLOCK = 1 << 21,
+    GS_OPS_MAY_BLOCK = 1 << 22,
     /* Removing the field, element or member cannot undo the operation, because that could also remove other data. */
-    GS_OPS_NO_REMOVAL = 1 << 22,
+    GS_OPS_NO_REMOVAL = 1 << 23,
 };
 
 /* What analytics record as the size of a change. */

@@ -135,8 +135,7 @@ static bool follow_earlier(const struct dropping *dropping, const struct gs_path
     for (uint32_t i = 0; i < dropping->index; i++) {
         const struct gs_op *op = &dropping->ops[i];
         struct gs_reader reader;
-        if (op->kind == GS_OP_REQUIRE || !gs_spend_is_touched(op, 1, path) ||
-            (op->kind == GS_OP_CREATE && op->type == GS_TYPE_BOUNDED_COUNTER)) {
+        if (gs_op_has(op->kind, GS_OPS_KEEPS_RIGHTS) || gs_op_is_marker(op) || !gs_spend_is_touched(op, 1, path)) {
             continue;
         }
         gs_reader_init(&reader, op->value.bytes, op->value.length);
@@ -272,6 +271,8 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
                                         .draws = true,
                                         .overdraws = true}};
     const bool is_from_client = change->kind == GS_WRITE_OPS && !write->internal;
+    /* An unset relative to a base cannot remove the decrement before it, so gs_spend_tick spends those rights. */
+    const bool spends = change->base == NULL;
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < *count; i++) {
         struct gs_op op = (*ops)[i];
@@ -280,7 +281,7 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
             struct dropping dropping = {
                 .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = forced};
             op.leaves_rights = true;
-            error = drop_counters(dropping, aggregate, is_from_client ? &preview : NULL);
+            error = spends ? drop_counters(dropping, aggregate, is_from_client ? &preview : NULL) : 0;
         }
         error = error != 0 ? error : add(&spending, &op);
         for (; error == 0 && numbered < spending.count; numbered++) {

@@ -436,6 +436,22 @@ class Regions(unittest.TestCase):
         self.roll_back(self.a, name, toVersion=version)
         self.everywhere(name, {"gold": "none"})
 
+    def test_an_empty_document_drops_all_shares_at_once(self):
+        name = fresh("bounded")
+        self.spread(name)
+        answer = self.a.call("PUT", "/state/" + name, {}, WAIT)
+        self.assertEqual((answer.status, answer.json["state"]), (200, {}), answer)
+
+    def test_an_empty_document_with_an_old_base_drops_the_counter(self):
+        name = fresh("plain")
+        self.write(self.a, name, create(10))
+        base = self.a.call("GET", "/state/" + name).headers["etag"]
+        self.write(self.a, name, NAME)
+        answer = self.a.call("PUT", "/state/" + name, {}, {"Base-Version": base})
+        self.assertEqual(answer.status, 200, answer)
+        wait_for("the rights are spent", lambda: self.a.state(name).get("gold") != 10)
+        self.assertEqual(self.a.state(name), {"name": "Ada"})
+
     def test_a_dropped_counter_starts_anew(self):
         for together in (False, True):
             name = fresh("plain")
