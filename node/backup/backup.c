@@ -252,9 +252,7 @@ int gs_backup_restore(const char *path, const struct gs_backup_location *to, str
         error = gs_problem_set(problem, GS_ECORRUPT, NULL, "%.*s (globalstate backup --check lists all damage)", length,
                                (const char *)backup.named.bytes);
     }
-    if (error == 0 && backup.shard.count > 0) {
-        error = gs_backup_check_shard(backup.shard, back->shard, problem);
-    }
+    error = error != 0 ? error : gs_backup_check_target(&backup, to->data_dir, back, problem);
     const bool converts = engine->conversion != NULL && strcmp(backup.engine, engine->conversion->source) == 0;
     if (error == 0 && !converts && (engine->dump == NULL || strcmp(backup.engine, engine->name) != 0)) {
         error = gs_problem_set(
@@ -273,6 +271,10 @@ int gs_backup_restore(const char *path, const struct gs_backup_location *to, str
     if (error == 0) {
         error = converts ? gs_backup_convert(path, &backup, to, back, problem)
                          : restore_dump(path, &backup, to, back, problem);
+    }
+    if (error == 0 && !back->ret_is_sealed) {
+        /* Keeps `split --become` of another store from replacing the notes. The restore is complete without it. */
+        (void)gs_notes_put(to->data_dir, GS_NOTE_SPLIT, gs_slice_make("restored", strlen("restored")));
     }
     gs_backup_close(&backup);
     return error;

@@ -90,6 +90,7 @@ struct gs_restore_options {
     char ret_timeline[40];
     uint64_t ret_dropped; /* The number of records discarded as later than `at_ms` or the split. */
     bool ret_has_notes;   /* The backup's notes were restored. */
+    bool ret_is_sealed;   /* The store has sealed files, which a step of the split will install. */
     bool ret_converts;    /* A conversion has begun. It is also set on failure, and the database is then unfinished. */
     bool ret_has_old_store;   /* The conversion found an embedded store in the data directory. */
     uint64_t ret_left_behind; /* By how many records that store's log is longer than the backup's. */

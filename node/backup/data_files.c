@@ -3,6 +3,7 @@
 #include "node/backup/files.h"
 #include "node/backup/timeline.h"
 #include "node/core/closing/confirm.h"
+#include "node/core/recover.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -15,10 +16,10 @@
 #include <unistd.h>
 
 static const char keys_folder[] = "notes.requests";
-static const char self_note[] = "self"; /* This note identifies the incarnation, which a copy must never continue. */
 
+/* A copy must never continue the incarnation of the original. */
 static int put_note(void *context, const char *name, struct gs_slice bytes) {
-    bool of_original = strcmp(name, self_note) == 0 || strcmp(name, GS_NOTE_UNCONFIRMED) == 0;
+    bool of_original = strcmp(name, GS_NOTE_SELF) == 0 || strcmp(name, GS_NOTE_UNCONFIRMED) == 0;
     return of_original ? 0 : gs_notes_put(context, name, bytes);
 }
 
@@ -74,7 +75,13 @@ static int visit_key_files(const char *parent, key_file_fn visit, void *context,
     if (files == NULL) {
         return gs_problem_set(problem, GS_EIO, NULL, "%s: %s", folder, strerror(errno));
     }
-    for (const struct dirent *entry = readdir(files); error == 0 && entry != NULL; entry = readdir(files)) {
+    while (error == 0) {
+        errno = 0;
+        const struct dirent *entry = readdir(files);
+        if (entry == NULL) {
+            error = errno != 0 ? gs_problem_set(problem, GS_EIO, NULL, "%s: %s", folder, strerror(errno)) : 0;
+            break;
+        }
         if (entry->d_name[strspn(entry->d_name, "0123456789abcdef-")] == '\0') {
             error = gs_backup_path(folder, entry->d_name, path, problem);
             error = error != 0 ? error : visit(context, path, entry->d_name, problem);
@@ -144,7 +151,7 @@ int gs_data_files_restore(const char *path, const char *data_dir, const struct g
     back->ret_has_notes = same;
     error = error != 0 ? error : gs_notes_visit(notes, remove_note, notes, problem);
     if (error == 0) {
-        (void)gs_notes_remove(data_dir, GS_NOTE_SPLIT); /* otherwise a later split asks for an empty directory */
+        (void)gs_notes_remove(data_dir, GS_NOTE_SPLIT); /* it vouched for the notes that were removed */
     }
     if (error == 0 && same) {
         error = copy_notes(from, notes, problem);

@@ -61,7 +61,8 @@ int gs_backup_copy_file(const char *from, const char *to, struct gs_problem *pro
         (void)unlink(to);
     }
     return copied ? 0
-                  : gs_problem_set(problem, reason == EEXIST ? GS_EBUSY : GS_EIO, NULL, "%s: %s", to, strerror(reason));
+                  : gs_problem_set(problem, reason == EEXIST ? GS_EBUSY : GS_EIO, NULL, "%s: %s", in >= 0 ? to : from,
+                                   strerror(reason));
 }
 
 int gs_backup_sync_folder(const char *path, struct gs_problem *problem) {

@@ -53,8 +53,7 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     return error != 0 ? error : walk->records.failed;
 }
 
-/* All successors must have the same records of their predecessor, and the sealed files would replace the new timeline.
- */
+/* All successors need the same records of their predecessor, and sealed files would replace the new timeline. */
 static int check_split(struct gs_store *store, const struct walk *walk, struct gs_problem *problem) {
     struct gs_split_state split = {0};
     const int error = gs_split_read(store, &split);

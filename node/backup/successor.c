@@ -1,8 +1,12 @@
 #include "node/backup/successor.h"
 
+#include "node/backup/files.h"
+#include "node/core/recover.h"
 #include "node/model/shard_cluster.h"
 
 #include <globalstate/error.h>
+
+#include <unistd.h>
 
 /* Reads the cluster id that the log signs. Fails for an empty log. */
 static int read_cluster(struct gs_history_reader *reader, gs_cluster *ret_cluster) {
@@ -36,7 +40,7 @@ struct gs_shard gs_backup_read_shard(struct gs_history_reader *reader, const cha
     return split.shard.count > 0 ? split.shard : (struct gs_shard){.count = 1};
 }
 
-int gs_backup_check_shard(struct gs_shard stored, struct gs_shard configured, struct gs_problem *problem) {
+static int check_shard(struct gs_shard stored, struct gs_shard configured, struct gs_problem *problem) {
     if (!gs_shard_descends(configured, stored)) {
         return 0;
     }
@@ -45,6 +49,32 @@ int gs_backup_check_shard(struct gs_shard stored, struct gs_shard configured, st
         "GS_SHARD is %u/%u, but the backup is from before the split that creates this shard. Use a later "
         "backup, or restore this one without GS_SHARD and then split it like the other regions",
         configured.index, configured.count);
+}
+
+static int reject_sibling(struct gs_shard stored, struct gs_problem *problem) {
+    return gs_problem_set(problem, GS_EINVAL, NULL,
+                          "the backup is of shard %u/%u; --become must name another successor of the same store",
+                          stored.index, stored.count);
+}
+
+int gs_backup_check_target(const struct gs_backup *backup, const char *data_dir,
+                           const struct gs_restore_options *options, struct gs_problem *problem) {
+    const struct gs_shard stored = backup->shard;
+    char self[PATH_MAX];
+    int error = stored.count > 0 ? check_shard(stored, options->shard, problem) : 0;
+    if (error != 0 || options->become.count == 0) {
+        return error;
+    }
+    if (stored.count > 0 && (options->become.count != stored.count || options->become.index == stored.index)) {
+        return reject_sibling(stored, problem);
+    }
+    error = gs_backup_path(data_dir, "notes/" GS_NOTE_SELF ".note", self, problem);
+    if (error == 0 && access(self, F_OK) == 0) {
+        return gs_problem_set(problem, GS_EBUSY, NULL,
+                              "--become needs an empty data directory, but a node has used %s; set GS_DATA_DIR",
+                              data_dir);
+    }
+    return error;
 }
 
 static int check_sibling(const struct gs_store *store, const struct gs_split_state *split, struct gs_shard shard,
@@ -56,9 +86,7 @@ static int check_sibling(const struct gs_store *store, const struct gs_split_sta
     }
     if (shard.count != split->shard.count || shard.index == split->shard.index ||
         !gs_shard_descends(shard, split->lineage.predecessor)) {
-        return gs_problem_set(problem, GS_EINVAL, NULL,
-                              "the backup is of shard %u/%u; --become must name another successor of the same store",
-                              split->shard.index, split->shard.count);
+        return reject_sibling(split->shard, problem);
     }
     if (store->log_base.position > 0 || split->position == 0 || split->position > store->stored) {
         return gs_problem_set(problem, GS_EINVAL, NULL,
@@ -96,9 +124,10 @@ int gs_backup_settle_shard(struct gs_store *store, struct gs_restore_options *op
         return become_sibling(store, options, problem);
     }
     /* A sealed store can still become the shard. If the store's shard is unknown, the node checks it at its start. */
-    if (gs_split_read(store, &split) != 0 || split.stage == GS_SPLIT_SEALED ||
-        store->methods->read_shard(store, &stored) != 0) {
+    const bool is_known = gs_split_read(store, &split) == 0;
+    options->ret_is_sealed = is_known && split.stage != GS_SPLIT_NONE;
+    if (!is_known || split.stage == GS_SPLIT_SEALED || store->methods->read_shard(store, &stored) != 0) {
         return 0;
     }
-    return gs_backup_check_shard(stored, options->shard, problem);
+    return check_shard(stored, options->shard, problem);
 }

@@ -9,8 +9,10 @@
 /* Returns the value of gs_backup.shard for a store. The reader is in a transaction. */
 struct gs_shard gs_backup_read_shard(struct gs_history_reader *reader, const char *cluster_name);
 
-/* Returns GS_EINVAL, with the remedy in `problem`, if `stored` is an ancestor of `configured`. */
-int gs_backup_check_shard(struct gs_shard stored, struct gs_shard configured, struct gs_problem *problem);
+/* Makes the checks that are possible before the restore changes anything. Returns 0, or GS_EINVAL or GS_EBUSY with the
+ * remedy in `problem`. */
+int gs_backup_check_target(const struct gs_backup *backup, const char *data_dir,
+                           const struct gs_restore_options *options, struct gs_problem *problem);
 
 /* Checks the shard of a store that has just been restored, and applies `options->become`. Returns 0, a store error, or
  * GS_EINVAL, and describes an error in `problem`. */

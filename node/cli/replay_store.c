@@ -161,7 +161,7 @@ static int copy_lineage(struct gs_store *from, struct gs_store *to, struct gs_pr
             problem, GS_EINVAL, NULL,
             "the store is being split; finish or cancel the split, or use globalstate backup and restore");
     }
-    if (error == 0 && split.lineage.name[0] != '\0' && to->methods->split != NULL) {
+    if (error == 0 && gs_lineage_is_successor(&split.lineage) && to->methods->split != NULL) {
         error = to->methods->split->write(to, &split);
     }
     return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "cannot copy the shard: %s", gs_error_message(error));

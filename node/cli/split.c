@@ -6,23 +6,38 @@
 #include "node/cli/split_check.h"
 #include "node/model/split_setting.h"
 #include "node/runtime/config/config.h"
+#include "node/split/directory.h"
 #include "node/split/steps.h"
 
 #include <sodium.h>
 #include <string.h>
 
 struct task {
-    enum { SEAL, BECOME, UNSEAL } step;
+    enum { SEAL, BECOME, UNSEAL, RENAME } step;
     struct gs_shard shard; /* for SEAL, only the count */
     const char *name, *store, *data_dir;
 };
+
+/* No later step can reject these mistakes. */
+static void warn_about_copies(const struct gs_split_region *region) {
+    if (gs_split_directory_reuses_name(region)) {
+        (void)gs_cli_fail("split",
+                          "warning: a canceled split also had the name %s, and the store has changed since. Delete the "
+                          "copies from that attempt now: they are outdated, but --become would accept them",
+                          region->state.seal.name);
+    }
+    if (region->store->log_base.position > 0) {
+        gs_print("Keep a sealed copy until all shards run. The log is truncated, so a missing shard cannot be "
+                 "recreated from another.\n");
+    }
+}
 
 static void print_result(const struct task *task, const struct gs_split_state *state) {
     char setting[GS_SPLIT_SETTING_SIZE];
     if (task->step == SEAL) {
         gs_print("The store is sealed for %u shards, and can be copied. In all further steps, pass --split %s\n",
                  state->seal.count, state->seal.name);
-    } else if (task->step == BECOME) {
+    } else if (task->step != UNSEAL) {
         gs_split_setting_format(&state->lineage, setting);
         gs_print("The store is shard %u of %u. Start its node with GS_SHARD=%u/%u\n", state->shard.index,
                  state->shard.count, state->shard.index, state->shard.count);
@@ -61,7 +76,11 @@ static int run(const struct task *task, const struct gs_serve_config *config) {
     if (error == 0) {
         error = task->step == SEAL     ? gs_split_seal(&region, task->shard.count, task->name, &problem)
                 : task->step == BECOME ? gs_split_become(&region, task->shard, task->name, &problem)
+                : task->step == RENAME ? gs_split_rename(&region, task->name, &problem)
                                        : gs_split_unseal(&region, &problem);
+    }
+    if (error == 0 && task->step == SEAL) {
+        warn_about_copies(&region);
     }
     gs_split_region_close(&region);
     if (error != 0) {
@@ -106,9 +125,9 @@ static int gather_settings(int argc, char **argv, const struct gs_option *option
 }
 
 /* Returns 0 or the exit status. */
-static int parse_step(const char *seal, const char *become, struct task *task) {
+static int parse_step(const char *seal, const char *become, bool renames, struct task *task) {
     uint64_t count = 0;
-    task->step = seal != NULL ? SEAL : become != NULL ? BECOME : UNSEAL;
+    task->step = seal != NULL ? SEAL : become != NULL ? BECOME : renames ? RENAME : UNSEAL;
     if (seal != NULL && !gs_option_number("split", "seal", seal, 2, GS_SHARDS_MAX, &count)) {
         return 2;
     }
@@ -117,8 +136,9 @@ static int parse_step(const char *seal, const char *become, struct task *task) {
         return gs_cli_usage("split", "--become: \"%s\" is not a shard J/M, with J from 0 to M-1 and M up to %d", become,
                             GS_SHARDS_MAX);
     }
-    if (become != NULL && task->name == NULL) {
-        return gs_cli_usage("split", "--become requires --split with the name that --seal printed");
+    if ((become != NULL || renames) && task->name == NULL) {
+        return gs_cli_usage("split", "--%s requires --split with the name that the first region's --seal printed",
+                            renames ? "rename" : "become");
     }
     if (task->step == UNSEAL && task->name != NULL) {
         return gs_cli_usage("split", "--unseal does not take --split");
@@ -134,11 +154,12 @@ int gs_cli_split(int argc, char **argv) {
     struct task task = {.name = NULL};
     const char *seal = NULL, *become = NULL;
     struct gs_split_check_options check = {.count = NULL};
-    enum { CHECK = UNSEAL + 1, JSON };
+    enum { CHECK = RENAME + 1, JSON };
     struct gs_option options[] = {
         [SEAL] = {"seal", &seal, 1, 0, "seal a stopped region's store for a split into this number of shards"},
         [BECOME] = {"become", &become, 1, 0, "make a sealed store, or a copy of one, the shard J/M"},
         [UNSEAL] = {"unseal", NULL, 1, 0, "cancel the split; safe only before any successor has started"},
+        [RENAME] = {"rename", NULL, 1, 0, "give a stopped successor the split name that the other regions use"},
         [CHECK] = {"check", &check.count, 1, 0,
                    "preview a split into this number of shards; exit with 1 if recent events would span shards, or 2 "
                    "on errors"},
@@ -158,13 +179,16 @@ int gs_cli_split(int argc, char **argv) {
     const int parsed =
         gs_options_parse("split",
                          "(--seal M [--split NAME] | --become J/M --split NAME | --unseal) [FLAGS OF serve]\n"
+                         "   or: globalstate split --rename --split NAME [FLAGS OF serve]\n"
                          "   or: globalstate split --check M [--url URL] [--token-file FILE] [--events N] [--json]",
                          argc - settings, argv + settings, options, NULL, 0, &words);
     if (parsed != 0) {
         return parsed > 0 ? 0 : 2;
     }
-    if (options[SEAL].count + options[BECOME].count + options[UNSEAL].count + options[CHECK].count != 1) {
-        return gs_cli_usage("split", "specify exactly one of --check, --seal, --become and --unseal");
+    if (options[SEAL].count + options[BECOME].count + options[UNSEAL].count + options[RENAME].count +
+            options[CHECK].count !=
+        1) {
+        return gs_cli_usage("split", "specify exactly one of --check, --seal, --become, --unseal and --rename");
     }
     check.json = options[JSON].count > 0;
     if (check.count != NULL) {
@@ -177,6 +201,6 @@ int gs_cli_split(int argc, char **argv) {
     if (check.json || check.url != NULL || check.token_file != NULL || check.events != NULL) {
         return gs_cli_usage("split", "--url, --token-file, --events and --json apply only to --check");
     }
-    const int status = parse_step(seal, become, &task);
+    const int status = parse_step(seal, become, options[RENAME].count > 0, &task);
     return status != 0 ? status : run_with_settings(&task, settings, argv);
 }

@@ -5,6 +5,7 @@
 #include "node/core/recover.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,6 +31,17 @@ static bool read_prefix(const char *directory, const char *name, void *ret_bytes
     return is_found;
 }
 
+static bool has_note(const char *directory, const char *name) {
+    return read_prefix(directory, name, &(uint8_t){0}, 1);
+}
+
+static int put_note(const struct gs_split_region *region, const char *name, struct gs_slice bytes,
+                    struct gs_problem *problem) {
+    const int error = gs_notes_put(region->settings.data_dir, name, bytes);
+    return error == 0 ? 0 : gs_problem_set(problem, error, GS_SPLIT_DIRECTORY, "cannot write to the data directory");
+}
+
+/* Returns false also for the shorter note that a restore leaves. */
 static bool read_marker(const struct gs_split_region *region, struct marker *ret_marker) {
     return read_prefix(region->settings.data_dir, GS_NOTE_SPLIT, ret_marker, sizeof *ret_marker);
 }
@@ -77,8 +89,37 @@ int gs_split_directory_mark(const struct gs_split_region *region, const struct g
         return gs_problem_set(problem, GS_EIO, GS_SPLIT_DIRECTORY, "cannot create or write to the data directory: %s",
                               strerror(errno));
     }
-    const int error = gs_notes_put(directory, GS_NOTE_SPLIT, gs_slice_make(&marker, sizeof marker));
-    return error == 0 ? 0 : gs_problem_set(problem, error, GS_SPLIT_DIRECTORY, "cannot write to the data directory");
+    return put_note(region, GS_NOTE_SPLIT, gs_slice_make(&marker, sizeof marker), problem);
+}
+
+enum { POSITION_DIGITS = 20 };
+
+/* The name and content of the note about a canceled seal. */
+struct cancellation {
+    char name[GS_NOTES_NAME_MAX + 1];
+    char position[POSITION_DIGITS + 1];
+};
+
+static struct cancellation make_cancellation(const struct gs_split_seal *seal) {
+    struct cancellation note;
+    (void)snprintf(note.name, sizeof note.name, "canceled-%s", seal->name);
+    (void)snprintf(note.position, sizeof note.position, "%0*" PRIu64, POSITION_DIGITS, seal->position);
+    return note;
+}
+
+/* The first cancellation of a name has the oldest copies. */
+int gs_split_directory_record_cancellation(const struct gs_split_region *region, struct gs_problem *problem) {
+    const struct cancellation note = make_cancellation(&region->state.seal);
+    return has_note(region->settings.data_dir, note.name)
+               ? 0
+               : put_note(region, note.name, gs_slice_make(note.position, POSITION_DIGITS), problem);
+}
+
+bool gs_split_directory_reuses_name(const struct gs_split_region *region) {
+    const struct cancellation note = make_cancellation(&region->state.seal);
+    char found[POSITION_DIGITS];
+    return read_prefix(region->settings.data_dir, note.name, found, sizeof found) &&
+           memcmp(found, note.position, sizeof found) != 0;
 }
 
 enum resident { NO_STORE, THIS_STORE, OTHER_STORE };
@@ -170,6 +211,12 @@ int gs_split_directory_check_source(const struct gs_split_region *region, struct
     return 0;
 }
 
+/* A restore reserves its directory. With standbys, the notes are in the database, and another process of the restored
+ * region may have run --seal. */
+static bool is_reserved(const struct gs_split_region *region) {
+    return !region->sharing.in_use && has_note(region->settings.data_dir, GS_NOTE_SPLIT);
+}
+
 int gs_split_directory_check_target(const struct gs_split_region *region, const struct gs_seal_id *id,
                                     struct gs_shard shard, struct gs_problem *problem) {
     const enum resident resident = find_resident(region);
@@ -180,9 +227,9 @@ int gs_split_directory_check_target(const struct gs_split_region *region, const 
     const bool is_used = read_incarnation(region, &incarnation);
     bool is_allowed = false;
     if (!has_marker || memcmp(&found.id, id, sizeof *id) != 0) {
-        /* The directory is new, comes from a restore, or was copied ahead of its store. */
+        /* The directory is new, was restored with a sealed store, or was copied ahead of its store. */
         is_allowed = resident == THIS_STORE ? memcmp(&incarnation, &id->incarnation, sizeof incarnation) == 0
-                                            : resident == NO_STORE && !has_marker && !is_used;
+                                            : resident == NO_STORE && !has_marker && !is_used && !is_reserved(region);
     } else if (resident == THIS_STORE || memcmp(found.url_hash, ours.url_hash, sizeof ours.url_hash) == 0) {
         is_allowed = true;
     } else {

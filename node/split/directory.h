@@ -28,4 +28,10 @@ bool gs_split_directory_was_sealed(const struct gs_split_region *region);
 int gs_split_directory_mark(const struct gs_split_region *region, const struct gs_seal_id *id,
                             struct gs_problem *problem);
 
+/* Records the name and log position of the store's seal, which is about to be removed. */
+int gs_split_directory_record_cancellation(const struct gs_split_region *region, struct gs_problem *problem);
+/* True if a canceled seal had the name of the current one, but another log position. --become cannot tell its copies
+ * from current ones. */
+bool gs_split_directory_reuses_name(const struct gs_split_region *region);
+
 #endif

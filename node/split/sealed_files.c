@@ -161,8 +161,7 @@ static bool has_prefix(const char *path, const char *prefix) {
     return prefix != NULL && strncmp(path, prefix, strlen(prefix)) == 0 && strchr(path + strlen(prefix), '/') == NULL;
 }
 
-/* No path leaves the data directory. A store that was converted to a database server has the audit log in its tables.
- */
+/* No path leaves the data directory. After a conversion, the audit log is in the database. */
 static bool is_wanted(const struct gs_split_region *region, const char *path) {
     return has_prefix(path, NOTES) || has_prefix(path, REQUESTS) || has_prefix(path, region->engine->audit_file) ||
            strcmp(path, PROVIDER_KEYS) == 0;

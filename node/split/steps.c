@@ -55,13 +55,31 @@ static int save(struct gs_split_region *region, enum gs_split_stage stage, struc
     return error;
 }
 
+static int check_name(const char *name, uint32_t count, struct gs_problem *problem) {
+    if (count_in_name(name) != 0 && count_in_name(name) != count) {
+        return REJECT(problem, "the split %s was started for %lu shards, not %u; pass the same number in every region",
+                      name, count_in_name(name), count);
+    }
+    return 0;
+}
+
+static int reject_interrupted(const struct gs_split_state *state, struct gs_problem *problem) {
+    return REJECT(problem, "an earlier step was interrupted; repeat globalstate split --become %u/%u --split %s",
+                  state->shard.index, state->shard.count, state->seal.name);
+}
+
+static int reset_lease(const struct gs_split_region *region, struct gs_problem *problem) {
+    const struct gs_split_methods *methods = region->store->methods->split;
+    return methods->reset_lease != NULL ? gs_split_region_report(region, methods->reset_lease(region->store), problem)
+                                        : 0;
+}
+
 static int check_seal(const struct gs_split_region *region, uint32_t count, const char *name,
                       struct gs_problem *problem) {
     const struct gs_split_state *state = &region->state;
     const struct gs_shard shard = state->shard;
     if (state->stage == GS_SPLIT_BECOMING) {
-        return REJECT(problem, "an earlier step was interrupted; repeat globalstate split --become %u/%u --split %s",
-                      shard.index, shard.count, state->seal.name);
+        return reject_interrupted(state, problem);
     }
     if (state->stage == GS_SPLIT_SEALED &&
         (count != state->seal.count || (name != NULL && strcmp(name, state->seal.name) != 0))) {
@@ -76,11 +94,8 @@ static int check_seal(const struct gs_split_region *region, uint32_t count, cons
                       "it, not %u",
                       shard.index, count_of(shard), count_of(shard), count);
     }
-    if (count_in_name(name) != 0 && count_in_name(name) != count) {
-        return REJECT(problem, "the split %s was started for %lu shards, not %u; pass the same number in every region",
-                      name, count_in_name(name), count);
-    }
-    return is_configured(region, shard) ? 0 : reject_setting(region, "the store is", shard, problem);
+    const int error = check_name(name, count, problem);
+    return error != 0 || is_configured(region, shard) ? error : reject_setting(region, "the store is", shard, problem);
 }
 
 /* A successor that has never run still has the files of the last split, which the new seal replaces. */
@@ -184,7 +199,6 @@ static void extend_lineage(struct gs_split_state *state) {
 
 int gs_split_become(struct gs_split_region *region, struct gs_shard shard, const char *name,
                     struct gs_problem *problem) {
-    const struct gs_split_methods *methods = region->store->methods->split;
     struct gs_split_state *state = &region->state;
     struct gs_seal_id id;
     if (state->stage == GS_SPLIT_NONE || (state->stage == GS_SPLIT_READY && region->position > state->seal.position)) {
@@ -207,9 +221,7 @@ int gs_split_become(struct gs_split_region *region, struct gs_shard shard, const
     error = save(region, GS_SPLIT_BECOMING, problem);
     error = error != 0 ? error : gs_split_directory_mark(region, &id, problem);
     error = error != 0 ? error : gs_sealed_files_install(region, problem);
-    if (error == 0 && methods->reset_lease != NULL) {
-        error = gs_split_region_report(region, methods->reset_lease(region->store), problem);
-    }
+    error = error != 0 ? error : reset_lease(region, problem);
     error = error != 0 ? error : save(region, GS_SPLIT_READY, problem);
     return error != 0 ? error : gs_split_region_flush(region, problem);
 }
@@ -221,6 +233,7 @@ static int remove_seal(struct gs_split_region *region, struct gs_problem *proble
     error = error != 0 ? error : gs_split_directory_check_target(region, &id, region->state.shard, problem);
     error = error != 0 ? error : gs_split_directory_mark(region, &id, problem);
     error = error != 0 ? error : gs_sealed_files_install(region, problem);
+    error = error != 0 ? error : gs_split_directory_record_cancellation(region, problem);
     return error != 0 ? error : save(region, GS_SPLIT_NONE, problem);
 }
 
@@ -242,5 +255,35 @@ int gs_split_unseal(struct gs_split_region *region, struct gs_problem *problem) 
     }
     /* Copies of the sealed store are now outdated, and must not claim this directory. */
     error = error != 0 ? error : gs_split_directory_mark(region, &no_id, problem);
+    return error != 0 ? error : gs_split_region_flush(region, problem);
+}
+
+static int check_rename(const struct gs_split_region *region, const char *name, struct gs_problem *problem) {
+    const struct gs_split_state *state = &region->state;
+    if (state->stage == GS_SPLIT_BECOMING) {
+        return reject_interrupted(state, problem);
+    }
+    /* A new name would let an outdated copy pass --become. */
+    if (state->stage == GS_SPLIT_SEALED) {
+        return REJECT(problem,
+                      "the store is still sealed; unseal the original, seal it with --split %s, and copy it again",
+                      name);
+    }
+    if (!gs_lineage_is_successor(&state->lineage)) {
+        return REJECT(problem, "no split created this store; if the region was left out, use --seal and --become");
+    }
+    return is_configured(region, state->shard) ? check_name(name, state->shard.count, problem)
+                                               : reject_setting(region, "the store is", state->shard, problem);
+}
+
+int gs_split_rename(struct gs_split_region *region, const char *name, struct gs_problem *problem) {
+    struct gs_split_state *state = &region->state;
+    int error = check_rename(region, name, problem);
+    if (error == 0 && strcmp(state->lineage.name, name) != 0) {
+        (void)snprintf(state->lineage.name, sizeof state->lineage.name, "%s", name);
+        memcpy(state->seal.name, state->lineage.name, sizeof state->seal.name);
+        error = reset_lease(region, problem); /* its profile has the old name */
+        error = error != 0 ? error : save(region, state->stage, problem);
+    }
     return error != 0 ? error : gs_split_region_flush(region, problem);
 }

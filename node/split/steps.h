@@ -15,4 +15,7 @@ int gs_split_become(struct gs_split_region *region, struct gs_shard shard, const
 /* Cancels the split of a sealed store, or of a copy of one. */
 int gs_split_unseal(struct gs_split_region *region, struct gs_problem *problem);
 
+/* Changes the name of the split that created a successor, so that it replicates with the regions that use `name`. */
+int gs_split_rename(struct gs_split_region *region, const char *name, struct gs_problem *problem);
+
 #endif

@@ -96,6 +96,8 @@ static bool explain(const struct side *own, const struct side *peer, bool is_con
     } else if (!has_same_name) {
         DETAIL(condition, "%s was split under the name \"%s\", but this region under the name \"%s\"", peer->region,
                peer->lineage.name, own->lineage.name);
+        REMEDY(condition,
+               "keep all stores, and give one region the other's name with globalstate split --rename; " RUNBOOK);
     } else if (!gs_shard_equal(own->lineage.root, peer->lineage.root)) {
         DETAIL(condition,
                "%s and this region disagree on the shard that the first split divided, so one of them has a wrong "

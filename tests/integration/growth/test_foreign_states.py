@@ -17,7 +17,7 @@ import zlib
 from support.builders import assign, change, increment, op, transaction
 from support.cluster import Cluster, assert_equal_digests, wait_for
 from support.postgres import Postgres
-from support.splitting import split, stop
+from support.splitting import split, step, stop
 
 PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
@@ -229,6 +229,7 @@ class ForeignStates(unittest.TestCase):
         self.checkpoint(cluster, truncates=bool(retention))
         stop(cluster)
         self.remove_manifest(cluster[EU])
+        self.assertEqual("Keep a sealed copy" in step(cluster[EU], "--seal", "2"), bool(retention))
         even, odd = split(cluster, 2, start=False)
         even.start()
         self.verify(even)

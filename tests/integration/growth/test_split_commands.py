@@ -1,4 +1,4 @@
-"""`globalstate split --seal`, `--become` and `--unseal`: what they preserve, what they reject, and kills.
+"""`globalstate split --seal`, `--become`, `--unseal` and `--rename`: what they preserve, what they reject, and kills.
 
 usage: test_split_commands.py GLOBALSTATE GLOBALSTATE_FAILPOINTS [unittest arguments]
 """
@@ -175,15 +175,37 @@ class Common:
         node.extra.update(self.settings() or {"DATABASE_URL": f"sqlite:{node.directory}/new.db"}, GS_SHARD="0/2")
         files = sorted(data(node).rglob("*"))
         self.assertIn("before the split", self.command("restore", old, status=1))
+        for shard, words in (("1/2", "another successor"), ("0/4", "another successor"), ("0/2", "empty data dir")):
+            if shard != "0/2" or not isinstance(self, WithStandbys):  # their notes are in the database
+                self.assertIn(words, self.command("restore", new, "--become", shard, status=1))
         self.assertEqual(sorted(data(node).rglob("*")), files)
-        if isinstance(self, OnSqlite):  # in PostgreSQL, these attempts leave a schema behind
-            for shard in ("1/2", "0/4"):
-                self.assertIn("another successor", self.command("restore", new, "--become", shard, status=1))
+        shutil.rmtree(data(node))
         self.command("restore", new, "--become", "0/2")
         self.check_serves(node)
         self.assertEqual(node.call("GET", "/schema/later").status, 404)
         node.stop()
         step(node, "--seal", "4")
+
+    def test_renaming(self):
+        node, rename = self.node, ("--rename", "--split", "first")
+        self.rejects(node, rename, "no split created")
+        name = step(node, "--seal", "2").split()[-1]
+        self.rejects(node, rename, "still sealed")
+        step(node, "--become", "1/2", "--split", name)
+        self.rejects(node, ["--rename", "--split", name.replace("to2", "to4")], "started for 4 shards")
+        step(node, *rename)
+        step(node, *become("0/2"))
+        node.extra["GS_SHARD"] = "0/2"
+        self.check_serves(node)
+        self.rejects(node, rename, "stop the running node")
+        node.kill()
+        rename = ("--rename", "--split", "second")
+        self.assertTrue(self.is_killed(node, rename, 1))
+        for _ in range(2):
+            self.assertIn("GS_SPLIT=second:unsharded", step(node, *rename))
+        self.check_serves(node)
+        self.assertEqual(node.state(PLAYER + "::bag"), {"items": 2})
+        self.assertEqual(node.call("GET", "/health").json["shard"]["split"], "second:unsharded")
 
     def test_kills(self):
         """Each attempt begins with what the last one left, and is killed one step later."""
@@ -201,6 +223,7 @@ class Common:
             if count == 3:
                 self.check_not_served(node, "--become 0/2 --split first")
                 self.rejects(node, ["--seal", "4"], "was interrupted")
+                self.rejects(node, ["--rename", "--split", "second"], "was interrupted")
             self.assertTrue(self.stage(node) in (1, 2) or self.notes(node).get("example") == b"kept")
         self.assertGreater(count, 4)
         self.assertEqual(self.notes(node)["example"], b"kept")
@@ -235,6 +258,20 @@ class WithoutStandbys(Common):
         self.rejects(self.node, ["--seal", "4"], "did not install")
         step(self.node, *become("0/2"))
         self.check_serves(self.node)
+
+    def test_a_restored_directory_is_not_empty(self):
+        self.put_note("example", b"kept")
+        backup, restored = self.node.directory + "/backup", Path(self.node.directory, "restored")
+        self.command("backup", backup)
+        store = self.settings().get("DATABASE_URL", f"sqlite:{restored}.db")
+        self.command("restore", backup, "--store", store, "--data-dir", str(restored))
+        self.put_note("example", b"changed")
+        step(self.node, *SEAL)
+        self.rejects(self.node, become("0/2"), "belongs to another store", GS_DATA_DIR=str(restored),
+                     DATABASE_URL=self.url(self.node))
+        for arguments in (SEAL, become("0/2")):
+            step(self.node, *arguments, GS_DATA_DIR=str(restored), DATABASE_URL=store)
+        self.assertEqual((restored / "notes/example.note").read_bytes(), b"kept")
 
     def test_wrong_directories(self):
         other = self.new_cluster()["eu"]
@@ -284,11 +321,26 @@ class OnSqlite(WithoutStandbys, unittest.TestCase):
         with self.connect(node) as database:
             return database.execute(sql).fetchone()[0]
 
+    def test_a_warning_about_the_copies_of_a_canceled_split(self):
+        def warnings(name):
+            done = splitting.run(self.node, "--seal", "2", "--split", name)
+            self.assertEqual((done.returncode, done.stdout.split()[-1:]), (0, [name]), done.stderr)
+            step(self.node, "--unseal")
+            return done.stderr
+
+        self.assertEqual([warnings("first"), warnings("first")], ["", ""])
+        self.check_serves(self.node)
+        self.node.stop()
+        self.assertEqual(warnings("second"), "")
+        for _ in range(2):
+            self.assertIn("they are outdated", warnings("first"))
+
     def test_wrong_arguments(self):
         for arguments, words in (([], "exactly one"), (["--seal", "2", "--unseal"], "exactly one"),
                                  (["--seal", "1"], "from 2 to 64"), (["--seal", "65"], "from 2 to 64"),
                                  (become("2/2"), "not a shard"), (["--become", "0/2"], "requires --split"),
-                                 (["--seal", "2", "--split", "a'b"], "not a name"), (["--sea", "2"], "unknown flag")):
+                                 (["--seal", "2", "--split", "a'b"], "not a name"), (["--sea", "2"], "unknown flag"),
+                                 (["--rename"], "requires --split")):
             self.rejects(self.node, arguments, words, status=2)
         outdated = self.copy()
         self.rejects(self.node, ["--unseal"], "not sealed")
@@ -390,6 +442,7 @@ class WithStandbys(WithServer, Common, unittest.TestCase):
         return {name: bytes.fromhex(content) for name, content in rows}
 
     def test_a_waiting_standby(self):
+        self.restore_backup("earlier")
         self.node.start()
         standby = standbys.start_standby(standbys.add_process(self.node, "b"))
         self.node.kill()

@@ -109,6 +109,14 @@ class OneRegion(Case):
         self.assertEqual(health(node)["shard"]["split"], "second:1/2:first:unsharded")
         self.assertEqual(node.state(PLAYERS[3]), {"n": 2})
 
+    def test_an_isolated_second_copy_rejects_the_requests_of_the_missing_shard(self):
+        node = self.cluster(EU)[EU]
+        split_in_place(node, "0/2")
+        node.start()
+        for path in ("/health/ready?shard=1", "/events?shard=1", "/state/" + PLAYERS[1]):
+            response = node.call("GET", path)
+            self.assertEqual((response.status, response.headers["shard"]), (421, "0/2"), response)
+
     def test_tokens_and_cursors_of_ancestors_are_accepted(self):
         def marks(cluster, player):
             token = cluster[EU].write(player, ADD).headers["causal-token"]
@@ -260,8 +268,7 @@ class Regions(Case):
         eu.start()
         self.wait_mismatch(eu, US + ' was split under the name "first"')
         eu.stop()
-        with contextlib.closing(sqlite3.connect(eu.directory + "/data/globalstate.db")) as database, database:
-            database.execute("UPDATE split SET name = 'first'")  # as in docs/runbook.md
+        splitting.step(eu, "--rename", "--split", "first")
         eu.start()
         assert_replicated(PLAYERS[1], {"n": 3}, eu, us)
         assert_equal_digests(eu, us)
