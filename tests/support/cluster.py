@@ -120,6 +120,15 @@ class Node:
         if not self.alive():
             raise AssertionError(f"{self.region} ended with {self.process.returncode}: {self.log()[-2000:]}")
 
+    def start_refused(self):
+        """Checks that the node exits with 1 instead of serving, and returns what it logged in this attempt."""
+        before = len(self.log())
+        self.start(wait=False)
+        wait_for_progress(f"{self.region} exits", lambda: not self.alive() or self.ready(), READY_SECONDS)
+        assert not self.alive(), f"{self.region} serves"
+        self.wait(expected=(1,))
+        return self.log()[before:]
+
     def send_signal(self, number):
         if number in STATUS_AFTER and self.alive():
             self.requested += (STATUS_AFTER[number],)

@@ -316,8 +316,9 @@ class Conversion(unittest.TestCase):
             wait_for_progress("its sessions end", lambda: not self.rows(f"SELECT pg_terminate_backend(pid) {sessions}"))
             errors = process.communicate(timeout=60)[1]
             self.assertTrue(is_killed or process.returncode == 1 and "restore again" in errors, errors)
-            for standby in ("off", "on"):
-                self.refuses("has not finished", "serve", GS_STANDBY=standby)
+            for standby in ("on", "off"):
+                self.node.extra["GS_STANDBY"] = standby
+                self.assertIn("has not finished", self.node.start_refused())
         self.rows("DROP EVENT TRIGGER stall")
         self.command("restore", self.backup)
         self.check_same(before)

@@ -243,9 +243,7 @@ class ForeignStates(unittest.TestCase):
 
     def test_the_predecessors_attestation_detects_a_lost_state(self):
         node = self.split_without_manifest("*=1s")
-        node.start(wait=False)
-        self.assertEqual(node.wait(60), 1)
-        self.assertIn("the checkpointed states do not match the log", node.log())
+        self.assertIn("the checkpointed states do not match the log", node.start_refused())
 
     def test_only_the_owner_deletes_an_expired_aggregate(self):
         cluster = self.begin(regions=(EU,))

@@ -2,6 +2,8 @@
 
 usage: test_split_violations.py GLOBALSTATE
 """
+import contextlib
+import sqlite3
 import sys
 import tempfile
 import unittest
@@ -24,6 +26,14 @@ def pair(prefix):
 
 def violations(node):
     return node.call("GET", "/violations").json["items"]
+
+
+def stored_records(node):
+    """Also counts the records about other shards' aggregates, which the API hides."""
+    with contextlib.closing(sqlite3.connect(f"file:{node.directory}/data/globalstate.db?mode=ro", uri=True)) as store:
+        end = store.execute("SELECT max(position) FROM delta_log").fetchone()
+        wait_for("the index", lambda: store.execute("SELECT 1 FROM index_merged WHERE position >= ?", end).fetchall())
+        return store.execute("SELECT count(*) FROM aggregates WHERE type = 'gs.violation'").fetchone()[0]
 
 
 class Violations(unittest.TestCase):
@@ -92,6 +102,7 @@ class Violations(unittest.TestCase):
             cluster.extra["GS_CLOSE_AFTER"] = "1000"
             for index, shard in enumerate(split(cluster, 2)):
                 self.assert_recorded(shard, {alone[index]: "compensated", shared[index]: "flagged"})
+                self.assertEqual(stored_records(shard[US]), 2)
 
 
 if __name__ == "__main__":
