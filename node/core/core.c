@@ -9,6 +9,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
+#include "node/core/forks/old_deps.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
@@ -264,6 +265,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);
         error = error != 0 ? error : gs_cold_step(core, update);
+        error = error != 0 ? error : gs_old_deps_step(core, update);
     }
     if (error == 0 && !core->mode.recovering) {
         error = hand_out_notes(core, update);

@@ -7,6 +7,7 @@
 #include "node/core/compare/compare.h"
 #include "node/core/core.h"
 #include "node/core/digest/digest.h"
+#include "node/core/forks/batch_cache.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
@@ -79,6 +80,7 @@ static const struct module modules[] = {
     {.deadline = gs_catch_up_deadline, .close = gs_catch_up_close},
     {.tick = gs_held_tick, .close = gs_held_close},
     {.tick = gs_forks_tick, .close = gs_fork_search_close},
+    {.close = gs_batch_cache_close},
     {.tick = gs_decisions_tick, .close = gs_decisions_close},
     {.tick = gs_erasures_tick, .close = gs_erasures_close},
     {.tick = gs_import_tick, .deadline = gs_import_deadline, .close = gs_import_close},

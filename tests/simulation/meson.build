@@ -56,6 +56,9 @@ test('simulation-concurrent-increment', simulate, args: ['--verdicts', '--first'
 # The batch of a retired region's unknown origin arrives between the write of a closing and the seal of its batch.
 test('simulation-open-closing', simulate, args: ['--grants', '--drains', '--first', '6443', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A batch depends on the other branch of a fork, at an event for which the receiver's registry no longer has a hash.
+test('simulation-long-fork', simulate, args: ['--homes', '--drains', '--first', '40745000015', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

@@ -13,7 +13,7 @@
 #include "node/core/core.h"
 #include "tests/support/batches.h"
 
-enum { CORE_AUTHORS = 3, CORE_RECORDS_MAX = 64, CORE_NOTES_MAX = 32, CORE_KEEPS_MAX = 8 };
+enum { CORE_AUTHORS = 3, CORE_RECORDS_MAX = 96, CORE_NOTES_MAX = 32, CORE_KEEPS_MAX = 8 };
 
 #define CORE_NOW_MS UINT64_C(1767225700000) /* 100 s after the authors begin */
 

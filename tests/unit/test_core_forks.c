@@ -2,7 +2,9 @@
 #include "tests/unit/core_fixture.h"
 
 #include "gossip/fork.h"
+#include "node/core/forks/batch_cache.h"
 #include "node/core/forks/fork_decision.h"
+#include "node/core/origins/registry.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -182,6 +184,77 @@ static void test_what_builds_on_the_other_side_waits(void **state) {
     gs_buffer_close(&record);
 }
 
+/* Applies so many batches that ends[1] is the newest one whose hash the registry lacks. */
+static void take_long_branch(struct forked *forked) {
+    take(forked, BATCHES);
+    for (int i = 1; i < ENDS_KEPT; i++) {
+        struct gs_buffer record = {0};
+        test_author_batch(&forked->fixture.authors[0], 1, 0, &record);
+        core_push(&forked->fixture, 0, &record);
+        core_settle(&forked->fixture);
+        gs_buffer_close(&record);
+    }
+}
+
+static void push_dependent(struct core_fixture *fixture, const struct gs_head *dep) {
+    struct gs_buffer record = author_write(fixture, 1, "a", "[{'op':'increment','path':'/n','by':3}]", dep);
+    core_push(fixture, 1, &record);
+    gs_buffer_close(&record);
+}
+
+static void push_uncached_dependent(struct forked *forked) {
+    take_long_branch(forked);
+    gs_batch_cache_close(forked->fixture.core);
+    push_dependent(&forked->fixture, &forked->ends[1]);
+    assert_int_equal(forked->fixture.update.log_read_count, 1);
+}
+
+static void fail_read(struct core_fixture *fixture, int error) {
+    core_step(fixture, (struct gs_core_event){.type = GS_CORE_LOG_READ,
+                                              .log_read = {.peer = GS_CORE_FORK_READ, .error = error}});
+}
+
+static bool has_dependent(const struct core_fixture *fixture) {
+    return gs_vector_seq(gs_core_applied(fixture->core), &fixture->authors[1].origin) > 0;
+}
+
+static void test_an_old_dependency_on_the_other_branch_waits(void **state) {
+    struct forked *forked = *state;
+    struct core_fixture *fixture = &forked->fixture;
+    take_long_branch(forked);
+    push_dependent(fixture, &(struct gs_head){.origin = forked->other.origin, .seq = 2, .hash = {{0x55}}});
+    read_log(fixture);
+    assert_int_equal(fixture->update.log_read_count, 0);
+    assert_false(has_dependent(fixture));
+}
+
+static void test_a_cached_dependency_needs_no_read(void **state) {
+    struct forked *forked = *state;
+    take_long_branch(forked);
+    push_dependent(&forked->fixture, &forked->ends[1]);
+    assert_int_equal(forked->fixture.update.log_read_count, 0);
+    assert_true(has_dependent(&forked->fixture));
+}
+
+static void test_the_read_of_a_dependency_is_retried(void **state) {
+    struct forked *forked = *state;
+    struct core_fixture *fixture = &forked->fixture;
+    push_uncached_dependent(forked);
+    fail_read(fixture, GS_ESTORE);
+    assert_int_equal(fixture->update.log_read_count, 0);
+    assert_false(has_dependent(fixture));
+    core_tick(fixture, 100);
+    read_log(fixture);
+    assert_true(has_dependent(fixture));
+}
+
+static void test_a_removed_dependency_does_not_block(void **state) {
+    struct forked *forked = *state;
+    push_uncached_dependent(forked);
+    fail_read(&forked->fixture, GS_EGONE);
+    assert_true(has_dependent(&forked->fixture));
+}
+
 static void test_a_proof_is_taken_over_and_passed_on(void **state) {
     struct forked *forked = *state;
     struct gs_buffer message = {0};
@@ -337,6 +410,10 @@ int main(void) {
         FORKED(test_a_fork_from_the_first_batch),
         FORKED(test_other_origins_go_on),
         FORKED(test_what_builds_on_the_other_side_waits),
+        FORKED(test_an_old_dependency_on_the_other_branch_waits),
+        FORKED(test_a_cached_dependency_needs_no_read),
+        FORKED(test_the_read_of_a_dependency_is_retried),
+        FORKED(test_a_removed_dependency_does_not_block),
         FORKED(test_a_proof_is_taken_over_and_passed_on),
         FORKED(test_a_false_proof_costs_the_link),
         FORKED(test_a_proof_outlives_a_restart),

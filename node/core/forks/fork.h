@@ -101,6 +101,7 @@ enum gs_fork_reader {
     GS_FORK_READS_FOR_PEER,
     GS_FORK_READS_FOR_SEARCH,
     GS_FORK_READS_FOR_BRANCH, /* which one is here */
+    GS_FORK_READS_FOR_DEPENDENCY,
     GS_FORK_READS_FOR_DECISION
 };
 

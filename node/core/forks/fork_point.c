@@ -220,6 +220,7 @@ int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, s
         return 0;
     case GS_FORK_READS_FOR_DECISION:
         return gs_decision_read(core, &read.origin, read.seq, bytes);
+    case GS_FORK_READS_FOR_DEPENDENCY: /* gs_old_deps_read gets that result */
     case GS_FORK_READS_NOT:
         break;
     }

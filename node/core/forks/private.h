@@ -11,6 +11,11 @@ struct gs_forks {
     gs_origin read_origin;
     struct gs_fork_read log_read;
     struct gs_fork_search search;
+    /* The state of old_deps.h. */
+    struct gs_batch_bucket *batch_cache; /* owned; NULL until it is needed */
+    bool has_wanted_deps;                /* a batch may be waiting for a log read */
+    uint32_t deps_turn;                  /* the index of the origin that is served next */
+    uint64_t deps_retry_mono_ms;         /* the earliest time for a read after a failed one */
 };
 
 /* The operators' decisions on forks, and the progress of applying them (fork_decision.h). */

@@ -2,6 +2,7 @@
 #include "node/base/assertion.h"
 #include "node/core/closing/closing.h"
 #include "node/core/digest/digest.h"
+#include "node/core/forks/batch_cache.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/replica.h"
@@ -23,7 +24,11 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
     }
     state->moved_mono_ms = core->mono_ms;
     state->clock_last = head->clock_last;
-    state->ends[state->end_count++ % ENDS_KEPT] = (struct gs_end){.seq = now.seq, .hash = now.hash};
+    struct gs_end *end = &state->ends[state->end_count++ % ENDS_KEPT];
+    if (state->end_count > ENDS_KEPT) {
+        gs_batch_cache_add(core, &(struct gs_head){.origin = state->origin, .seq = end->seq, .hash = end->hash});
+    }
+    *end = (struct gs_end){.seq = now.seq, .hash = now.hash};
     memcpy(state->tail_signature, head->signature, GS_SIGNATURE_SIZE);
     gs_clocks_observe(core, state);
     if (gs_closing_vote(core, state, head) != 0) {

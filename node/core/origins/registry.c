@@ -110,7 +110,14 @@ int gs_registry_resolve(struct gs_core *core, const struct gs_batch_head *head, 
     return 0;
 }
 
+bool gs_registry_is_too_old(const struct gs_origin_state *state, uint64_t seq) {
+    return state->end_count > ENDS_KEPT && seq < state->ends[state->end_count % ENDS_KEPT].seq;
+}
+
 int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, const gs_hash *hash) {
+    if (gs_registry_is_too_old(state, seq)) {
+        return 0;
+    }
     uint64_t kept = state->end_count < ENDS_KEPT ? state->end_count : ENDS_KEPT;
     for (uint64_t i = 0; i < kept; i++) {
         const struct gs_end *end = &state->ends[(state->end_count - 1 - i) % ENDS_KEPT];
@@ -121,7 +128,7 @@ int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, con
             return GS_EFORK; /* no batch of ours ends there */
         }
     }
-    return state->end_count <= ENDS_KEPT ? GS_EFORK : 0;
+    return GS_EFORK;
 }
 
 void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out) {

@@ -6,6 +6,7 @@
 #include "gossip/batch.h"
 #include "gossip/trust.h"
 #include "gossip/vector.h"
+#include "node/core/forks/old_deps.h"
 #include "node/core/origins/witness.h"
 #include "node/model/render/document.h"
 
@@ -37,6 +38,7 @@ struct gs_origin_state {
     struct gs_waiting *waiting; /* owned; the queue of this origin's batches that wait for dependencies */
     struct gs_waiting *waiting_last;
     size_t waiting_bytes;
+    struct gs_old_deps old_deps;
     bool closing;    /* a member has proposed to close this origin, so that no later event of it is accepted */
     uint32_t closed; /* this origin's index in core->closings->closed, plus 1; 0: it is not closed */
     bool folded;     /* every member has applied the event that closed this origin, so displayed vectors omit it */
@@ -88,6 +90,8 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
 /* Compares the origin's batch with this `hash` and last sequence number `seq` to the batches already applied. Returns
  * GS_EFORK if a different batch is applied there, and 0 if the hash matches or the batch is too old to compare. */
 int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, const gs_hash *hash);
+/* True if `seq` is too old for gs_registry_check_end to compare. */
+bool gs_registry_is_too_old(const struct gs_origin_state *state, uint64_t seq);
 /* Returns how many events of the origin `of` the batch's writer, `origin`, had applied when it signed the batch
  * `head`. */
 uint64_t gs_events_witnessed(const struct gs_origin_state *origin, const struct gs_batch_head *head,

@@ -10,6 +10,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/old_deps.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/instances.h"
@@ -447,6 +448,10 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
         return gs_forks_log_read(core, event, update);
     }
     if (event->log_read.peer == GS_CORE_FORK_READ) {
+        if (gs_old_deps_is_reading(core)) {
+            gs_old_deps_read(core, event);
+            return gs_causal_drain(core);
+        }
         return gs_fork_read_done(core, event, update);
     }
     if ((event->log_read.peer & GS_CORE_RANGE_READ) != 0) {

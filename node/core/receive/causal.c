@@ -3,11 +3,23 @@
  * missing. */
 #include "node/core/receive/causal.h"
 #include "node/base/assertion.h"
+#include "node/core/forks/old_deps.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* True if a log read has shown that a dependency of the batch, `*ret_dep`, is on another branch. */
+static bool find_refuted(const struct gs_core *core, const struct gs_batch_head *head, struct gs_head *ret_dep) {
+    const struct gs_origin_state *writer = gs_registry_find(core, &head->origin);
+    if (writer == NULL || !writer->old_deps.is_refuted ||
+        memcmp(&writer->old_deps.batch, &head->hash, sizeof head->hash) != 0) {
+        return false;
+    }
+    *ret_dep = writer->old_deps.wanted;
+    return true;
+}
 
 bool gs_causal_unblocked(const struct gs_core *core, const struct gs_batch_head *head, struct gs_head *ret_blocker) {
     for (uint32_t i = 0; i < head->dep_count; i++) {
@@ -20,7 +32,7 @@ bool gs_causal_unblocked(const struct gs_core *core, const struct gs_batch_head 
             return false;
         }
     }
-    return true;
+    return !find_refuted(core, head, ret_blocker);
 }
 
 bool gs_causal_ready(const struct gs_core *core, const struct gs_batch_head *head) {
@@ -63,6 +75,12 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     core->stats.causal_bytes += size;
     origin->waiting_bytes += size;
     return 0;
+}
+
+void gs_causal_wake(struct gs_origin_state *origin) {
+    if (origin->waiting != NULL) {
+        origin->waiting->is_cold = false;
+    }
 }
 
 void gs_causal_pop(struct gs_core *core, struct gs_origin_state *origin) {

@@ -18,7 +18,7 @@ struct gs_waiting {
     uint64_t last_seq;
     size_t length;
     struct gs_head blocker; /* a dependency that was missing at the last attempt to apply the batch; seq 0: none */
-    bool is_cold;           /* at the last attempt to apply the batch, an aggregate that it changes was not in memory */
+    bool is_cold;           /* at the last attempt to apply the batch, it needed a read from the store */
     /* The count of completed state loads (gs_cold.arrivals) at the last attempt to apply the batch. */
     uint32_t arrivals;
     uint8_t record[];
@@ -33,6 +33,8 @@ int gs_causal_drain(struct gs_core *core);
 /* Applies the queued batches that are now ready. Call when loading evicted aggregates from the store has succeeded or
  * failed. */
 int gs_causal_retry(struct gs_core *core);
+/* Makes the next gs_causal_drain retry the origin's first batch, which has waited for a read from the store. */
+void gs_causal_wake(struct gs_origin_state *origin);
 /* Frees the first batch in the origin's queue, which must not be empty. */
 void gs_causal_pop(struct gs_core *core, struct gs_origin_state *origin);
 void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin);
@@ -41,7 +43,7 @@ void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin);
 bool gs_causal_peek(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_batch_head *ret_head);
 bool gs_causal_ready(const struct gs_core *core, const struct gs_batch_head *head);
 /* True if all dependencies of the batch are applied. Otherwise `*ret_blocker` is the first one that is missing, or that
- * belongs to another branch of a fork. */
+ * belongs to another branch of a fork. Old dependencies count as applied until forks/old_deps.h has refuted them. */
 bool gs_causal_unblocked(const struct gs_core *core, const struct gs_batch_head *head, struct gs_head *ret_blocker);
 /* Requests the missing dependencies of a peer's newly queued batch, now or after a delay. */
 int gs_late_wait(struct gs_core *core, struct gs_peer_state *peer, const struct gs_batch_head *head,

@@ -6,6 +6,7 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/forks.h"
+#include "node/core/forks/old_deps.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/incarnation.h"
 #include "node/core/log/group.h"
@@ -63,7 +64,7 @@ static int attach(const struct gs_core *core, const struct gs_batch_head *head, 
 }
 
 /* Decodes, checks and applies a batch whose signature, chain and deps are in order. GS_EOVERCLAIM and GS_EFORMAT: it
- * must not be applied. GS_EGAP: not yet, what it changes is on its way into memory, or an expiry comes first.
+ * must not be applied. GS_EGAP: not yet, a state or an old dependency is being read, or an expiry comes first.
  * GS_ESIGNATURE: what travels beside it is not what its origin signed. `checked`: its own signature was. */
 static int apply_record(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
                         const struct gs_record *record, struct gs_slice bytes, bool checked) {
@@ -74,7 +75,10 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     GS_ASSERT(place_in_chain(core, origin, head) == 0 && gs_causal_ready(core, head));
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    int error = gs_batch_decode(head, &arena, &events);
+    int error = gs_old_deps_verify(core, origin, head);
+    if (error == 0) {
+        error = gs_batch_decode(head, &arena, &events);
+    }
     if (error == 0) {
         error = attach(core, head, record, events);
     }
