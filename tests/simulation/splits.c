@@ -37,6 +37,8 @@ struct sim_world *sim_split_become(const struct sim_world *predecessor, struct g
     sim_world_open_stopped(world, &plan, now_ms);
     world->rng.state = sim_random(&rng);
     world->healed = predecessor->healed;
+    world->copy = predecessor->copy;
+    world->nodes[world->copy].keys = predecessor->nodes[world->copy].keys; /* identifies the region that forked */
     world->retiring = predecessor->retiring;
     world->retired = predecessor->retired;
     world->disk_changes = predecessor->disk_changes;

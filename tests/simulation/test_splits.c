@@ -377,6 +377,133 @@ static void run_seed(uint64_t seed, struct totals *totals) {
     free(run);
 }
 
+/* The node has the payer's rights. The payee belongs to the other one of two shards. */
+static void pay_across_shards(struct sim_game *game, struct sim_world *world, uint32_t node) {
+    const struct gs_shard first = {0, 2};
+    struct sim_game_call payment = {.kind = SIM_GAME_PAY, .player = node, .amount = 3};
+    while (sim_player_is_in(payment.other, first) == sim_player_is_in(payment.player, first)) {
+        payment.other++;
+    }
+    assert_int_equal(sim_game_call(game, world, node, payment), 0);
+    sim_run(world, 3000);
+}
+
+/* A scripted split of three regions into two shards, which the model checks. */
+struct script {
+    uint64_t seed;
+    uint64_t retention_ms;
+    void (*before)(struct sim_game *game, struct sim_world *predecessor);
+    void (*after)(struct sim_world *successor); /* starts the regions */
+};
+
+static void run_script(struct script script) {
+    struct sim_split_cases cases = {0};
+    struct run *run = calloc(1, sizeof *run);
+    struct sim_world *root = sim_game_open_world((struct sim_plan){
+        .seed = script.seed, .nodes = 3, .delay_ms_max = 20, .disk_ms_max = 3, .retention_ms = script.retention_ms});
+    assert_non_null(run);
+    run->model.game = &run->game;
+    run->model.cases = &cases;
+    script.before(&run->game, root);
+    for (uint32_t i = 0; i < root->plan.nodes; i++) {
+        sim_split_stop(root, i);
+    }
+    for (uint32_t index = 0; index < 2; index++) {
+        const struct shard shard = {.world = sim_split_become(root, (struct gs_shard){index, 2}, root->now_ms + 1000)};
+        script.after(shard.world);
+        settle(&shard);
+        advance(&shard, 3000);
+        sim_split_model_check(&run->model, shard.world);
+        sim_sessions_close(shard.world);
+    }
+    assert_true(cases.divided_writes > 0);
+    sim_sessions_close(root);
+    sim_game_close(&run->game);
+    free(run);
+}
+
+static void start_regions(struct sim_world *world, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        sim_node_start(world, &world->nodes[i]);
+    }
+    sim_run(world, 5000);
+}
+
+static void pay_in_isolation(struct sim_game *game, struct sim_world *world) {
+    sim_run(world, 10000);
+    sim_sessions_isolate(world, 2, true);
+    pay_across_shards(game, world, 2);
+}
+
+static void join_before_the_last_region(struct sim_world *world) {
+    start_regions(world, 2);
+    replace_disk(world, &world->nodes[1]);
+    sim_run(world, 30000);
+    assert_int_equal(world->installed, 1);
+    sim_node_start(world, &world->nodes[2]);
+}
+
+static void test_late_batches_follow_a_snapshot(void **state) {
+    (void)state;
+    run_script((struct script){
+        .seed = 2, .retention_ms = 200, .before = pay_in_isolation, .after = join_before_the_last_region});
+}
+
+static void pay_with_a_fast_clock(struct sim_game *game, struct sim_world *world) {
+    sim_sessions_isolate(world, 2, true);
+    sim_run(world, 2000);
+    world->nodes[2].clock_offset_ms += 180000;
+    pay_across_shards(game, world, 2);
+    sim_sessions_isolate(world, 2, false);
+    sim_run(world, 8000);
+    assert_int_equal(world->nodes[0].core->stats.held, 1);
+}
+
+static void correct_the_clock(struct sim_world *world) {
+    start_regions(world, 2);
+    assert_int_equal(world->nodes[0].core->stats.held, 1);
+    world->nodes[2].clock_offset_ms = 0;
+    sim_node_start(world, &world->nodes[2]);
+}
+
+static void test_a_quarantined_batch_reaches_both_successors(void **state) {
+    (void)state;
+    run_script((struct script){.seed = 1, .before = pay_with_a_fast_clock, .after = correct_the_clock});
+}
+
+/* Region 1 runs twice. Its acknowledgments form two branches, on which the payments of regions 0 and 2 depend. */
+static void pay_on_two_branches(struct sim_game *game, struct sim_world *world) {
+    world->plan.images = true;
+    world->healed = false;
+    sim_clone_act(world);
+    world->healed = true;
+    sim_set_links(world, &world->nodes[2], 1U << 0 | 1U << 1, true);
+    sim_set_links(world, &world->nodes[world->copy], 1U << 0 | 1U << 1, true);
+    for (int i = 0; i < 3; i++) {
+        pay_across_shards(game, world, 0);
+        pay_across_shards(game, world, 2);
+    }
+    sim_clone_heal(world);
+}
+
+static void decide_the_fork(struct sim_world *world) {
+    start_regions(world, 3);
+    for (int ms = 0; ms < SETTLE_MS && (world->cuts == 0 || !sim_forks_done(world)); ms += 1000) {
+        sim_decide_any(world);
+        sim_run(world, 1000);
+    }
+    assert_string_equal(world->failure, "");
+    assert_true(sim_forks_done(world));
+    assert_true(world->imported > 0);
+}
+
+static void test_each_successor_resolves_an_inherited_fork(void **state) {
+    (void)state;
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        run_script((struct script){.seed = seed, .before = pay_on_two_branches, .after = decide_the_fork});
+    }
+}
+
 static void check_floors(const struct totals *totals) {
     const struct {
         const char *name;
@@ -427,6 +554,9 @@ int main(int argc, char **argv) {
         cmocka_unit_test(test_a_retired_region_is_not_needed),
         cmocka_unit_test(test_a_slow_commit_does_not_postpone_timers),
         cmocka_unit_test(test_the_background_takeover_is_throttled),
+        cmocka_unit_test(test_late_batches_follow_a_snapshot),
+        cmocka_unit_test(test_a_quarantined_batch_reaches_both_successors),
+        cmocka_unit_test(test_each_successor_resolves_an_inherited_fork),
         cmocka_unit_test(test_everything_has_one_owner),
     };
     for (int i = 1; i < argc; i++) {
