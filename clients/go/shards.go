@@ -58,10 +58,11 @@ func (c *Client) shardForRequest(ctx context.Context, r *request, key string) (*
 		var body idsOfBody
 		_ = json.Unmarshal(r.body, &body) // The node rejects an invalid body.
 		return ownerOf(body.first(), c.shards()), nil
+	case (route == "/events" || route == "/timers" || route == "/violations") && r.query.Get("id") != "":
+		return ownerOf(r.query.Get("id"), c.shards()), nil
+	case len(names) == 2 && names[0] == "state" && strings.Contains(r.query.Get("prefix"), "::"):
+		return ownerOf(r.query.Get("prefix"), c.shards()), nil
 	case post && len(names) == 2 && names[0] == "state":
-		if prefix := r.query.Get("prefix"); strings.Contains(prefix, "::") {
-			return ownerOf(prefix, c.shards()), nil
-		}
 		if key == "" {
 			key, _ = newKey() // Only spreads the aggregates; any shard is correct.
 		}
@@ -119,7 +120,7 @@ func (c *Client) shardForQuery(query Query) (*Client, error) {
 
 func shardRequired(call string) error {
 	return &Problem{Status: http.StatusBadRequest, Code: ShardRequired,
-		Detail: call + " names no aggregate; call it on a current shard, such as client.Shard(0)"}
+		Detail: call + " names no aggregate; use client.EachShard, or one shard such as client.Shard(0)"}
 }
 
 // checkShard returns a *Problem if a response comes from another shard, or from another number of shards.

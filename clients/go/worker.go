@@ -8,7 +8,10 @@ import (
 	"time"
 )
 
-const takeWait = 25 * time.Second
+const (
+	takeWait     = 25 * time.Second
+	defaultLimit = 100
+)
 
 // Worker configures Client.Work. Subscription and Handle are required.
 type Worker struct {
@@ -19,8 +22,8 @@ type Worker struct {
 	Handle func(context.Context, Event) error
 	// Region is an index in Config.Regions. A worker never fails over, because each region has its own position.
 	Region int
-	// Limit is the most events in one lease. Handle must finish them within the subscription's ackSeconds. With 0, the
-	// node's default applies.
+	// Limit is the most events in one lease. Handle must finish them within the subscription's ackSeconds. The default
+	// is 100. The shards of one worker share this limit.
 	Limit int
 	// OnError receives the errors after which the worker continues, including those of Handle.
 	OnError func(error)
@@ -38,6 +41,32 @@ func (c *Client) Work(ctx context.Context, w Worker) error {
 	if w.Handle == nil || w.Region < 0 || w.Region >= len(c.regions) {
 		return errors.New("globalstate: a Worker needs a Handle function and a Region that indexes Config.Regions")
 	}
+	if w.Limit == 0 {
+		w.Limit = defaultLimit
+	}
+	var turn sync.Mutex
+	return c.EachShard(ctx, func(ctx context.Context, shard *Client, position *ShardPosition) error {
+		part := shardWorker{w, &turn}
+		if part.Limit /= position.Count / c.position(nil).Count; part.Limit == 0 {
+			part.Limit = 1
+		}
+		return shard.work(ctx, part)
+	})
+}
+
+// shardWorker is the part of a worker that serves one shard.
+type shardWorker struct {
+	Worker
+	turn *sync.Mutex // shared by all parts, and held during callbacks
+}
+
+func (w shardWorker) inTurn(callbacks func()) {
+	w.turn.Lock()
+	defer w.turn.Unlock()
+	callbacks()
+}
+
+func (c *Client) work(ctx context.Context, w shardWorker) error {
 	for failures := 0; ; {
 		err := c.workOnce(ctx, w)
 		if stopped := c.stopped(ctx); stopped != nil {
@@ -48,42 +77,15 @@ func (c *Client) Work(ctx context.Context, w Worker) error {
 			continue
 		}
 		if c.isRetired() {
-			return c.workOnSuccessors(ctx, w)
+			return shardRequired("a worker")
 		}
 		if !isTransient(err) {
 			return err
 		}
-		w.report(err)
+		w.inTurn(func() { w.report(err) })
 		c.sleep(ctx, backoff(failures))
 		failures++
 	}
-}
-
-// workOnSuccessors returns the first error, after all successors' workers have stopped.
-func (c *Client) workOnSuccessors(ctx context.Context, w Worker) error {
-	var turn sync.Mutex
-	shared := w
-	shared.Handle = func(ctx context.Context, event Event) error {
-		turn.Lock()
-		defer turn.Unlock()
-		return w.Handle(ctx, event)
-	}
-	shared.OnError = func(err error) {
-		turn.Lock()
-		defer turn.Unlock()
-		w.report(err)
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	successors, results := c.covered(), make(chan error)
-	for _, shard := range successors {
-		go func(shard *Client) { results <- shard.Work(ctx, shared) }(shard)
-	}
-	err := <-results
-	cancel()
-	for range successors[1:] {
-		<-results
-	}
-	return err
 }
 
 func isTransient(err error) bool {
@@ -103,7 +105,7 @@ func (w Worker) report(err error) {
 	}
 }
 
-func (c *Client) workOnce(ctx context.Context, w Worker) error {
+func (c *Client) workOnce(ctx context.Context, w shardWorker) error {
 	post := func(ctx context.Context, action string, body map[string]any) (*Response, error) {
 		r, err := newRequest("POST", pathOf("subscriptions", w.Subscription, action), body, nil)
 		if err != nil {
@@ -112,10 +114,7 @@ func (c *Client) workOnce(ctx context.Context, w Worker) error {
 		r.region = c.regions[w.Region]
 		return c.send(ctx, r)
 	}
-	take := map[string]any{"waitMs": takeWait.Milliseconds()}
-	if w.Limit != 0 {
-		take["limit"] = w.Limit
-	}
+	take := map[string]any{"waitMs": takeWait.Milliseconds(), "limit": w.Limit}
 	taken, err := decoded[struct {
 		Events []Event
 		Lease  string
@@ -124,14 +123,15 @@ func (c *Client) workOnce(ctx context.Context, w Worker) error {
 		return err
 	}
 
-	failed := c.handle(ctx, w, taken.Events)
+	var failed []string
+	w.inTurn(func() { failed = c.handle(ctx, w.Worker, taken.Events) })
 	if ctx.Err() != nil { // Acknowledge the completed events, so that stopping a worker does not repeat them.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 	}
 	if _, err = post(ctx, "done", map[string]any{"lease": taken.Lease, "failed": failed}); errors.Is(err, Gone) {
-		w.report(err)
+		w.inTurn(func() { w.report(err) })
 		return nil
 	}
 	return err

@@ -116,17 +116,17 @@ bool gs_request_is_dry_run(const struct gs_request *request) {
     return gs_request_is_action(request) && read_parameter(request, "dryRun=", value) && strcmp(value, "true") == 0;
 }
 
-/* A resent request must reach the shard that has its idempotency key. Without a key of the application, any shard
- * will do, because gs_retry_begin then generates a key that belongs to that shard. */
-static int shard_of_creation(struct gs_routing *routing, const struct gs_request *request) {
+/* Routes a list or a creation. A resent creation must reach the shard that has its idempotency key. Without a key of
+ * the application, any shard will do, because gs_retry_begin then generates a key that belongs to that shard. */
+static int shard_of_type(struct gs_routing *routing, const struct gs_request *request) {
     char prefix[ID_MAX] = "";
     read_parameter(request, "prefix=", prefix);
     int shard = gs_route_selector(NULL, prefix, routing->count);
     bool has_key = request->key != NULL && request->key[0] != '\0';
     const char *key = has_key ? request->key : header_of(request, "Idempotency-Key:");
-    return shard >= 0    ? shard
-           : key != NULL ? (int)gs_route_key(key, routing->count)
-                         : (int)(routing->rotation++ % routing->count);
+    return shard >= 0 || strcmp(request->method, "POST") != 0 ? shard
+           : key != NULL                                      ? (int)gs_route_key(key, routing->count)
+                                                              : (int)(routing->rotation++ % routing->count);
 }
 
 static bool has_path(const struct gs_request *request, const char *path) {
@@ -152,6 +152,10 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     if (posts && (has_path(request, "/events") || has_path(request, "/state/read"))) {
         return shard_of_body(request->body, routing->count);
     }
+    if (has_path(request, "/events") || has_path(request, "/timers") || has_path(request, "/violations")) {
+        bool has_id = read_parameter(request, "id=", id) && id[0] != '\0';
+        return has_id ? (int)gs_route_id(id, routing->count) : GS_ROUTING_NO_SHARD;
+    }
     if (!is_state && !gs_text_starts_with(path, "/events/") && !gs_text_starts_with(path, "/public/") &&
         !gs_text_starts_with(path, "/timers/")) {
         return GS_ROUTING_NO_SHARD;
@@ -159,7 +163,7 @@ int gs_route_request(struct gs_routing *routing, const struct gs_request *reques
     const char *type = path + strcspn(path + 1, "/") + 2;
     const char *after = type + strcspn(type, "/?");
     if (*after != '/') {
-        return posts && is_state ? shard_of_creation(routing, request) : GS_ROUTING_NO_SHARD;
+        return is_state ? shard_of_type(routing, request) : GS_ROUTING_NO_SHARD;
     }
     decode(after + 1, "/?", id);
     return (int)gs_route_id(id, routing->count);

@@ -12,9 +12,11 @@ struct worker {
     struct gs_task task;
     enum gs_work_result (*handle)(void *context, const char *event);
     struct gs_region *region;
-    /* After a split, a worker only waits for its children, one for each successor. `top` is the application's worker,
-     * whose `pending` is the worker that waits for gs_async_finish_event, or NULL. */
-    struct worker *top, *parent, *pending;
+    /* After a split, a worker only waits for its children, one for each successor. `top` is the application's worker.
+     */
+    struct worker *top, *parent;
+    /* The workers that have a lease wait for the handler in a queue, which begins at top->first. */
+    struct worker *first, *next;
     uint32_t children;
     int error; /* why a child could not start, or 0 */
     uint32_t limit, failures;
@@ -50,6 +52,16 @@ static void back_off(struct worker *worker) {
                      gs_system_ms() + gs_policy_backoff_ms(&worker->task.client->policy, worker->failures++));
 }
 
+static void enqueue(struct worker *worker) {
+    struct worker **end = &worker->top->first;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = worker;
+    worker->next = NULL;
+    worker->state = HANDLING;
+}
+
 static void on_reply(void *context, int error, const struct gs_reply *reply) {
     struct worker *worker = context;
     bool took = worker->state == TAKING;
@@ -57,7 +69,9 @@ static void on_reply(void *context, int error, const struct gs_reply *reply) {
     if (error == 0 && took && gs_text_set(&worker->batch, reply->json) == 0) {
         worker->events = gs_json_items(gs_json_at(gs_json_whole(worker->batch.bytes), "/events"));
         struct gs_json_items first = worker->events;
-        worker->state = gs_json_next(&first) ? HANDLING : IDLE;
+        if (gs_json_next(&first)) {
+            enqueue(worker);
+        }
         gs_text_clear(&worker->blocked);
         gs_text_clear(&worker->failed_ids);
     }
@@ -142,7 +156,7 @@ static void fail_event(struct worker *worker) {
 }
 
 static void handle_events(struct gs_async *client, struct worker *worker) {
-    if (worker->top->pending != NULL) {
+    if (worker->top->first != worker) {
         return;
     }
     while (gs_json_next(&worker->events)) {
@@ -153,7 +167,6 @@ static void handle_events(struct gs_async *client, struct worker *worker) {
             skips ? GS_WORK_FAILED : worker->handle(worker->top->task.context, worker->event.bytes);
         if (result == GS_WORK_PENDING) {
             worker->state = PENDING;
-            worker->top->pending = worker;
             return;
         }
         if (result != GS_WORK_DONE) {
@@ -164,23 +177,19 @@ static void handle_events(struct gs_async *client, struct worker *worker) {
             return;
         }
     }
+    worker->top->first = worker->next;
+    if (worker->next != NULL) {
+        gs_task_schedule(&worker->next->task, 0);
+    }
     acknowledge(client, worker);
 }
 
-/* Ends the pending event, and wakes the workers that share the handler. */
 static void finish_event(struct worker *worker, bool succeeded) {
     if (!succeeded) {
         fail_event(worker);
     }
     worker->state = HANDLING;
-    worker->top->pending = NULL;
     gs_task_schedule(&worker->task, 0);
-    for (struct gs_task *task = &worker->top->task; task != NULL && worker->parent != NULL; task = task->next) {
-        const struct worker *other = (struct worker *)task;
-        if (task->kind == &worker_kind && other->top == worker->top && other->state == HANDLING) {
-            gs_task_schedule(task, 0);
-        }
-    }
 }
 
 static void on_child_done(void *context, int error, const struct gs_reply *reply) {
@@ -200,7 +209,11 @@ static int start_child(struct worker *parent, struct gs_async *shard) {
     if (child == NULL) {
         return GS_ENOMEM;
     }
-    *child = (struct worker){.handle = parent->handle, .limit = parent->limit, .top = parent->top, .parent = parent};
+    /* The successors share the limit, because their leases wait for the same handler. */
+    uint32_t before = parent->task.client->policy.routing.count;
+    uint32_t limit = parent->limit * (before > 0 ? before : 1) / shard->policy.routing.count;
+    *child =
+        (struct worker){.handle = parent->handle, .limit = limit > 0 ? limit : 1, .top = parent->top, .parent = parent};
     child->region = gs_policy_same_region(&shard->policy, &parent->task.client->policy, parent->region);
     int error = gs_text_set(&child->take_path, parent->take_path.bytes);
     error = error == 0 ? gs_text_set(&child->done_path, parent->done_path.bytes) : error;
@@ -288,9 +301,9 @@ int64_t gs_async_work(struct gs_async *client, const struct gs_work_options *opt
 
 int gs_async_finish_event(struct gs_async *client, int64_t id, bool succeeded) {
     struct worker *worker = (struct worker *)gs_task_find(client, id, &worker_kind);
-    if (worker == NULL || worker->pending == NULL) {
+    if (worker == NULL || worker->first == NULL || worker->first->state != PENDING) {
         return GS_ENOTFOUND;
     }
-    finish_event(worker->pending, succeeded);
+    finish_event(worker->first, succeeded);
     return 0;
 }

@@ -68,9 +68,18 @@ namespace GlobalState
         /// Returns the client that sends all calls to one shard, such as lists, schemas, workers and live queries of a
         /// whole type. It shares this client's access token and lifetime. Without shards, shard 0 is this client.
         /// </summary>
-        public GlobalStateClient Shard(int index) => index >= 0 && index < ShardCount
-            ? clients.GetOrAdd(layout.Current[index], dispatcher => new GlobalStateClient(this, dispatcher))
+        public GlobalStateClient Shard(int index) => index >= 0 && index < ShardCount ? ClientOf(layout.Current[index])
             : throw new ArgumentOutOfRangeException(nameof(index), $"The shards are 0 to {ShardCount - 1}.");
+
+        /// <summary>
+        /// Runs a task concurrently on all shards, for example to read a list or a feed. If a split interrupts a task,
+        /// the task runs again on each successor, with the cursor that it has reached. The saved positions are those of
+        /// an earlier run. The first other exception cancels all tasks, and is thrown when they have ended.
+        /// </summary>
+        public Task EachShardAsync(Func<GlobalStateClient, ShardPosition, CancellationToken, Task> task,
+            IEnumerable<ShardPosition> saved = null, CancellationToken cancel = default) =>
+            task == null ? throw new ArgumentNullException(nameof(task))
+            : EachShard.RunAsync(own, (shard, position, stop) => task(ClientOf(shard), position, stop), saved, cancel);
 
         /// <summary>Returns the shard of the aggregates with this id, or 0 without shards.</summary>
         public int ShardOf(string id) =>
@@ -219,9 +228,15 @@ namespace GlobalState
         {
             if (own.Routes && !layout.IsAuto)
                 throw Routing.ShardRequired();
-            var worker = new Worker(own, subscription, handler, options ?? new WorkerOptions());
+            options = options ?? new WorkerOptions();
+            using (var turn = new SemaphoreSlim(1))
             using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, own.Lifetime))
-                await worker.RunAsync(stop.Token).ConfigureAwait(false);
+            {
+                await EachShard.RunAsync(own,
+                    (shard, position, token) => new Worker(shard, subscription, handler, options, turn)
+                        .RunAsync(position.Count / Math.Max(own.Routing.Count, 1), token),
+                    null, stop.Token).ConfigureAwait(false);
+            }
         }
 
         /// <summary>
@@ -234,6 +249,9 @@ namespace GlobalState
         }
 
         private static string Path(string type, string id) => "/state" + Call.Segment(type) + Call.Segment(id);
+
+        private GlobalStateClient ClientOf(Dispatcher shard) =>
+            clients.GetOrAdd(shard, dispatcher => new GlobalStateClient(this, dispatcher));
 
         // With AutoShards, the dispatcher chooses the shard of each attempt.
         private async Task<Response> RouteAsync(Call call, CancellationToken cancel)

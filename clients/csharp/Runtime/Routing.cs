@@ -21,7 +21,7 @@ namespace GlobalState
             new ProblemException(status, Json.Map().With("status", status).With("code", code).With("detail", detail));
 
         public static ProblemException ShardRequired() => Problem(400, "shard_required",
-            "no aggregate or player determines the shard of this call: use a current shard, such as client.Shard(0)");
+            "no aggregate or player determines the shard of this call: use EachShardAsync or client.Shard(0)");
 
         /// <summary>
         /// Returns the player id of an access token, or null for a server's or a malformed token. The token is not
@@ -78,8 +78,10 @@ namespace GlobalState
             if (parts.Length > 3 &&
                 (parts[1] == "state" || parts[1] == "events" || parts[1] == "public" || parts[1] == "timers"))
                 return OfId(Uri.UnescapeDataString(parts[3]));
+            if (target[0] == "/events" || target[0] == "/timers" || target[0] == "/violations")
+                return string.IsNullOrEmpty(call.Parameter("id")) ? (int?)null : OfId(call.Parameter("id"));
             if (!call.Creates)
-                return null;
+                return parts.Length == 3 && parts[1] == "state" ? OfPrefix(call.Parameter("prefix")) : null;
             // Without a key of the application, any shard will do: its dispatcher generates a key that belongs to it.
             return OfPrefix(call.Parameter("prefix")) ??
                 (call.Key != null ? OfKey(call.Key) : (Interlocked.Increment(ref turn) & int.MaxValue) % Count);

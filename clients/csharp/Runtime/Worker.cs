@@ -15,27 +15,30 @@ namespace GlobalState
         private const int WaitMs = 30000;
         private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
         private readonly Dispatcher dispatcher;
-        private readonly string subscription, path;
+        private readonly string path;
         private readonly Func<Json, CancellationToken, Task> handler;
         private readonly WorkerOptions options;
         private readonly Link link;
+        private readonly SemaphoreSlim turn; // Shared by the workers of all shards, and held during callbacks.
 
         public Worker(Dispatcher dispatcher, string subscription, Func<Json, CancellationToken, Task> handler,
-            WorkerOptions options)
+            WorkerOptions options, SemaphoreSlim turn)
         {
             this.dispatcher = dispatcher;
             this.handler = handler ?? throw new ArgumentNullException(nameof(handler));
             this.options = options;
-            this.subscription = subscription;
+            this.turn = turn;
             path = "/subscriptions" + Call.Segment(subscription);
             Region region = options.Region ?? dispatcher.Links[0].Region;
             link = dispatcher.Links.FirstOrDefault(known => known.Region.Origin == region.Origin)
                 ?? throw new ArgumentException("Region must be one of the client's regions.", nameof(options));
         }
 
-        public async Task RunAsync(CancellationToken cancel)
+        /// <summary>The given number of shards share the limit. Throws shard_required after a split.</summary>
+        public async Task RunAsync(int shards, CancellationToken cancel)
         {
-            Json take = Json.Map().With("limit", options.Limit).With("waitMs", WaitMs);
+            int limit = Math.Max(options.Limit / shards, Math.Min(options.Limit, 1));
+            Json take = Json.Map().With("limit", limit).With("waitMs", WaitMs);
             for (int failures = 0; !dispatcher.Routes;)
             {
                 cancel.ThrowIfCancellationRequested();
@@ -44,9 +47,10 @@ namespace GlobalState
                     var call = new Call("POST", path + "/take", take) { Link = link };
                     Json batch = (await dispatcher.RunAsync(call, cancel).ConfigureAwait(true)).Body;
                     failures = 0;
-                    if (batch["events"].Items.Count > 0)
-                        await AcknowledgeAsync(batch, await HandleAsync(batch, cancel).ConfigureAwait(true), cancel)
-                            .ConfigureAwait(true);
+                    if (batch["events"].Items.Count == 0)
+                        continue;
+                    Json failed = await InTurnAsync(() => HandleAsync(batch, cancel)).ConfigureAwait(true);
+                    await AcknowledgeAsync(batch, failed, cancel).ConfigureAwait(true);
                 }
                 catch (GlobalStateException) when (dispatcher.Routes)
                 {
@@ -54,11 +58,11 @@ namespace GlobalState
                 }
                 catch (GlobalStateException error) when (IsTemporary(error))
                 {
-                    options.OnError?.Invoke(error, null);
+                    await ReportAsync(error).ConfigureAwait(true);
                     await Task.Delay(Timing.Backoff(failures++), cancel).ConfigureAwait(true);
                 }
             }
-            await RunOnSuccessorsAsync(cancel).ConfigureAwait(true);
+            throw Routing.ShardRequired();
         }
 
         private static bool IsTemporary(GlobalStateException error) =>
@@ -69,34 +73,24 @@ namespace GlobalState
                 .Where(change => !change["aggregateId"].IsNull)
                 .Select(change => change["aggregateType"].Text + "/" + change["aggregateId"].Text);
 
-        // Throws the first worker's exception, after all of them have stopped.
-        private async Task RunOnSuccessorsAsync(CancellationToken cancel)
+        private async Task<Json> InTurnAsync(Func<Task<Json>> callbacks)
         {
-            using (var turn = new SemaphoreSlim(1))
-            using (var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel))
+            await turn.WaitAsync().ConfigureAwait(true);
+            try
             {
-                Func<Json, CancellationToken, Task> inTurn = async (item, token) =>
-                {
-                    await turn.WaitAsync(token).ConfigureAwait(true);
-                    try
-                    {
-                        await handler(item, token).ConfigureAwait(true);
-                    }
-                    finally
-                    {
-                        turn.Release();
-                    }
-                };
-                List<Task> workers = dispatcher.Layout.Within(dispatcher)
-                    .ConvertAll(each => new Worker(each, subscription, inTurn, options).RunAsync(stop.Token));
-                Task first = await Task.WhenAny(workers).ConfigureAwait(true);
-                stop.CancelAfter(0);
-                Task all = Task.WhenAll(workers);
-                Timing.Abandon(all);
-                await Task.WhenAny(all).ConfigureAwait(true);
-                await first.ConfigureAwait(true);
+                return await callbacks().ConfigureAwait(true);
+            }
+            finally
+            {
+                turn.Release();
             }
         }
+
+        private Task<Json> ReportAsync(Exception error) => InTurnAsync(() =>
+        {
+            options.OnError?.Invoke(error, null);
+            return Task.FromResult(Json.Null);
+        });
 
         // Returns the ids of the events that the handler did not complete.
         private async Task<Json> HandleAsync(Json batch, CancellationToken cancel)
@@ -134,7 +128,7 @@ namespace GlobalState
             }
             catch (ProblemException expired) when (expired.Code == "gone")
             {
-                options.OnError?.Invoke(expired, null);
+                await ReportAsync(expired).ConfigureAwait(true);
             }
             catch (Exception) when (cancel.IsCancellationRequested)
             {

@@ -7,6 +7,7 @@ import {
     type Arguments, type CallOptions, Calls, hasOption, type Methods, type OperationId, type RequestOptions, type Route,
 } from "./calls.js";
 import type { WebSocketType } from "./connection.js";
+import { eachShard, type EachShardOptions, type ShardPosition } from "./each_shard.js";
 import { type Operations, ROUTES } from "./generated/operations.js";
 import type { PastState } from "./generated/schemas.js";
 import { Layout, type Shard, SHARDS_MAX } from "./layout.js";
@@ -27,8 +28,8 @@ export { type Condition, op, pointer } from "./ops.js";
 export { playerId } from "./player_id.js";
 export { NoAnswer, Problem } from "./problem.js";
 export type {
-    Arguments, CallOptions, Handlers, Methods, OperationId, Operations, RegionAddress, RequestOptions, Subscription,
-    WebSocketType, WorkEvent, WorkHandler, WorkOptions,
+    Arguments, CallOptions, EachShardOptions, Handlers, Methods, OperationId, Operations, RegionAddress, RequestOptions,
+    ShardPosition, Subscription, WebSocketType, WorkEvent, WorkHandler, WorkOptions,
 };
 
 export interface Options {
@@ -152,7 +153,18 @@ export class GlobalState {
 
     /** Returns a client that sends all calls to one shard. It shares this client's connections and causal tokens. */
     shard(index: number): GlobalState {
-        const shard = this.#shards.at(index);
+        return this.#clientOf(this.#shards.at(index));
+    }
+
+    /** Runs `task` concurrently on all shards, for example to read a list or a feed. If a split interrupts a task, the
+     * task runs again on each successor, with the `position.cursor` that it has reached. The first other error aborts
+     * the signals of all tasks, and is thrown when they have ended. */
+    eachShard(task: (shard: GlobalState, position: ShardPosition, signal: AbortSignal) => Promise<unknown>,
+        options: EachShardOptions = {}): Promise<void> {
+        return eachShard(this.#shards, async (shard, ...rest) => task(this.#clientOf(shard), ...rest), options);
+    }
+
+    #clientOf(shard: Shard): GlobalState {
         const options = { regions: [], [SHARDS]: new Shards(this.#shards.layout, shard) };
         const client = shard === this.#shards.only ? this : this.#shardClients.get(shard) ?? new GlobalState(options);
         this.#shardClients.set(shard, client);

@@ -67,9 +67,9 @@ export class Shards {
 
     /** Returns the shard of the player for whom an action is called. */
     async forAction(call: Call): Promise<Shard> {
-        const named = /[?&]player=([^&]*)/.exec(call.target)?.[1];
+        const named = parameterOf(call.target, "player");
         if (named !== undefined) {
-            return this.at(this.indexOf(decodeURIComponent(named)));
+            return this.at(this.indexOf(named));
         }
         // An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
         const earlier = this.layout.isAuto ? undefined : this.all.find(({ retries }) => retries.isUnsettled(call));
@@ -132,7 +132,7 @@ export class Shards {
     }
 
     #place({ method, target }: Call, bodyId: string, key: string | undefined): number {
-        const [path = "", query] = target.split(/\?(.*)/);
+        const [path = ""] = target.split("?", 1);
         const id = /^\/(?:state|events|public|timers)\/[^/]+\/([^/]+)/.exec(path)?.[1];
         if (id !== undefined) {
             return this.indexOf(decodeURIComponent(id));
@@ -143,13 +143,19 @@ export class Shards {
         if (method === "POST" && (path === "/events" || path === "/state/read")) {
             return this.indexOf(bodyId);
         }
-        if (method === "POST" && /^\/state\/[^/]+$/.test(path)) {
-            const prefix = new URLSearchParams(query).get("prefix") ?? "";
-            return prefix.includes("::") ? this.indexOf(prefix)
-                : crc32(key ?? String(Math.random())) % this.all.length;
+        const [named, prefix] = [parameterOf(target, "id"), parameterOf(target, "prefix")];
+        if (named && /^\/(events|timers|violations)$/.test(path)) {
+            return this.indexOf(named);
+        }
+        const isOfType = /^\/state\/[^/]+$/.test(path);
+        if (isOfType && prefix?.includes("::")) {
+            return this.indexOf(prefix);
+        }
+        if (isOfType && method === "POST") {
+            return crc32(key ?? String(Math.random())) % this.all.length;
         }
         throw problem(400, "shard_required",
-            `${method} ${path} names no aggregate; call it on each of the ${this.all.length} shards: gs.shard(0)`);
+            `${method} ${path} names no aggregate; use gs.eachShard, or one shard such as gs.shard(0)`);
     }
 }
 
@@ -160,6 +166,12 @@ function firstId(body: unknown): string {
     return Array.isArray(parts) ? parts.map(firstId).find(Boolean) ?? ""
         : [aggregateId, id].find((each) => typeof each === "string") ??
             (typeof prefix === "string" && prefix.includes("::") ? prefix : "");
+}
+
+/** Some versions of React Native lack `URLSearchParams.get`. */
+function parameterOf(target: string, name: string): string | undefined {
+    const value = new RegExp(`[?&]${name}=([^&]*)`).exec(target)?.[1];
+    return value && decodeURIComponent(value);
 }
 
 function crc32(text: string): number {

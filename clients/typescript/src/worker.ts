@@ -1,12 +1,14 @@
 // The loop of a worker that processes a subscription in one region: take, handle, acknowledge.
 import type { PastEvent, PastEventOverSeveral } from "./api.js";
 import { Calls, type Methods } from "./calls.js";
+import { eachShard } from "./each_shard.js";
 import type { SubscriptionSettings } from "./generated/schemas.js";
 import { isTemporary } from "./outcome.js";
 import { NoAnswer, Problem } from "./problem.js";
 import { Shards } from "./shards.js";
 import { abortReason, pauseAfter, sleep } from "./timing.js";
 
+const LIMIT = 100;
 const POLL_MS = 25_000;
 const LAST_DONE_MS = 2000; // the timeout of the acknowledgment when the worker is stopping
 
@@ -30,28 +32,26 @@ export interface WorkOptions {
 export async function work(shards: Shards, subscription: string, handler: WorkHandler, options: WorkOptions):
 Promise<void> {
     const { layout, only } = shards;
-    try {
-        return await poll(new Calls(shards).methods, subscription, handler, options);
-    } catch (error) {
-        if (!only?.transport.isRetired) {
-            throw error;
-        }
-    }
-    const stopping = new AbortController();
-    const stop = (): void => stopping.abort();
+    const { limit = LIMIT } = options;
     let turn: Promise<unknown> = Promise.resolve();
-    const inTurn: WorkHandler = (event) => (turn = turn.catch(() => {}).then(() => handler(event)));
-    options.signal?.addEventListener("abort", stop);
-    const workers = options.signal?.aborted ? [] : shards.used.map((shard) =>
-        work(new Shards(layout, shard), subscription, inTurn, { ...options, signal: stopping.signal }).finally(stop));
-    await Promise.allSettled(workers);
-    options.signal?.removeEventListener("abort", stop);
-    await Promise.all(workers);
+    const inTurn: typeof handle = (...lease) => {
+        const failed = turn.then(() => handle(...lease));
+        turn = failed.catch(() => {});
+        return failed;
+    };
+    const run = (part: Shards, own: WorkOptions): Promise<void> =>
+        poll(new Calls(part).methods, subscription, (events) => inTurn(events, handler, own), own);
+    if (!layout.isAuto) {
+        return run(shards, options);
+    }
+    // The shards share the limit, because their leases wait for the same handler.
+    return eachShard(shards, (shard, { count }, signal) => run(new Shards(layout, shard),
+        { ...options, signal, limit: Math.floor(limit * (only?.count || 1) / count) || 1 }), options);
 }
 
-async function poll(api: Methods, subscription: string, handler: WorkHandler, options: WorkOptions):
-Promise<void> {
-    const { via = 0, limit = 100, signal } = options;
+async function poll(api: Methods, subscription: string, handleAll: (events: WorkEvent[]) => Promise<string[]>,
+    options: WorkOptions): Promise<void> {
+    const { via = 0, limit = LIMIT, signal } = options;
     let { settings } = options;
     for (let failures = 0; !signal?.aborted;) {
         try {
@@ -63,7 +63,7 @@ Promise<void> {
             const { events, lease } = await api.takeEvents({ subscription, via, signal, body: take });
             failures = 0;
             if (lease !== null) {
-                const body = { lease, failed: await handle(events as WorkEvent[], handler, options) };
+                const body = { lease, failed: await handleAll(events as WorkEvent[]) };
                 const limits = signal?.aborted ? { timeout: LAST_DONE_MS } : { signal };
                 await api.finishEvents({ subscription, via, body, ...limits }).catch(async (error: unknown) => {
                     if (error !== abortReason(signal)) {

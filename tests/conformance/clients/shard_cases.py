@@ -1,4 +1,4 @@
-"""The cases for sections 10 and 14 of clients/SPECIFICATION.md. test_clients.py runs them.
+"""The cases for sections 10, 14 and 15 of clients/SPECIFICATION.md. test_clients.py runs them.
 
 Three shards run in two regions. Each region has the shipped router, and a recording proxy in front of that router."""
 import itertools
@@ -79,6 +79,9 @@ class ShardCase(unittest.TestCase):
 
     def listen(self, driver, **members):
         return self.call(driver, "listen", content="state", **members)
+
+    def request(self, driver, path, method="GET", **members):
+        return driver.start("request", method=method, path=path, **members)
 
     def create(self, driver, value=0, **members):
         return self.call(driver, "create", value=str(value), **members).ok()["aggregate"]
@@ -216,6 +219,49 @@ class WebSocketShards(ShardCalls, ShardCase):
     def test_a_worker_of_all_shards_ends_if_one_rejects_it(self):
         self.assertLess(self.node(0).call("PUT", f"/subscriptions/{self.type}", {"types": [self.type]}).status, 300)
         self.assert_rejected(self.client(shards="auto").start("work", subscription=self.type), 404, "not_found")
+
+    def test_the_shards_of_a_worker_share_its_limit_and_its_handler(self):
+        driver, path, shards = self.client(shards="auto"), f"/subscriptions/{self.type}", {}
+        self.request(driver, path, "PUT", body=json.dumps({"types": [self.type], "ackSeconds": 600}), each=True).ok()
+        for shard, suffix in itertools.product(range(SHARDS), ("::a", "::b")):
+            event = {"aggregateType": self.type, "aggregateId": IDS[shard] + suffix, "eventType": "test", "data": {}}
+            shards[self.node(shard).call("POST", "/events", event).json["eventId"]] = shard
+        worker = driver.start("work", subscription=self.type, holds=True)
+        wait_for("a lease in each shard", lambda: all(
+            self.node(shard).call("GET", path).json["leased"] for shard in range(SHARDS)), WAIT_SECONDS)
+        for count in (1, 2, 3):
+            worker.expect("event", lambda count=count: len(worker.events) >= count)
+            if count == 3:
+                driver.start("cancel", call=worker.command["id"]).ok()
+            driver.start("release").ok()
+        worker.wait(lambda: len(worker.events) > 3)
+        handled = [shards[each["eventId"]] for each in worker.events]
+        self.assertEqual(handled, [handled[0], handled[0], handled[2]], "one lease at a time, and none after the stop")
+        self.assertEqual(worker.result()["outcome"], "canceled")
+        self.assertEqual({each.body["limit"] for each in self.sent() if each.path.endswith("/take")}, {100 // SHARDS})
+
+    def test_timers_and_parameters_select_the_shard(self):
+        driver = self.client()
+        for shard, tag in enumerate(IDS):
+            for method, path in [("DELETE", f"/timers/{self.type}/{tag}%3A%3Aa/wake"),
+                                 ("GET", f"/state/{self.type}?prefix={tag}%3A%3A"),
+                                 *(("GET", f"/{route}?type={self.type}&id={tag}%3A%3Aa")
+                                   for route in ("timers", "events", "violations"))]:
+                self.requests.clear()
+                result = self.request(driver, path, method).result()
+                self.assertEqual(result.get("code"), "not_found" if method == "DELETE" else None, path)
+                self.assertEqual({response_header(each, "shard") for each in self.sent() if each.method == method}
+                                 - {None}, {f"{shard}/{SHARDS}"}, path)
+        for path in ("/timers", "/events?id=", f"/state/{self.type}?prefix=p", "/audit?id=p"):
+            self.assert_rejected(self.request(driver, path), 400, "shard_required")
+
+    def test_each_shard_with_a_fixed_number(self):
+        call = self.request(self.client(), f"/state/{self.type}", each=True)
+        call.ok()
+        self.assertCountEqual([each["position"]["index"] for each in call.events], range(SHARDS))
+        self.faults.always(lambda request: request.headers.get("shard") == "2", reply(problem(400, "shard_required")))
+        feed = self.request(call.driver, f"/events?type={self.type}&wait=1000", cursorName="since", each=True)
+        self.assert_rejected(feed, 400, "shard_required")  # without a split, it stops the other shards too
 
     def test_several_aggregates(self):
         driver, together, apart = self.client(), [IDS[2] + "::a", IDS[2] + "::b"], [IDS[2] + "::a", IDS[1]]

@@ -1,7 +1,7 @@
-"""Running clients during real splits (section 14 of clients/SPECIFICATION.md). test_clients.py runs the case.
+"""Running clients during real splits (sections 14 and 15 of clients/SPECIFICATION.md). test_clients.py runs the case.
 
 One region grows from no shards to two and to four. The clients' two addresses lead first to the shipped proxy, and then
-to the shipped routers. Each check is a generator that yields once, for the split, so all checks share the splits."""
+to the shipped routers. Each check is a generator that yields for each split, so all checks share the splits."""
 import itertools
 import types
 import zlib
@@ -21,6 +21,10 @@ REGION = "eu-west"
 
 def has_key(key):
     return lambda request: request.key == key
+
+
+def paged(call, collection, member):
+    return [item[member] for each in call.of_kind("page") for item in each["page"][collection]]
 
 
 class Splits(ShardCase):
@@ -66,9 +70,9 @@ class Splits(ShardCase):
     def stored(self, aggregate):
         return self.node(shard_of(aggregate, self.count)).state(f"{self.type}/{aggregate}").get("n")
 
-    def write(self, aggregate):
+    def write(self, aggregate, aggregate_type=type):
         return self.node(shard_of(aggregate, self.count)).call("POST", "/events", {
-            "aggregateType": self.type, "aggregateId": aggregate, "eventType": "changed",
+            "aggregateType": aggregate_type, "aggregateId": aggregate, "eventType": "changed",
             "ops": [{"op": "increment", "path": "/n", "by": 1}]}).json["eventId"]
 
     def stall(self, matches, first, start):
@@ -173,24 +177,78 @@ class Splits(ShardCase):
         events = {self.write(id_in(shard, self.count, self.name() + "-")) for shard in range(self.count)}
         worker.expect("event of each shard", lambda: events <= {each["eventId"] for each in worker.of_kind("handled")})
 
+    def check_list(self, driver):
+        """The split comes after each shard's first page."""
+        name = self.name()
+        ids = [id_in(shard, 4, self.name() + "-") + "::a" for shard in (0, 1, 2, 3) * 2]
+        for each in ids:
+            self.write(each, name)
+        self.faults.always(lambda request: request.path.startswith(f"/state/{name}?") and "cursor=" in request.path,
+                           reply(problem(429, "rate_limited")))
+        whole = self.request(driver, f"/state/{name}?limit=2", cursorName="cursor", each=True)
+        whole.expect("first pages", lambda: len(whole.events) == self.count)
+        yield
+        tagged = self.request(driver, f"/state/{name}?prefix={ids[3][:-1]}")
+        for call, expected in ((whole, ids), (tagged, [ids[3]])):
+            call.ok()
+            self.assertCountEqual(paged(call, "items", "aggregateId"), expected)
+        self.assert_rejected(self.request(driver, f"/state/{name}"), 400, "shard_required")
+
+    def check_erasure(self, driver):
+        self.write("ada", name := self.name())
+        yield
+        for members in ({}, {"each": True}):
+            call = self.request(driver, f"/state/{name}/ada/erase", "POST", body='{"reason":"test"}', **members)
+            call.ok()
+            self.assertTrue(call.events[0]["page"]["needsAllShards"])
+        for shard in range(self.count):
+            self.assertEqual(self.node(shard).call("GET", f"/state/{name}/ada/erase").status, 200)
+
+    def check_readers_of_a_type(self, driver):
+        """Two feeds and a live query run through all splits. After each split, a new process resumes a saved feed."""
+        name, ids, events, saved = self.name(), [id_in(shard, 4) for shard in range(4)], [], []
+        path = f"/events?type={name}&wait=1000"
+        whole = self.request(driver, path, cursorName="since", each=True)
+        single = self.request(driver, f"{path}&id={ids[3]}", cursorName="since")
+        live = driver.start("listen", type=name, content="state", each=True)
+        live.expect("snapshot", lambda: live.of_kind("snapshot"))
+
+        def expect(call, expected):
+            def received():
+                changed = {event for change in call.of_kind("change") for event in change["eventIds"]}
+                return [*changed, *paged(call, "events", "eventId")]  # a resumed live query may repeat events
+            call.expect("complete events", lambda: set(expected) <= set(received()))
+            self.assertCountEqual(received(), expected)
+
+        while True:
+            events += [self.write(each, name) for each in ids]
+            resumed = self.request(self.client(shards="auto"), path, cursorName="since", each=True, saved=saved)
+            for call, expected in ((whole, events), (live, events), (single, events[3::4]), (resumed, events[-4:])):
+                expect(call, expected)
+            self.assertEqual((len(live.of_kind("snapshot")), resumed.cancel()["outcome"]), (1, "canceled"))
+            saved = [each["position"] for each in resumed.events] + saved
+            yield
+
     def test_clients_follow_two_splits(self):
         sockets, game, watcher = (self.client(self.near, self.far, shards="auto") for _ in range(3))
         self.web_socket = False
         http, idle = self.client(self.near, self.far, shards="auto"), self.client(shards="auto")
         self.assertLess(self.node(0).call("PUT", "/subscriptions/all", {"types": [self.type]}).status, 300)
         worker = self.client(shards="auto").start("work", subscription="all")
+        readers = self.check_readers_of_a_type(watcher)
+        next(readers)
         for _ in range(2):
             checks = [self.check_causal_tokens(idle), self.check_live_queries(watcher), self.check_worker(worker)]
             for driver in (sockets, http):
                 checks += [self.check_uncertain_key(driver), self.check_creation_in_another_successor(driver),
                            self.check_action_for_no_player(driver), self.check_write_in_progress(driver, lose_response),
                            self.check_write_in_progress(driver, lose_request),
-                           self.check_event_of_two_successors(driver, batch=driver is http)]
-            checks.append(self.check_action_of_a_player(game))
+                           self.check_event_of_two_successors(driver, batch=driver is http), self.check_list(driver)]
+            checks += [self.check_action_of_a_player(game), self.check_erasure(http)]
             for check in checks:
                 next(check)
             self.split()
-            for check in checks:
+            for check in [*checks, readers]:
                 with self.subTest(check.__name__, shards=self.count):
                     next(check, None)
         self.assertEqual(worker.cancel()["outcome"], "canceled")

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 enum { TEXT_MAX = 8192, NAME_MAX_LENGTH = 256, REGIONS_MAX = 8, SELECTORS_MAX = 64, INPUT_MAX = 1 << 16 };
+enum { CURSOR_MAX = 1024 };
 
 /* A command in progress. */
 struct command {
@@ -20,10 +21,15 @@ struct command {
     bool failed;
     char *failed_events; /* the ids for which the handler of `work` has failed, concatenated */
     const char *comma;   /* precedes the next value of a snapshot */
+    /* With `each`, a command has one such structure for each shard. */
+    struct gs_async *shard;
+    uint32_t index, count;
+    char cursor[CURSOR_MAX];
 };
 
 static struct gs_async *client;
 static struct command *commands;
+static int64_t holding; /* the worker that waits for `release` */
 
 /* Returns the member, or NULL. The text stays valid for the next seven calls. */
 static const char *text_of(const char *json, const char *pointer) {
@@ -123,7 +129,7 @@ static void print_result(const struct command *command, int error, const struct 
 
 static void forget(struct command *command) {
     struct command **link = &commands;
-    while (*link != command) {
+    while (*link != NULL && *link != command) {
         link = &(*link)->next;
     }
     *link = command->next;
@@ -143,6 +149,42 @@ static int64_t check(int64_t result) {
         exit(1);
     }
     return result;
+}
+
+static struct command *new_command(const char *line) {
+    struct command *command = calloc(1, sizeof *command);
+    if (command == NULL || (command->line = strdup(line)) == NULL) {
+        exit(1);
+    }
+    command->id = gs_json_find_integer(line, "/id", 0);
+    command->next = commands;
+    commands = command;
+    return command;
+}
+
+static void start_parts(const char *line, uint32_t index, uint32_t count, const char *cursor);
+
+/* Follows a split as the client's README describes. The first error, or else the last part, gives the result. */
+static void on_part_done(void *context, int error, const struct gs_reply *reply) {
+    struct command *part = context;
+    if (part->count > 0 && !part->failed && strcmp(reply->code, "shard_required") == 0 &&
+        gs_async_shard(client, part->index) != part->shard) {
+        start_parts(part->line, part->index, part->count, part->cursor);
+        error = 0;
+    }
+    bool has_result = !part->failed;
+    for (struct command *other = commands; other != NULL; other = other->next) {
+        if (other != part && other->id == part->id && error == 0) {
+            has_result = false;
+        } else if (other != part && other->id == part->id) {
+            other->failed = true;
+            gs_async_cancel(client, other->task);
+        }
+    }
+    if (has_result) {
+        print_result(part, error, reply);
+    }
+    forget(part);
 }
 
 static void open_client(const char *line) {
@@ -291,6 +333,7 @@ static void print_item(void *context, const char *json) {
 
 static void on_update(void *context, const struct gs_update *update) {
     struct command *command = context;
+    snprintf(command->cursor, CURSOR_MAX, "%s", update->cursor);
     printf("{\"id\":%" PRId64 ",\"cursor\":\"%s\",\"event\":", command->id, update->cursor);
     if (update->kind == GS_UPDATE_SNAPSHOT) {
         printf("\"snapshot\",\"values\":{");
@@ -333,9 +376,74 @@ static int64_t watch(struct command *command) {
     const struct gs_watch_options options = {.aggregates = selectors,
                                              .aggregate_count = count > 0 ? count : 1,
                                              .content = text_of(line, "/content"),
-                                             .since = text_of(line, "/since"),
+                                             .since = command->cursor[0] != '\0' ? command->cursor : NULL,
                                              .update = on_update};
-    return gs_async_watch(client_of(line), &options, on_done, command);
+    return gs_async_watch(command->shard, &options, on_part_done, command);
+}
+
+static void run_part(struct command *part);
+
+static void on_page(void *context, int error, const struct gs_reply *reply) {
+    struct command *part = context;
+    bool has_next = error == 0 && gs_json_find_text(reply->json, "/next", part->cursor, CURSOR_MAX);
+    if (error == 0) {
+        printf("{\"id\":%" PRId64 ",\"event\":\"page\",\"page\":%.*s,", part->id, (int)strcspn(reply->json, "\n"),
+               reply->json);
+        printf("\"position\":{\"index\":%" PRIu32 ",\"count\":%" PRIu32 ",\"cursor\":\"%s\"}}\n", part->index,
+               part->count, part->cursor);
+    }
+    if (has_next && !part->failed && text_of(part->line, "/cursorName") != NULL) {
+        run_part(part);
+    } else {
+        on_part_done(part, error, reply);
+    }
+}
+
+static int64_t request_page(struct command *part) {
+    const char *line = part->line;
+    char path[3 * TEXT_MAX];
+    int length = snprintf(path, TEXT_MAX, "%s", text_of(line, "/path"));
+    if (part->cursor[0] != '\0') {
+        snprintf(path + length, sizeof path - TEXT_MAX, "&%s=%s", text_of(line, "/cursorName"), part->cursor);
+    }
+    const struct gs_request request = {
+        .method = text_of(line, "/method"), .path = path, .body = text_of(line, "/body")};
+    return gs_async_send(part->shard, &request, on_page, part);
+}
+
+static void run_part(struct command *part) {
+    part->task = check(is(part->line, "/do", "listen") ? watch(part) : request_page(part));
+}
+
+/* Takes the last saved cursor of the part's shard, or else of its nearest predecessor among `nearest` or more shards.
+ */
+static void restore_cursor(struct command *part, int64_t nearest) {
+    for (int i = 0;; i++) {
+        char pointer[40];
+        snprintf(pointer, sizeof pointer, "/saved/%d", i);
+        const char *saved = gs_json_find(part->line, pointer, &(size_t){0});
+        if (saved == NULL) {
+            return;
+        }
+        int64_t count = gs_json_find_integer(saved, "/count", 0);
+        if (count >= nearest && part->count % count == 0 &&
+            part->index % count == gs_json_find_integer(saved, "/index", 0)) {
+            gs_json_find_text(saved, "/cursor", part->cursor, CURSOR_MAX);
+            nearest = count;
+        }
+    }
+}
+
+static void start_parts(const char *line, uint32_t index, uint32_t count, const char *cursor) {
+    for (uint32_t i = index; i < gs_async_shard_count(client); i += count) {
+        struct command *part = new_command(line);
+        part->shard = gs_async_shard(client, i);
+        part->index = i;
+        part->count = gs_async_shard_count(client);
+        snprintf(part->cursor, CURSOR_MAX, "%s", cursor);
+        restore_cursor(part, cursor[0] != '\0' ? count + 1 : 1);
+        run_part(part);
+    }
 }
 
 static enum gs_work_result handle(void *context, const char *event) {
@@ -357,6 +465,10 @@ static enum gs_work_result handle(void *context, const char *event) {
     }
     printf("{\"id\":%" PRId64 ",\"event\":\"handled\",\"eventId\":%s,\"failed\":%s}\n", command->id, quoted,
            fails ? "true" : "false");
+    if (gs_json_find_boolean(command->line, "/holds", false)) {
+        holding = command->task;
+        return GS_WORK_PENDING;
+    }
     return fails ? GS_WORK_FAILED : GS_WORK_DONE;
 }
 
@@ -372,6 +484,8 @@ static bool run_immediate(const char *line) {
                 gs_async_cancel(client, command->task);
             }
         }
+    } else if (is(line, "/do", "release")) {
+        gs_async_finish_event(client, holding, true);
     } else if (is(line, "/do", "shardOf")) {
         printf("{\"id\":%" PRId64 ",\"outcome\":\"ok\",\"shard\":%" PRIu32 "}\n", gs_json_find_integer(line, "/id", 0),
                gs_async_shard_of(client, text_of(line, "/aggregate")));
@@ -393,13 +507,11 @@ static bool run_immediate(const char *line) {
 }
 
 static void start(const char *line) {
-    struct command *command = calloc(1, sizeof *command);
-    if (command == NULL || (command->line = strdup(line)) == NULL) {
-        exit(1);
+    if (gs_json_find_boolean(line, "/each", false)) {
+        start_parts(line, 0, 1, "");
+        return;
     }
-    command->id = gs_json_find_integer(line, "/id", 0);
-    command->next = commands;
-    commands = command;
+    struct command *command = new_command(line);
     if (is(line, "/do", "get") || is(line, "/do", "copy")) {
         gs_done_callback *done = is(line, "/do", "get") ? on_done : on_read_for_copy;
         command->task = check(
@@ -410,8 +522,10 @@ static void start(const char *line) {
         command->task = check(gs_async_get_me(client, on_done, command));
     } else if (is(line, "/do", "action")) {
         command->task = check(call_action(command));
-    } else if (is(line, "/do", "listen")) {
-        command->task = check(watch(command));
+    } else if (is(line, "/do", "listen") || is(line, "/do", "request")) {
+        command->shard = client_of(line);
+        gs_json_find_text(line, "/since", command->cursor, CURSOR_MAX);
+        run_part(command);
     } else if (is(line, "/do", "create")) {
         command->task = check(create(command));
     } else if (is(line, "/do", "read") || is(line, "/do", "event")) {

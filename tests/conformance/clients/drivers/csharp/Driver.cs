@@ -10,6 +10,7 @@ static class Driver
 {
     static readonly ConcurrentDictionary<long, CancellationTokenSource> Running =
         new ConcurrentDictionary<long, CancellationTokenSource>();
+    static readonly SemaphoreSlim Releases = new SemaphoreSlim(0);
     static GlobalStateClient client;
 
     static void Main()
@@ -122,7 +123,13 @@ static class Driver
                 result["token"] = target.CausalToken ?? "";
                 break;
             case "listen":
-                await Listen(target, command, cancel);
+                await OnShards(Listen, target, command, cancel);
+                break;
+            case "request":
+                await OnShards(Request, target, command, cancel);
+                break;
+            case "release":
+                Releases.Release();
                 break;
             case "work":
                 await Work(target, command, cancel);
@@ -171,13 +178,40 @@ static class Driver
         client = new GlobalStateClient(options);
     }
 
-    static Task Listen(GlobalStateClient target, Json command, CancellationToken cancel)
+    // Runs the task on the command's client, or on each shard.
+    static Task OnShards(Func<GlobalStateClient, Json, ShardPosition, CancellationToken, Task> task,
+        GlobalStateClient target, Json command, CancellationToken cancel)
+    {
+        var saved = command["saved"].Items.Select(each =>
+            new ShardPosition((int)each["index"].AsInt64(), (int)each["count"].AsInt64(), Text(each["cursor"])));
+        return command["each"].IsNull ? task(target, command, new ShardPosition(0, 1, Text(command["since"])), cancel)
+            : client.EachShardAsync((shard, position, stop) => task(shard, command, position, stop), saved, cancel);
+    }
+
+    static async Task Request(GlobalStateClient target, Json command, ShardPosition position, CancellationToken cancel)
+    {
+        string method = Text(command["method"]), path = Text(command["path"]), name = Text(command["cursorName"]);
+        Json body = command["body"].IsNull ? null : Json.Parse(Text(command["body"]));
+        do
+        {
+            var options = new CallOptions();
+            if (position.Cursor != null)
+                options.Query(name, position.Cursor);
+            Json page = (await target.SendAsync(method, path, body, options, cancel)).Body;
+            position.Cursor = Text(page["next"]);
+            Console.WriteLine(Event(command, "page").With("page", page).With("position", Json.Map()
+                .With("index", position.Index).With("count", position.Count).With("cursor", position.Cursor)));
+        }
+        while (name != null && position.Cursor != null);
+    }
+
+    static async Task Listen(GlobalStateClient target, Json command, ShardPosition position, CancellationToken cancel)
     {
         var query = new LiveQuery();
         foreach (Json id in command["aggregates"].Items.DefaultIfEmpty("*"))
             query.Follow(command["type"].AsString(), id.AsString());
         query.Content = (LiveContent)Enum.Parse(typeof(LiveContent), command["content"].AsString(), true);
-        query.Cursor = Text(command["since"]);
+        query.Cursor = position.Cursor;
         query.OnSnapshot = states =>
         {
             Json values = Json.Map();
@@ -189,7 +223,14 @@ static class Driver
             .With("value", ValueOf(change)).With("eventIds", Json.List(change.Events.Select(item => item["eventId"])))
             .With("merged", change.Merged).With("cursor", change.Cursor));
         query.OnReset = reason => Console.WriteLine(Event(command, "reset"));
-        return target.ListenAsync(query, cancel);
+        try
+        {
+            await target.ListenAsync(query, cancel);
+        }
+        finally
+        {
+            position.Cursor = query.Cursor;
+        }
     }
 
     static Task Work(GlobalStateClient target, Json command, CancellationToken cancel)
@@ -199,6 +240,8 @@ static class Driver
         {
             bool fails = item["eventType"].AsString() == "fail" && seen.Add(item["eventId"].AsString());
             Console.WriteLine(Event(command, "handled").With("eventId", item["eventId"]).With("failed", fails));
+            if (!command["holds"].IsNull)
+                return Releases.WaitAsync();
             return fails ? Task.FromException(new InvalidOperationException("first delivery")) : Task.CompletedTask;
         }, null, cancel);
     }

@@ -35,6 +35,17 @@ type command struct {
 	Prefix, Subject                string
 	Name, Player                   string
 	Batch, DryRun                  bool
+	Each, Holds                    bool
+	Method, Path, Body, CursorName string
+	Saved                          []gs.ShardPosition
+}
+
+// onShards runs the task on the command's client, or on each shard.
+func (c command) onShards(ctx context.Context, task gs.ShardTask) error {
+	if c.Each {
+		return client.EachShard(ctx, task, c.Saved...)
+	}
+	return task(ctx, c.client(), &gs.ShardPosition{Cursor: c.Since})
 }
 
 func (c command) client() *gs.Client {
@@ -79,6 +90,7 @@ var (
 	token   atomic.Pointer[string]
 	cancels sync.Map // by command id
 	output  sync.Mutex
+	release = make(chan struct{})
 )
 
 func main() {
@@ -197,7 +209,12 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		}
 		return members{"token": c.client().CausalToken()}, err
 	case "listen":
-		return nil, listen(ctx, c)
+		return nil, c.onShards(ctx, c.listen)
+	case "request":
+		return nil, c.onShards(ctx, c.request)
+	case "release":
+		release <- struct{}{}
+		return nil, nil
 	case "work":
 		return nil, work(ctx, c)
 	case "cancel":
@@ -277,12 +294,40 @@ func writeEvent(ctx context.Context, c command) (err error) {
 	return err
 }
 
-func listen(ctx context.Context, c command) error {
-	query := gs.Query{Content: c.Content, Since: c.Since}
+func (c command) request(ctx context.Context, shard *gs.Client, position *gs.ShardPosition) error {
+	var body any
+	if c.Body != "" {
+		body = gs.JSON(c.Body)
+	}
+	for {
+		var options []gs.Option
+		if position.Cursor != "" {
+			options = append(options, gs.Param(c.CursorName, position.Cursor))
+		}
+		response, err := shard.Do(ctx, c.Method, c.Path, body, options...)
+		var page members
+		if err == nil {
+			err = response.Body.Decode(&page)
+		}
+		if err != nil {
+			return err
+		}
+		position.Cursor, _ = page["next"].(string)
+		emit(c, members{"event": "page", "page": page, "position": position})
+		if c.CursorName == "" || position.Cursor == "" {
+			return nil
+		}
+	}
+}
+
+func (c command) listen(ctx context.Context, shard *gs.Client, position *gs.ShardPosition) error {
+	query := gs.Query{Content: c.Content, Since: position.Cursor}
 	for _, key := range c.keys() {
 		query.Aggregates = append(query.Aggregates, gs.Selector{Type: key.Type, ID: key.ID})
 	}
-	return c.client().Live(query).Run(ctx, gs.Handlers{
+	live := shard.Live(query)
+	defer func() { position.Cursor = live.Cursor() }()
+	return live.Run(ctx, gs.Handlers{
 		Snapshot: func(states []gs.State, cursor string) {
 			values := members{}
 			for _, state := range states {
@@ -308,6 +353,9 @@ func work(ctx context.Context, c command) error {
 		fails := e.EventType == "fail" && !seen[e.EventID]
 		seen[e.EventID] = true
 		emit(c, members{"event": "handled", "eventId": e.EventID, "failed": fails})
+		if c.Holds {
+			<-release
+		}
 		if fails {
 			return errors.New("the first delivery fails")
 		}

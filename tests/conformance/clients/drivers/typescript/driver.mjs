@@ -9,6 +9,12 @@ const running = new Map();
 const write = (line) => process.stdout.write(JSON.stringify(line) + "\n");
 const valueOf = (item) => item?.state?.n?.toString() ?? null;
 const clientOf = (shard) => (shard === undefined ? gs : gs.shard(shard));
+let release;
+
+/** Makes a command that runs on its client, or on each shard. */
+const onShards = (task) => (command, signal) => (command.each
+    ? gs.eachShard((...part) => task(command, ...part), { saved: command.saved, signal })
+    : task(command, clientOf(command.shard), { cursor: command.since }, signal));
 
 const commands = {
     open(command) {
@@ -64,9 +70,18 @@ const commands = {
         }
         return { token: clientOf(command.shard).causalToken ?? "" };
     },
-    listen: ({ id, type, content, since, aggregates = ["*"], shard }, signal) => new Promise((_, reject) => {
+    request: onShards(async ({ id, method, path, body, cursorName }, client, position, signal) => {
+        do {
+            const query = { [cursorName]: position.cursor };
+            const page = (await client.request(method, path, { query, body: body && JSON.parse(body), signal })).body;
+            position.cursor = page.next;
+            write({ id, event: "page", page, position });
+        } while (cursorName && position.cursor);
+    }),
+    release: () => release(),
+    listen: onShards(({ id, type, content, aggregates = ["*"] }, client, position, signal) => new Promise((_, end) => {
         const selectors = aggregates.map((each) => ({ type, id: each }));
-        const live = clientOf(shard).subscribe({ aggregates: selectors, content, since }, {
+        const live = client.subscribe({ aggregates: selectors, content, since: position.cursor }, {
             snapshot(items) {
                 const values = Object.fromEntries(items.map((item) => [item.aggregateId, valueOf(item)]));
                 write({ id, event: "snapshot", values, cursor: live.cursor });
@@ -77,14 +92,17 @@ const commands = {
                 write({ id, event: "change", aggregate, value: valueOf(change), eventIds, merged, cursor });
             },
             reset: () => write({ id, event: "reset" }),
-            error: reject,
+            error(error) {
+                position.cursor = live.cursor;
+                end(error);
+            },
         });
         signal.addEventListener("abort", () => {
             live.close();
-            reject(signal.reason);
+            end(signal.reason);
         });
-    }),
-    async work({ id, subscription, shard }, signal) {
+    })),
+    async work({ id, subscription, shard, holds }, signal) {
         const seen = new Set();
         await clientOf(shard).work(subscription, ({ eventId, eventType }) => {
             const failed = eventType === "fail" && !seen.has(eventId);
@@ -93,6 +111,7 @@ const commands = {
             if (failed) {
                 throw new Error("the first delivery fails");
             }
+            return holds ? new Promise((resolve) => (release = resolve)) : undefined;
         }, { signal });
         signal.throwIfAborted();
     },
