@@ -74,13 +74,13 @@ class Violations(unittest.TestCase):
             records = cluster[EU].call("GET", "/state/gs.violation").json["items"]
             self.violate(cluster, late[:1], late[1:], shared)
             for index, shard in enumerate(split(cluster, 2)):
-                self.assert_recorded(
-                    shard, {old[index]: "compensated", late[index]: "compensated", shared[index]: "flagged"})
                 node = shard[EU]
                 for record in records:
                     is_own = record["state"]["violation"][0]["aggregateId"] == old[index]
                     response = node.call("GET", "/state/gs.violation/" + record["aggregateId"])
                     self.assertEqual(response.status, 200 if is_own else 404, response)
+                self.assert_recorded(
+                    shard, {old[index]: "compensated", late[index]: "compensated", shared[index]: "flagged"})
                 self.assertIn("another shard", "".join(one.get("reason", "") for one in violations(node)))
                 job = node.call("POST", "/rules/check", {"type": "pot", "schema": SCHEMA}).json
                 result = wait_for("the backtest ends", lambda: (found := node.call(
