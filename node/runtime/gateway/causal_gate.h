@@ -7,9 +7,9 @@
  * are published; what is *open* is compared with tokens only after they are. So a token never says less than an answer
  * shows, and who is let in never sees less than the token says.
  *
- * In a deployment with shards, a token begins with a mark that names its shard. Another shard can
- * then reject the token at once, instead of waiting for events that it never receives. The successors of a split
- * accept the tokens of their ancestors, whose events they all have.
+ * In a deployment with shards, a token begins with a mark that names its shard. Another shard can then reject the token
+ * at once, instead of waiting for events that it never receives. The successors of a split accept the tokens of their
+ * ancestors, whose events they all have.
  *
  * Any thread may call. No function blocks. */
 #ifndef GS_NODE_SERVE_CAUSAL_GATE_H
