@@ -59,6 +59,9 @@ test('simulation-open-closing', simulate, args: ['--grants', '--drains', '--firs
 # A batch depends on the other branch of a fork, at an event for which the receiver's registry no longer has a hash.
 test('simulation-long-fork', simulate, args: ['--homes', '--drains', '--first', '40745000015', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# The ids of two earlier incarnations of a region begin with the same four digits, and both are in one vector clock.
+test('simulation-similar-origins', simulate, args: ['--homes', '--drains', '--first', '77123020106', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

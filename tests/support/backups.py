@@ -20,4 +20,4 @@ def reseal(backup: Path) -> None:
 
 def without_incarnations(value: Any) -> Any:
     """After a restore, responses call the region's earlier incarnation REGION~XXXX. This removes such suffixes."""
-    return json.loads(re.sub(r'~[0-9a-f]{4}(?=")', "", json.dumps(value)))
+    return json.loads(re.sub(r'~[0-9a-f]{4,6}(?=")', "", json.dumps(value)))

@@ -400,6 +400,23 @@ static void test_a_decision_is_repeated_to_a_peer_on_the_other_branch(void **sta
     assert_false(repeats_decision(&forked->fixture, forked->ends[1]));
 }
 
+static void test_incarnations_with_similar_ids_have_distinct_names(void **state) {
+    struct core_fixture *fixture = &((struct forked *)*state)->fixture;
+    const struct gs_trust_entry region = {.region = "eu"};
+    static const uint8_t arrivals[] = {2, 1, 3, 4};
+    struct gs_buffer names = {0};
+    for (size_t i = 0; i < sizeof arrivals; i++) {
+        const gs_origin origin = {{0x1a, 0x2b, arrivals[i]}};
+        assert_non_null(gs_registry_add(fixture->core, &origin, &(gs_incarnation){{arrivals[i]}}, &region));
+    }
+    for (uint8_t i = 1; i <= 4; i++) {
+        gs_registry_write_name(fixture->core, &(gs_origin){{0x1a, 0x2b, i}}, &names);
+        gs_buffer_append(&names, i < 4 ? " " : "", 1);
+    }
+    assert_string_equal(names.bytes, "eu~1a2b eu~1a2b02 eu~1a2b03 eu");
+    gs_buffer_close(&names);
+}
+
 #define FORKED(name) cmocka_unit_test_setup_teardown(name, open_forked, close_forked)
 
 int main(void) {
@@ -420,6 +437,7 @@ int main(void) {
         FORKED(test_an_equal_number_with_another_hash_is_shown),
         FORKED(test_our_own_fork_ends_our_incarnation),
         FORKED(test_a_decision_is_repeated_to_a_peer_on_the_other_branch),
+        FORKED(test_incarnations_with_similar_ids_have_distinct_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,6 +50,20 @@ static void settle_latest(struct gs_core *core, struct gs_origin_state *added) {
     }
 }
 
+/* Names are keys of JSON objects. If two incarnations of a region would get the same suffix, the later one's is longer.
+ */
+static void settle_suffix(struct gs_core *core, struct gs_origin_state *added) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
+        struct gs_origin_state *other = core->origins.list[i];
+        if (other != added && memcmp(other->origin.bytes, added->origin.bytes, 2) == 0 &&
+            strcmp(other->region, added->region) == 0) {
+            const bool is_later = memcmp(added->incarnation.bytes, other->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
+            (is_later ? added : other)->has_long_suffix = true;
+            gs_cells_invalidate_views(core);
+        }
+    }
+}
+
 bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_state *state) {
     bool present = gs_vector_seq(&core->origins.applied, &state->origin) > 0;
     for (uint32_t i = 0; present && !state->is_latest && i < core->origins.count; i++) {
@@ -82,6 +96,7 @@ struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *o
     core->origins.list[at] = state;
     core->origins.count++;
     settle_latest(core, state);
+    settle_suffix(core, state);
     return state;
 }
 
@@ -140,6 +155,9 @@ void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin,
     }
     if (state == NULL || !state->is_latest) {
         gs_buffer_printf(out, "~%02x%02x", origin->bytes[0], origin->bytes[1]);
+        if (state != NULL && state->has_long_suffix) {
+            gs_buffer_printf(out, "%02x", origin->bytes[2]);
+        }
     }
 }
 

@@ -29,6 +29,8 @@ struct gs_origin_state {
     gs_incarnation incarnation;
     gs_public_key key;
     char region[GS_REGION_NAME_MAX + 1];
+    /* The suffix of the name has six digits, because an earlier incarnation has the same first four. */
+    bool has_long_suffix;
     bool is_latest;    /* this is the region's newest incarnation, which is shown under the plain region name */
     gs_hlc clock_last; /* the last timestamp in the origin's newest applied batch; its next batch must be later */
     uint64_t ahead_ms; /* if a batch of this origin was applied despite a future timestamp, how far ahead it was */
