@@ -415,6 +415,9 @@ static void test_incarnations_with_similar_ids_have_distinct_names(void **state)
     }
     assert_string_equal(names.bytes, "eu~1a2b eu~1a2b02 eu~1a2b03 eu");
     gs_buffer_close(&names);
+    char name[16];
+    gs_core_write_name(fixture->core, &(gs_origin){{0x1a, 0x2b, 2}}, name, sizeof name);
+    assert_string_equal(name, "eu~1a2b02");
 }
 
 #define FORKED(name) cmocka_unit_test_setup_teardown(name, open_forked, close_forked)

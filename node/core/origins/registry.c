@@ -8,6 +8,7 @@
 #include "node/core/state/cells.h"
 #include "node/model/render/document.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -146,6 +147,16 @@ int gs_registry_check_end(const struct gs_origin_state *state, uint64_t seq, con
     return GS_EFORK;
 }
 
+enum { SUFFIX_SIZE = sizeof "~1a2b3c" };
+
+/* `state` is NULL for an unknown origin. */
+static const char *format_suffix(const struct gs_origin_state *state, const gs_origin *origin,
+                                 char ret_suffix[SUFFIX_SIZE]) {
+    ret_suffix[0] = '~';
+    sodium_bin2hex(ret_suffix + 1, SUFFIX_SIZE - 1, origin->bytes, state != NULL && state->has_long_suffix ? 3 : 2);
+    return ret_suffix;
+}
+
 void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin, struct gs_buffer *out) {
     const struct gs_origin_state *state = gs_registry_find(core, origin);
     if (state == NULL) {
@@ -154,10 +165,8 @@ void gs_registry_write_name(const struct gs_core *core, const gs_origin *origin,
         gs_buffer_text(out, state->region);
     }
     if (state == NULL || !state->is_latest) {
-        gs_buffer_printf(out, "~%02x%02x", origin->bytes[0], origin->bytes[1]);
-        if (state != NULL && state->has_long_suffix) {
-            gs_buffer_printf(out, "%02x", origin->bytes[2]);
-        }
+        char suffix[SUFFIX_SIZE];
+        gs_buffer_text(out, format_suffix(state, origin, suffix));
     }
 }
 
@@ -167,7 +176,8 @@ void gs_core_write_name(const struct gs_core *core, const gs_origin *origin, cha
     if (state != NULL && state->is_latest) {
         snprintf(ret_name, size, "%s", region);
     } else {
-        snprintf(ret_name, size, "%s~%02x%02x", region, origin->bytes[0], origin->bytes[1]);
+        char suffix[SUFFIX_SIZE];
+        snprintf(ret_name, size, "%s%s", region, format_suffix(state, origin, suffix));
     }
 }
 
