@@ -185,10 +185,11 @@ class Editor(Writer):
     # Documents
 
     def put(self, document: dict[str, Any]) -> None:
-        """Writes only what differs. A field with an `initial` value stays when the document leaves it out."""
+        """Writes only what differs. A field with an `initial` value stays when the document leaves it out.
+        Only the empty document gives up the rights of bounded counters."""
         if document.keys() & self.schema.aliases.keys():
             self.features.add("rename")
-        if not self.view.exists:
+        if not self.view.exists or not document:
             self.make_map(())
         self.put_members((), self.schema.stored_document(document))
 
@@ -205,7 +206,7 @@ class Editor(Writer):
                 self.refusals.add(refusal.code)
         for name in lacking:
             if (*path, name) not in self.schema.initial_paths():
-                self.unset((*path, name))
+                (self.unset if members else self.remove_all)((*path, name))
 
     def remove_all(self, path: Path = ()) -> None:
         """Gives up the rights of the bounded counters at or below `path`, and unsets it. The empty path is DELETE."""
