@@ -28,6 +28,7 @@ class Editor(Writer):
         self.reasons: list[Optional[str]] = []  # of the operations that fail with guard_failed
         self.counted_names: list[str] = []  # of the `once` increments that count
         self.features: set[str] = set()  # that took effect
+        self.needs_presence: list[tuple[Path, int]] = []  # emptied fields, with their types
 
     def record(self, kind: int, path: Path, value: Any = None, takes: Iterable[Any] = ()) -> Entry:
         entry = Entry(kind, (self.origin, self.seq, len(self.made)), path, value, takes, self.clock)
@@ -202,11 +203,20 @@ class Editor(Writer):
                     self.put_members(child, value)
                 elif not self.view.types(child) or text(whole(self.view.value(child))) != text(whole(value)):
                     self.set(child, value, in_document=True)
+                    self.needs_presence += [(child, MAP)] * (value == {})
             except Refused as refusal:
                 self.refusals.add(refusal.code)
         for name in lacking:
             if (*path, name) not in self.schema.initial_paths():
                 (self.unset if members else self.remove_all)((*path, name))
+
+    def renew_presence(self, now: State) -> None:
+        """For a write with a Base-Version: others may have removed the presence that an emptied field had."""
+        for path, kind in self.needs_presence:
+            after = State(now.records + self.made)
+            if not (after.at(path, MAP) if kind == MAP else after.presence(path, kind)):
+                record = self.record(kind, path)
+                record.presence, record.season = kind != MAP, now.seasons.get(path, 0)
 
     def remove_all(self, path: Path = ()) -> None:
         """Gives up the rights of the bounded counters at or below `path`, and unsets it. The empty path is DELETE."""
@@ -323,6 +333,7 @@ class Editor(Writer):
         self.commit()
 
     def keep(self, path: Path, kind: int) -> None:
+        self.needs_presence += [(path, kind)] * (kind in EMPTY)
         if kind in EMPTY and all(entry.unspecified for entry in self.view.presence(path, kind)):
             self.record(kind, path).presence = True
             self.commit()

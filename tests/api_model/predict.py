@@ -63,6 +63,7 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
         prediction.event.drops_rights |= editor.drops_rights
         after = editor.view
         if base is not None:
+            editor.renew_presence(before)
             omit_ended_seasons(editor, before)
             after = State(before.records + editor.made)
             check_base(world, key, region, base, editor, after)
