@@ -187,6 +187,14 @@ int gs_attempts_note_undone(struct gs_attempts *attempts, struct gs_replay *repl
     return error;
 }
 
+static bool changes_rights(const struct gs_delta *delta) {
+    bool any = false;
+    for (uint32_t i = 0; i < delta->count && !any; i++) {
+        any = gs_op_has(delta->changes[i].kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL);
+    }
+    return any;
+}
+
 int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, const struct gs_delta *delta) {
     int error = 0;
     for (uint32_t i = 0; error == 0 && i < delta->count + delta->attempt_count; i++) {
@@ -210,7 +218,7 @@ int gs_attempts_cancel(struct gs_attempts *attempts, struct gs_replay *replay, c
             error = gs_places_add(&attempts->best, replay->arena, change);
         }
     }
-    if (error != 0 || attempts->blocked.count == 0) {
+    if (error != 0 || (attempts->actual == NULL && attempts->blocked.count == 0 && !changes_rights(delta))) {
         return error;
     }
     attempts->actual = attempts->actual != NULL ? attempts->actual : gs_aggregate_clone(replay->state, NULL);

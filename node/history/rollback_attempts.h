@@ -28,7 +28,8 @@ struct gs_op gs_change_removal(const struct gs_change *change);
 /* The state with which a rollback retries attempts, which are operations that originally had no effect. Zero-initialize
  * it, and free it with gs_attempts_close. */
 struct gs_attempts {
-    /* The state including the canceled events; owned. It is NULL while `blocked` is empty. */
+    /* The state including the canceled events; owned. It is NULL until one of them fills `blocked` or changes a
+     * bounded counter. */
     struct gs_aggregate *actual;
     struct gs_places written; /* the fields, elements and members that canceled events changed */
     /* the fields from which canceled events may have removed counter amounts, which have no dots (write ids) */

@@ -4,6 +4,7 @@
 
 #include <globalstate/error.h>
 #include <globalstate/rights.h>
+#include <globalstate/schema.h>
 
 #include <string.h>
 
@@ -72,9 +73,9 @@ int gs_replay_drain(struct gs_replay *replay, const struct gs_path *path) {
 }
 
 /* Zero for a counter that is not visible. */
-static int read_balance(const struct gs_replay *replay, const struct gs_path *path, struct balance *ret_balance) {
+static int read_balance(const struct gs_aggregate *state, const struct gs_path *path, struct balance *ret_balance) {
     struct balances all = {0};
-    int error = gs_aggregate_visit_rights_below(replay->state, path, add_balance, &all);
+    int error = gs_aggregate_visit_rights_below(state, path, add_balance, &all);
     bool found = all.count > 0 && all.list[0].path.depth == path->depth;
     *ret_balance = found ? all.list[0] : (struct balance){0};
     ret_balance->path = *path;
@@ -110,7 +111,7 @@ int gs_replay_drop_counters(struct gs_replay *replay, const struct gs_path *path
 /* Adds to a counter without reviving it if it was dropped. */
 static int refund(struct gs_replay *replay, const struct gs_path *path, int64_t by) {
     struct balance before;
-    int error = read_balance(replay, path, &before);
+    int error = read_balance(replay->state, path, &before);
     error = error != 0 ? error : gs_replay_add(replay, path, by);
     return error != 0 || before.present ? error : drop(replay, path);
 }
@@ -119,9 +120,9 @@ static int refund(struct gs_replay *replay, const struct gs_path *path, int64_t 
 static int raise_to_bound(struct gs_replay *replay, const struct gs_path *path) {
     struct balance before;
     struct balance visible = {0};
-    int error = read_balance(replay, path, &before);
+    int error = read_balance(replay->state, path, &before);
     error = error != 0 ? error : gs_replay_add(replay, path, 0); /* only a visible counter can be read */
-    error = error != 0 ? error : read_balance(replay, path, &visible);
+    error = error != 0 ? error : read_balance(replay->state, path, &visible);
     error = error == 0 && visible.rights < 0 ? gs_replay_add(replay, path, -visible.rights) : error;
     return error != 0 || (before.present && visible.rights >= 0) ? error : drop(replay, path);
 }
@@ -144,6 +145,51 @@ int gs_replay_prepare_drop(struct gs_replay *replay, const struct gs_delta *delt
             error = refund(replay, &change->path, -change->by);
         }
     }
+    return error;
+}
+
+/* True if the counter consists only of what the delta wrote after `unset`. */
+static bool was_emptied(const struct balance *counter, const struct gs_delta *delta, const struct gs_change *unset) {
+    int64_t left = counter->rights;
+    bool is_rewritten = false;
+    for (uint32_t i = delta->count; i > 0 && delta->changes[i - 1].index >= unset->index; i--) {
+        const struct gs_change *change = &delta->changes[i - 1];
+        if (gs_op_has(change->kind, GS_OPS_CHANGES_SHARE | GS_OPS_FILLS_POOL) &&
+            change->path.depth == counter->path.depth && is_within(&change->path, &counter->path)) {
+            const int64_t by = gs_op_has(change->kind, GS_OPS_FILLS_POOL) ? gs_change_gain(change) : change->by;
+            if (__builtin_sub_overflow(left, by, &left)) {
+                return false;
+            }
+            is_rewritten = true;
+        }
+    }
+    return left == 0 && (is_rewritten || !counter->present);
+}
+
+static int write_balance(struct gs_replay *replay, const struct balance *wanted) {
+    struct balance visible = {0};
+    int64_t by = 0;
+    int error = gs_replay_add(replay, &wanted->path, 0); /* only a visible counter can be read */
+    error = error != 0 ? error : read_balance(replay->state, &wanted->path, &visible);
+    error = error == 0 && __builtin_sub_overflow(wanted->rights, visible.rights, &by) ? GS_EOVERFLOW : error;
+    error = error != 0 ? error : gs_replay_add(replay, &wanted->path, by);
+    return error != 0 || wanted->present ? error : drop(replay, &wanted->path);
+}
+
+int gs_replay_copy_emptied(struct gs_replay *replay, const struct gs_aggregate *actual, const struct gs_delta *delta,
+                           const struct gs_change *unset) {
+    struct balances all = {0};
+    int error = gs_aggregate_visit_rights_below(replay->state, &unset->path, add_balance, &all);
+    error = error != 0 ? error : gs_aggregate_visit_rights_below(actual, &unset->path, add_balance, &all);
+    for (uint32_t i = 0; i < all.count && error == 0; i++) {
+        struct balance wanted = {0};
+        struct balance replayed = {0};
+        error = read_balance(actual, &all.list[i].path, &wanted);
+        error = error != 0 ? error : read_balance(replay->state, &wanted.path, &replayed);
+        const bool differs = wanted.rights != replayed.rights || wanted.present != replayed.present;
+        error = error == 0 && differs && was_emptied(&wanted, delta, unset) ? write_balance(replay, &wanted) : error;
+    }
+    gs_arena_close(&all.arena);
     return error;
 }
 

@@ -48,6 +48,11 @@ int gs_replay_cancel_unsets(struct gs_replay *replay, const struct gs_delta *del
  * event that is not canceled. `is_spent` marks a gs.rights.spent event, in which a region gives up its rights of
  * removed counters. Those rights are refunded if the counter's removal is canceled. */
 int gs_replay_correct_drops(struct gs_replay *replay, const struct gs_delta *delta, bool is_spent);
+/* A counter that `unset` left without rights in any region no longer depends on earlier events. Copies such counters
+ * from `actual`, the state with all events. `unset` is a change or an attempt of `delta`. Call it after both states
+ * have applied `delta`, and after gs_replay_correct_drops. */
+int gs_replay_copy_emptied(struct gs_replay *replay, const struct gs_aggregate *actual, const struct gs_delta *delta,
+                           const struct gs_change *unset);
 /* Reverses the changes that `delta` has just made to bounded counters in the replay. `delta` is an earlier rollback of
  * the canceled events. The replay already excludes their amounts, which would otherwise be undone twice. */
 int gs_replay_give_back(struct gs_replay *replay, const struct gs_delta *delta);

@@ -285,6 +285,25 @@ static int drop_counters(struct picking *picking, const struct gs_delta *delta, 
     return error;
 }
 
+static int copy_emptied_counters(struct picking *picking, const struct gs_delta *delta) {
+    const struct gs_aggregate *actual = picking->attempts.actual;
+    int error = 0;
+    for (uint32_t i = 0; actual != NULL && i < delta->count + delta->attempt_count && error == 0; i++) {
+        const struct gs_change *change = i < delta->count ? &delta->changes[i] : &delta->attempts[i - delta->count];
+        if (change->kind == GS_OP_UNSET && gs_places_overlap(&picking->attempts.written, change)) {
+            error = gs_replay_copy_emptied(&picking->replay, actual, delta, change);
+        }
+    }
+    return error;
+}
+
+/* A region that gives up its share asks for nothing, so that is not done once more. */
+static int keep_spent(struct picking *picking, const struct gs_delta *delta) {
+    bool revived = false;
+    int error = gs_attempts_apply(&picking->attempts, &picking->replay, delta, NULL, &revived);
+    return error != 0 ? error : gs_replay_correct_drops(&picking->replay, delta, true);
+}
+
 /* An event that stays. An earlier rollback and its events neutralize each other, so they remove no restored values
  * unless they build on a canceled event. */
 static int keep(struct gs_planning *planning, struct picking *picking, const struct gs_delta *delta, bool is_rollback,
@@ -310,6 +329,8 @@ static int keep(struct gs_planning *planning, struct picking *picking, const str
         *ret_builds = builds || spends_picked(picking->replay.state, &delta->changes[i]);
     }
     error = error != 0 || !removes ? error : drop_counters(picking, delta, false);
+    error = error != 0 ? error : gs_replay_correct_drops(&picking->replay, delta, false);
+    error = error != 0 || !removes || is_undone || is_rollback ? error : copy_emptied_counters(picking, delta);
     return error != 0 || seen == NULL
                ? error
                : gs_causality_add(&picking->causality, &planning->record, delta, &picking->replay, false);
@@ -332,11 +353,8 @@ static int replay(struct gs_planning *planning, uint64_t version, const struct g
     uint32_t others = 0;
     count_cancelled(picking->goal, event, &picked, &others);
     plan->repeats = plan->repeats || picked > 0;
-    /* A region that gives up its share asks for nothing, so that is not done once more. */
     bool is_spent = gs_slice_is(event->event_type, GS_SPENT_EVENT_TYPE);
-    int error = is_spent ? gs_aggregate_apply(picking->replay.state, delta)
-                         : keep(planning, picking, delta, picked + others > 0, &builds);
-    error = error != 0 ? error : gs_replay_correct_drops(&picking->replay, delta, is_spent);
+    int error = is_spent ? keep_spent(picking, delta) : keep(planning, picking, delta, picked + others > 0, &builds);
     /* An earlier rollback of only selected events has already reverted them. Reverting twice is harmless, except for
      * amounts of bounded counters, which are therefore returned. */
     error = error == 0 && picked > 0 && others == 0 ? gs_replay_give_back(&picking->replay, delta) : error;

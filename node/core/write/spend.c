@@ -177,11 +177,17 @@ struct preview {
     bool has_failed;  /* the change itself reports why */
 };
 
-static bool needs_preview(const struct dropping *dropping) {
+/* An increment creates the bounded counter that a schema declares. */
+static bool may_create_counter(const struct gs_schema *schema, const struct gs_op *op) {
+    const struct gs_schema_field *field = op->kind == GS_OP_INCREMENT ? gs_schema_find(schema, &op->path) : NULL;
+    return field != NULL && field->type == GS_TYPE_BOUNDED_COUNTER;
+}
+
+static bool needs_preview(const struct dropping *dropping, const struct gs_schema *schema) {
     for (uint32_t i = 0; i < dropping->index; i++) {
         const struct gs_op *op = &dropping->ops[i];
-        if (gs_op_has(op->kind, GS_OPS_IMPLIES_RIGHTS) &&
-            gs_spend_is_touched(op, 1, &dropping->ops[dropping->index].path)) {
+        if (gs_spend_is_touched(op, 1, &dropping->ops[dropping->index].path) &&
+            (gs_op_has(op->kind, GS_OPS_IMPLIES_RIGHTS) || may_create_counter(schema, op))) {
             return true;
         }
     }
@@ -209,7 +215,7 @@ static int advance_preview(struct preview *preview, const struct gs_aggregate *a
 /* `preview` is NULL if the node made the ops. */
 static int drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate, struct preview *preview) {
     const struct gs_op *unset = &dropping.ops[dropping.index];
-    if (preview != NULL && !preview->has_failed && needs_preview(&dropping)) {
+    if (preview != NULL && !preview->has_failed && needs_preview(&dropping, preview->stamp.schema)) {
         if (advance_preview(preview, aggregate, dropping.spending) != 0) {
             return GS_ENOMEM;
         }
@@ -273,7 +279,7 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
     const bool is_from_client = change->kind == GS_WRITE_OPS && !write->internal;
     /* An unset relative to a base cannot remove the decrement before it, so gs_spend_tick spends those rights. */
     const bool spends = change->base == NULL;
-    int error = 0;
+    int error = gs_drain_list_lenders(core, arena, &preview.stamp.takes_from, &preview.stamp.takes_count);
     for (uint32_t i = 0; error == 0 && i < *count; i++) {
         struct gs_op op = (*ops)[i];
         if (takes_away(change, &op)) {

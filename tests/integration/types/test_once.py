@@ -97,6 +97,24 @@ class Storage(unittest.TestCase):
                     self.assertEqual((written[0]["ops"], node.state(name)["gold"]), ([CLAIM], 101))
 
 
+class RemovedCounters(unittest.TestCase):
+    def test_canceling_an_event_before_a_removal_leaves_the_counter(self):
+        earlier = ([add(10)], [add(-3)], [add(10, "a")], [drop()], [drop(), add(10)])
+        removals = (([drop()], None), ([drop(), add(7)], 7), ([drop(), add(7, "b")], 7), ([add(2), drop()], None),
+                    ([add(2), drop(), add(7)], 7))
+        with Cluster(PROGRAM, regions=("eu-west",)) as cluster:
+            node = cluster["eu-west"]
+            node.call("PUT", "/schema/bounded", SCHEMAS["bounded"])
+            for canceled, (removal, gold) in itertools.product(earlier, removals):
+                with self.subTest(canceled=canceled, removal=removal):
+                    name = fresh("bounded")
+                    ids = [node.call("POST", "/events", event(name, add(1, path="/n"), *ops), WAIT).json["eventId"]
+                           for ops in ([add(100)], canceled, removal)]
+                    self.assertEqual(node.state(name).get("gold"), gold)
+                    answer = node.call("POST", f"/state/{name}/rollback", {"events": [ids[1]]}, WAIT)
+                    self.assertEqual((answer.status, node.state(name).get("gold")), (201, gold), answer)
+
+
 class Regions(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
