@@ -62,6 +62,9 @@ test('simulation-long-fork', simulate, args: ['--homes', '--drains', '--first', 
 # The ids of two earlier incarnations of a region begin with the same four digits, and both are in one vector clock.
 test('simulation-similar-origins', simulate, args: ['--homes', '--drains', '--first', '77123020106', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# A flipped bit makes an aggregate disappear, and a comparison restores it.
+test('simulation-vanished-state', simulate, args: ['--homes', '--drains', '--first', '77123120280', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)
 

@@ -249,9 +249,9 @@ void sim_check_repair(struct sim_world *world) {
     if (world->failed || (!is_outdated && !flip(world, cell))) {
         return;
     }
-    gs_cell_account(damaged->core, cell);                                        /* its size is not the damage, … */
-    (void)gs_indexes_follow(damaged->core, gs_cell_type(cell), gs_cell_id(cell), /* … nor what it is found under */
-                            gs_aggregate_exists(cell->aggregate) ? cell->aggregate : NULL, false);
+    /* Only the state is damaged. Its size, its index entries and whether it is listed must match the new state. */
+    gs_cell_account(damaged->core, cell);
+    (void)gs_cell_relist(damaged->core, cell);
     world->flipped = true;
     sim_judged(world, SIM_CHECK_REPAIR);
     damaged->core->digest->looked[0].changes = damaged->core->digest->changes; /* as if all had been written long ago */
