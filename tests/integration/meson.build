@@ -210,6 +210,8 @@ endif
 foreach t : process_tests
   test(t[0], python3, args: [t[1], globalstate_exe] + t[2], suite: 'integration', timeout: t[3])
 endforeach
-# Builds the previous release from git history, so only `tests/run.sh --all` runs it.
-test('upgrade', python3, suite: 'upgrade', timeout: 1800,
-  args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.current_build_dir() / 'previous'])
+# These tests build earlier releases from git history, once for each build folder.
+foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
+  test(name, python3, suite: 'upgrade', timeout: 1800,
+    args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.project_build_root(), cases])
+endforeach

@@ -6,6 +6,8 @@ from support.cluster import Node
 
 LIBRARY = "".join(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1"))
 assert LIBRARY, "libfaketime is missing: deploy/packages.txt"
+FAKETIME_SETTINGS = {"LD_PRELOAD": LIBRARY, "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                     "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # with it timed waits end at once, and threads spin
 
 
 class TimedNode(Node):
@@ -21,6 +23,4 @@ class TimedNode(Node):
         path = os.path.join(self.directory, "clock")
         if not os.path.exists(path):
             self.set_clock(0)
-        return {**super().environment(), "LD_PRELOAD": LIBRARY, "FAKETIME_TIMESTAMP_FILE": path,
-                "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # with it timed waits end at once, and threads spin
+        return {**super().environment(), **FAKETIME_SETTINGS, "FAKETIME_TIMESTAMP_FILE": path, "FAKETIME_NO_CACHE": "1"}

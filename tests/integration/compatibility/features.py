@@ -6,10 +6,10 @@ not change what a feature writes: add another feature, with the release that int
 import unittest
 from typing import Any
 
-from support.builders import assign, increment, op
+from support.builders import assign, creation, event, increment, op, transaction
 from support.cluster import Cluster
 from support.http_client import token
-from support.players import player, succeed
+from support.players import player, player_id, succeed
 from support.releases import Release
 from support.waits import wait_for_progress
 
@@ -264,13 +264,14 @@ class Actions(Feature):
     since = "0.4.0"
     schemas = {"farm": {"writes": "home"}}
     reads = ("/actions/plant", "/state/farm/ada", "/events/farm/ada")
+    due = 4102444800  # the timers' time, in seconds since 1970
     definition = {"players": True, "args": {"key": {"value": "string"}}, "lib": {"crops": "return {seeds = 3}"},
                   "source": """local crops = require("crops")
         function run(ctx, args)
           ctx.change("farm", "ada", {{op = "increment", path = "/seeds", by = crops.seeds}})
-          ctx.schedule("farm", "ada", args.key, "plant", args, 4102444800000)
+          if ctx.actor ~= "gs.timer" then ctx.schedule("farm", "ada", args.key, "plant", args, %d000) end
           return crops.seeds
-        end"""}
+        end""" % due}
 
     def write(self) -> None:
         succeed(self.eu.call("PUT", "/actions/plant", self.definition))
@@ -282,6 +283,123 @@ class Actions(Feature):
         response = self.us.call("POST", "/actions/plant", {"key": "new"}, WAIT, bearer=player("ada"))
         test.assertEqual((response.json["result"], self.us.state("farm/ada")), (3, {"seeds": 6}))
         test.assertEqual(sorted(timer["key"] for timer in self.us.call("GET", "/timers").json["items"]), ["new", "old"])
+
+
+class ResultsOfCalls(Feature):
+    since = "0.4.0"
+    reads = ("/events/dice/ada",)
+    source = """function run(ctx)
+          local roll = ctx.random(1000000000)
+          ctx.change("dice", "ada", {{op = "append", path = "/rolls", value = roll}})
+          return {roll = roll, player = ctx.player}
+        end"""
+
+    def roll(self, node: Any) -> Any:
+        return succeed(node.call("POST", "/actions/roll", {}, {"Idempotency-Key": "roll"}, bearer=player("ada"))).json
+
+    def write(self) -> None:
+        succeed(self.eu.call("PUT", "/actions/roll", {"players": True, "source": self.source}))
+        self.roll(self.eu)
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            result = self.roll(node)["result"]
+            test.assertEqual((node.state("dice/ada"), result["player"]),
+                             ({"rolls": [result["roll"]]}, player_id("ada")))
+
+
+class LogEntryIds(Feature):
+    """The aggregate stores the ids that the release returned, as a game might."""
+    since = "0.4.0"
+    schemas = {"mailbox": {"fields": {"/mail": {"type": "log", "maxBytes": 10}}}}
+    entries = "/state/mailbox/ada/entries?path=/mail"
+    reads = (entries, "/events/mailbox/ada")
+
+    def write(self) -> None:
+        self.eu.write("mailbox/ada", op("append", "/mail", values=["a", "b", "c"]))
+        ids = [entry["id"] for entry in self.eu.call("GET", self.entries).json["entries"]]
+        self.eu.write("mailbox/ada", op("update", "/mail", id=ids[0], value="A"), assign("/ids", ids))
+        self.eu.write("mailbox/ada", op("delete", "/mail", id=ids[1]))
+        succeed(self.eu.call("POST", "/state/mailbox/ada/rollback", {"toVersion": 2}))
+        self.eu.write("mailbox/ada", assign("/mail", ["A", "b", "C"]))
+
+    def check(self, test: unittest.TestCase) -> None:
+        ids = self.us.state("mailbox/ada")["ids"]
+        self.us.write("mailbox/ada", op("update", "/mail", id=ids[1], value="B"), op("delete", "/mail", id=ids[0]))
+        self.cluster.wait_converged()
+        for node in self.cluster:
+            entries = node.call("GET", self.entries).json["entries"]
+            test.assertEqual((entries[0]["id"], [entry["value"] for entry in entries]), (ids[1], ["B", "C"]))
+        self.rejected(test, "rule_violated", "mailbox/ada", op("append", "/mail", value="a long letter"))
+
+
+class PlayerIds(Feature):
+    """Of three voters, one is banned by player id, and one is erased as an actor."""
+    since = "0.4.0"
+    schemas = {"ballot": {"fields": {"/voters": {"type": "set"}, "/votes": {"type": "map"}}, "access": {
+        "read": ["/voters"], "write": {"/votes/{me}": {"who": ["/voters"], "ops": ["set"]}}, "maxBytes": 4096}}}
+    reads = ("/state/ballot/raid", "/events/ballot/raid")
+
+    def vote(self, node: Any, voter: str, key: str) -> Any:
+        return node.patch("ballot/raid", assign("/votes/" + player_id(key), node.region), bearer=player(voter))
+
+    def write(self) -> None:
+        for voter in ("idp|kim", "idp|bot", "idp|gone"):
+            self.eu.write("ballot/raid", op("add", "/voters", value=player_id(voter)))
+            succeed(self.vote(self.eu, voter, voter))
+        succeed(self.eu.call("POST", f"/subjects/player:{player_id('idp|bot')}/ban", {"reason": "bot"}))
+        succeed(self.eu.call("POST", f"/subjects/player:{player_id('idp|gone')}/erase", {}))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            test.assertEqual(node.call("GET", "/events/ballot/raid").json["events"][5]["actor"], "(erased)")
+            test.assertEqual([self.vote(node, "idp|" + voter, "idp|" + key).status for voter, key in (
+                ("kim", "kim"), ("kim", "bot"), ("bot", "bot"), ("guest", "guest"))], [200, 403, 403, 403])
+
+
+class Ladders(Feature):
+    """Ties, a strike, a second-best score and an attempt."""
+    since = "0.4.0"
+    schemas = {"cup": {"fields": {"/board": {"type": "leaderboard", "ties": "first"}}}}
+    reads = ("/state/cup/gold",)
+
+    def write(self) -> None:
+        self.eu.write("cup/gold", *(op("score", "/board", member=name, to=1) for name in ("ada", "cheater")))
+        self.eu.write("cup/gold", op("reset", "/board", season=1))
+        self.eu.write("cup/gold", op("strike", "/board", member="cheater", season=0))
+        for name, score in (("zed", 50), ("ada", 900), ("ada", 800), ("ada", 50)):
+            self.eu.write("cup/gold", op("score", "/board", member=name, max=score, season=1),
+                          eventType="cheated" if score > 50 else "played")
+
+    def check(self, test: unittest.TestCase) -> None:
+        events = self.us.call("GET", "/events/cup/gold").json["events"]
+        cheats = [each["eventId"] for each in events if each["eventType"] == "cheated"]
+        succeed(self.us.call("POST", "/state/cup/gold/rollback", {"events": cheats}))
+        self.cluster.wait_converged()
+        for node in self.cluster:
+            for query, table in (("", [("zed", 50), ("ada", 50)]), ("&season=0", [("ada", 1)])):
+                page = node.call("GET", "/state/cup/gold/entries?path=/board" + query).json
+                test.assertEqual([(entry["member"], entry["score"]) for entry in page["entries"]], table)
+
+
+class ImportedNamesAndChosenIds(Feature):
+    since = "0.4.0"
+    reads = ("/state/settler/ada", "/state/pet")
+    reward = increment("/gold", 10, once="welcome")
+
+    def write(self) -> None:
+        self.eu.write("emigrant/ada", self.reward)
+        names, = self.eu.call("GET", "/state/emigrant?usedNames=true").json["usedNames"]
+        succeed(self.eu.call("POST", "/events", event("settler/ada", increment("/gold", 10), usedNames=names)))
+        pets = succeed(self.eu.call("POST", "/events", transaction(
+            *(creation("pet", "ada::", assign("/kind", kind)) for kind in ("cat", "dog"))))).json["changes"]
+        self.eu.write("settler/ada", assign("/pets", [pet["aggregateId"] for pet in pets]))
+
+    def check(self, test: unittest.TestCase) -> None:
+        for node in self.cluster:
+            state = node.write("settler/ada", self.reward).json["state"]
+            test.assertEqual((state["gold"], [node.state("pet/" + pet)["kind"] for pet in state["pets"]]),
+                             (10, ["cat", "dog"]))
 
 
 def features_of(release: Release, cluster: Cluster) -> list[Feature]:

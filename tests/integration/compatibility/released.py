@@ -8,6 +8,7 @@ usage: released.py VERSION GLOBALSTATE      writes tests/data/released/COMMIT/cl
 The archive holds `trust`, `expected.json` and for each region its `key`, its `data` directory and, for PostgreSQL, a
 `dump.sql`. No address is in it: nodes that are started from it dial nobody but each other.
 """
+import base64
 import json
 import os
 import signal
@@ -17,10 +18,11 @@ import tarfile
 import time
 
 from features import write_features
-from support.cluster import Cluster, wait_for
+from support.cluster import Cluster, Node, wait_for
+from support.http_client import token
 from support.postgres import Postgres
 from support.releases import BY_VERSION, DATA
-from support.timed_node import TimedNode
+from support.timed_node import FAKETIME_SETTINGS
 
 REGIONS = ("eu-west", "us-east")
 PLAYERS = ("ada", "bob", "cid", "dot", "eva")
@@ -30,10 +32,24 @@ REPEATED = {"aggregateType": "player", "aggregateId": "ada", "eventType": "gift"
             "ops": [{"op": "increment", "path": "/gifts", "by": 1}]}
 
 
+class ShiftedNode(Node):
+    """Its clock has the constant offset of its cluster, which the successors of a split inherit."""
+
+    def environment(self):
+        return {**super().environment(), **FAKETIME_SETTINGS, "FAKETIME": f"{self.cluster.clock_offset:+d}s"}
+
+    def call(self, method, path, body=None, headers=None, bearer=None):
+        """Shifts the expiry time of the token like the clock."""
+        if bearer != "":
+            claims = json.loads(base64.urlsafe_b64decode((bearer or token()).split(".")[1] + "=="))
+            bearer = token(**{**claims, "exp": claims["exp"] + self.cluster.clock_offset})
+        return super().call(method, path, body, headers, bearer)
+
+
 class Released(Cluster):
     def __init__(self, program, server, version, start=True, **settings):
         settings = {"GS_ADVERTISE_ADDR": "off", "GS_START_WAIT": "30000", **settings}  # the lives that there were
-        super().__init__(program, regions=REGIONS, start=False, node_type=TimedNode, **settings)
+        super().__init__(program, regions=REGIONS, start=False, node_type=ShiftedNode, **settings)
         self.server = server
         try:
             with tarfile.open(os.path.join(DATA, version, "cluster.tar.gz")) as archive:
@@ -41,8 +57,7 @@ class Released(Cluster):
             with open(os.path.join(self.directory, "expected.json"), encoding="utf-8") as file:
                 self.expected = json.load(file)
                 made = os.fstat(file.fileno()).st_mtime
-            for node in self:  # at most an hour later: a region forgets requests after a day
-                node.set_clock(min(0, int(made + 3600 - time.time())))
+            self.set_time(made + 3600)  # on any date, idempotency keys are still valid and nothing has expired
             self["us-east"].extra["DATABASE_URL"] = server.create("us-east")
             server.load(os.path.join(self["us-east"].directory, "dump.sql"), "us-east")
             if start:
@@ -50,6 +65,10 @@ class Released(Cluster):
         except BaseException:
             self.close()
             raise
+
+    def set_time(self, seconds):
+        """Nodes that start from now on have a clock that shows this time at present."""
+        self.clock_offset = int(seconds - time.time())
 
 
 def ask(node, path):

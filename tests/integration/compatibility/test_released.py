@@ -7,11 +7,11 @@ import signal
 import sys
 import unittest
 
-from features import features_of
+from features import Actions, features_of
 from released import REPEATED, Released, ask, op, patch
 from support import splitting
 from support.backups import without_incarnations
-from support.cluster import assert_equal_digests, wait_for
+from support.cluster import assert_equal_digests, assert_replicated, wait_for
 from support.postgres import Postgres
 from support.releases import RELEASES
 from support.shard_cluster import shard_of
@@ -97,6 +97,15 @@ class ReleasedData(unittest.TestCase):
                 self.check_store(cluster, cluster["us-east"], server.url("us-east"))
                 self.check_store(cluster, cluster["eu-west"],
                                  f"sqlite:{cluster['eu-west'].directory}/data/globalstate.db")
+
+    def test_pending_timers_fire_once(self):
+        for release in (each for each in RELEASES if each.is_at_least(Actions.since)):
+            with self.subTest(release), Postgres() as server, \
+                    Released(PROGRAM, server, release.commit, start=False) as cluster:
+                cluster.set_time(Actions.due)
+                cluster.start()
+                wait_for("the timer", lambda: cluster["eu-west"].call("GET", "/timers").json["items"] == [], 120)
+                assert_replicated("farm/ada", {"seeds": 6}, *cluster)
 
     def test_conversion_to_postgres(self):
         for release in RELEASES:

@@ -1,8 +1,8 @@
-"""The previous release and the current program in one cluster: a rolling upgrade under writes, and snapshots.
+"""An earlier release and the current program in one cluster: a rolling upgrade under writes, and snapshots.
 
-usage: test_upgrade.py GLOBALSTATE FOLDER [TEST...]
+usage: test_upgrade.py GLOBALSTATE BUILD [TEST...]
 
-The previous release is built from git history in FOLDER, unless the variable PREVIOUS_GLOBALSTATE names its program.
+The releases are built from git history below the build folder BUILD.
 """
 import contextlib
 import os
@@ -19,20 +19,11 @@ from released import write_others, write_players
 from support import builders, standbys
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.postgres import Postgres
-from support.releases import PREVIOUS, ROOT, VERSION
+from support.releases import BY_VERSION, PREVIOUS, ROOT, VERSION
 from support.waits import wait_for
 from support.writers import Writer, Writers
 
-PROGRAM, FOLDER = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
-
-
-def build_previous():
-    source = Path(FOLDER, PREVIOUS.commit)
-    if not (source / "build/build.ninja").exists():
-        PREVIOUS.extract(source)
-        subprocess.run(["meson", "setup", "-Dtests=false", "-Dbuildtype=plain", "build"], cwd=source, check=True)
-    subprocess.run(["ninja", "-j2", "-C", "build", "node/cli/globalstate"], cwd=source, check=True)
-    return source / "build/node/cli/globalstate"
+PROGRAM, BUILD = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 
 
 class UpgradableNode(Node):
@@ -66,10 +57,42 @@ class Buyer(Writer):
         time.sleep(0.02)
 
 
-class Upgrade(unittest.TestCase):
+class FromAnyRelease:
     @classmethod
     def setUpClass(cls):
-        cls.previous = str(os.environ.get("PREVIOUS_GLOBALSTATE") or build_previous())
+        cls.previous = str(cls.release.program(Path(BUILD)))
+
+    def test_rolling_upgrade_with_standbys(self):
+        server = self.enterContext(Postgres())
+        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
+                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
+        first = standbys.start_active(cluster[REGIONS[0]])
+        standbys.write(first, "one")
+        old, new = standbys.start_standby(standbys.add_process(first, "old")), standbys.add_process(first, "new")
+        new.is_upgraded = True
+        standbys.start_standby(new)
+        standbys.wait_standby_count(first, 2)
+        version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
+        if version < len(list(ROOT.glob("sql/postgresql/*.sql"))):
+            with server.dump_locks() as pid:  # the old program hands over to the standby that needs no migration
+                standbys.wait_unfit(new, f"the locks of session {pid} ")
+                self.assertEqual(first.stop(), 0)
+                standbys.wait_active(old)
+            active = old
+        else:
+            old.stop()
+            active = first
+        standbys.write(active, "two")
+        standbys.wait_standby(new)
+        self.assertEqual(active.stop(), 0)
+        standbys.write(standbys.wait_active(new), "three")
+        self.assertEqual(new.state("a/b"), {"n": 3})
+        first.is_upgraded = True
+        standbys.start_standby(first)
+
+
+class FromPrevious(FromAnyRelease, unittest.TestCase):
+    release = PREVIOUS
 
     def start(self, server=None, **settings):
         """A cluster of the previous release, with data of all its features."""
@@ -130,33 +153,27 @@ class Upgrade(unittest.TestCase):
     def test_rolling_upgrade_on_postgresql(self):
         self.roll(self.enterContext(Postgres()))
 
-    def test_rolling_upgrade_with_standbys(self):
-        server = self.enterContext(Postgres())
-        cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
-                                            DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
-        first = standbys.start_active(cluster[REGIONS[0]])
-        standbys.write(first, "one")
-        old, new = standbys.start_standby(standbys.add_process(first, "old")), standbys.add_process(first, "new")
-        new.is_upgraded = True
-        standbys.start_standby(new)
-        standbys.wait_standby_count(first, 2)
-        version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
-        if version < len(list(ROOT.glob("sql/postgresql/*.sql"))):
-            with server.dump_locks() as pid:  # the old program hands over to the standby that needs no migration
-                standbys.wait_unfit(new, f"the locks of session {pid} ")
-                self.assertEqual(first.stop(), 0)
-                standbys.wait_active(old)
-            active = old
-        else:
-            old.stop()
-            active = first
-        standbys.write(active, "two")
-        standbys.wait_standby(new)
-        self.assertEqual(active.stop(), 0)
-        standbys.write(standbys.wait_active(new), "three")
-        self.assertEqual(new.state("a/b"), {"n": 3})
-        first.is_upgraded = True
-        standbys.start_standby(first)
+    def test_features_and_snapshots_between_versions(self):
+        cluster = self.start(regions=REGIONS[:2])
+        cluster[REGIONS[0]].upgrade()
+        cluster.wait_linked()
+        self.check_features(cluster)
+        for _ in range(20):  # a node takes a snapshot only if the log is larger
+            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
+            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
+        cluster.wait_converged()
+        for node in cluster:
+            node.stop()
+            shutil.rmtree(Path(node.directory, "data"))
+            node.start()
+            cluster.wait_converged(120)
+            self.compare(cluster)
+            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
+
+
+class From03(FromAnyRelease, unittest.TestCase):
+    """These cases need a release that lacks a migration, or the feature levels of 0.4."""
+    release = BY_VERSION["0.3.0"]
 
     def test_a_dump_that_begins_during_the_hand_over(self):
         server = self.enterContext(Postgres())
@@ -165,9 +182,6 @@ class Upgrade(unittest.TestCase):
                                             DATABASE_URL=server.url(), GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE))
         old = standbys.start_active(cluster[REGIONS[0]])
         standbys.write(old, "one")
-        version = int(server.query("SELECT max(version) FROM global_state.schema_migrations")[0][0])
-        if version == len(list(ROOT.glob("sql/postgresql/*.sql"))):
-            self.skipTest("this version adds no migration")
         new = standbys.add_process(old, "new", DATABASE_URL=server.url(port=gate.port))
         new.is_upgraded = True
         for old_returns in (True, False):
@@ -207,7 +221,7 @@ class Upgrade(unittest.TestCase):
         wait_for("the feature level", lambda: new.call(*request).status == 200)
         wait_for("the action", lambda: old.call("POST", "/actions/answer").json == {"result": 42})
 
-    def test_schema_directory_and_the_previous_release(self):
+    def test_schema_directory_and_a_node_without_actions(self):
         cluster = self.enterContext(Cluster(self.previous, regions=REGIONS[:1]))
         copy = Path(cluster.directory, "schemas")
 
@@ -263,23 +277,6 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(codes("{me}", f"pl_{0:032}"), ["region_too_old"] * 2)
         old.upgrade()
         wait_for("the feature level", lambda: codes("{me}", f"pl_{0:032}") == [None, None])
-
-    def test_features_and_snapshots_between_versions(self):
-        cluster = self.start(regions=REGIONS[:2])
-        cluster[REGIONS[0]].upgrade()
-        cluster.wait_linked()
-        self.check_features(cluster)
-        for _ in range(20):  # a node takes a snapshot only if the log is larger
-            ticks = [builders.event(f"clock/c{n}", builders.increment("/ticks")) for n in range(1000)]
-            self.assertEqual(cluster[REGIONS[0]].call("POST", "/events", {"events": ticks}).status, 201)
-        cluster.wait_converged()
-        for node in cluster:
-            node.stop()
-            shutil.rmtree(Path(node.directory, "data"))
-            node.start()
-            cluster.wait_converged(120)
-            self.compare(cluster)
-            wait_for("a snapshot in the periodic metrics", lambda: node.metric("gs_snapshot_chunks_total") > 0)
 
 
 if __name__ == "__main__":
