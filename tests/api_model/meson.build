@@ -1,4 +1,7 @@
-test('api_model', python3, args: [files('test_api_model.py'), globalstate_failpoints], suite: 'integration', timeout: 400)
+test('api_model_regressions', python3, suite: 'integration', timeout: 400,
+  args: [files('test_api_model.py'), globalstate_failpoints, '--only-regressions'])
+test('api_model', python3, suite: 'integration', timeout: 400,
+  args: [files('test_api_model.py'), globalstate_failpoints, '--no-regressions'])
 test('api_model_growth', python3, suite: 'integration', timeout: 400,
   args: [files('test_api_model.py'), globalstate_failpoints, '--growth', '--no-regressions'])
 test('single_node', python3, args: [files('test_single_node.py'), globalstate_exe], suite: 'integration', timeout: 400)

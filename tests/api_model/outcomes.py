@@ -1,6 +1,9 @@
 """The ways in which a step can end, other than agreement between the model and the regions."""
+import contextlib
 import json
-from typing import Any
+import shlex
+import sys
+from typing import Any, Iterator
 
 
 class Difference(Exception):
@@ -22,6 +25,17 @@ class Skip(Exception):
 
 class Undetermined(Exception):
     """The docs leave the state open after something that has already happened, so the scenario ends here."""
+
+
+@contextlib.contextmanager
+def repeatable(seed: int) -> Iterator[None]:
+    """If the block fails, prints the command that repeats the whole test."""
+    try:
+        yield
+    except Exception:
+        words = sys.argv if "--seed" in sys.argv else [*sys.argv, "--seed", str(seed)]
+        print(f"again: tests/python {shlex.join(words)}", flush=True)
+        raise
 
 
 def text(value: Any) -> str:

@@ -16,7 +16,7 @@ import scripts
 from features import Coverage
 from generate import draw_faults
 from growth import add_growth
-from outcomes import Difference
+from outcomes import Difference, repeatable
 from recipes import Recipes
 from regions import Regions
 from rounds import Source, play_round, replay
@@ -73,13 +73,14 @@ class Run:
         print(f"round {number}: {len(self.coverage.unmet())} pairs have not met", flush=True)
 
     def play_random(self) -> None:
-        end, number = time.monotonic() + self.options.seconds, 0
+        number = 0
         while not self.failures or self.options.keep_going:
             wants_pairs = self.coverage.unmet() and number < ROUNDS_MAX and not self.failures
-            if time.monotonic() >= end and (number > 0 if self.options.growth else not wants_pairs):
+            has_enough = number >= self.options.rounds
+            if has_enough and (number > 0 if self.options.growth else not wants_pairs):
                 break
             number += 1
-            is_last_pairs = time.monotonic() >= end and len(self.coverage.unmet()) < 20
+            is_last_pairs = has_enough and len(self.coverage.unmet()) < 20
             self.play_random_round(number, SCENARIOS_FOR_LAST_PAIRS if is_last_pairs else SCENARIOS_PER_ROUND)
 
     def report_failure(self, scenarios: list[Scenario], folder: pathlib.Path) -> Difference:
@@ -111,9 +112,11 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", help="the globalstate program")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--seconds", type=float, default=0, help="play random rounds for at least this long")
+    parser.add_argument("--rounds", type=int, default=0, help="play at least this many random rounds")
     parser.add_argument("--script", type=scripts.find, action="append", help="replay only this file or regression")
-    parser.add_argument("--no-regressions", action="store_true", help="play only random rounds")
+    parts = parser.add_mutually_exclusive_group()
+    parts.add_argument("--no-regressions", action="store_true", help="play only random rounds")
+    parts.add_argument("--only-regressions", action="store_true", help="play no random rounds")
     parser.add_argument("--growth", action="store_true", help="split and convert in each round; plays at least one")
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
@@ -124,15 +127,15 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def main() -> None:
-    options, start = parse_options(), time.monotonic()
+def compare(options: argparse.Namespace) -> None:
+    start = time.monotonic()
     print(f"seed {options.seed}", flush=True)
     with Regions(options.program, options.patience) as regions:
         run = Run(regions, options)
         run.replay_files(options.script or ([] if options.no_regressions else sorted(scripts.REGRESSIONS.glob("*"))))
         if not (options.script or options.no_regressions or run.failures) and regions.usage.unused():
             raise AssertionError(f"the model never uses these parts of the OpenAPI document: {regions.usage.unused()}")
-        if not options.script:
+        if not (options.script or options.only_regressions):
             run.play_random()
         run.print_summary(time.monotonic() - start)
         regions.patience = min(regions.patience, SHRINK_PATIENCE_SECONDS)
@@ -141,8 +144,14 @@ def main() -> None:
     if differences:
         error = WaitExpired if all(difference.is_timeout for difference in differences) else AssertionError
         raise error("the regions differ from the model: " + "; ".join(difference.kind for difference in differences))
-    if not (options.script or options.growth) and run.coverage.unmet():
+    if not (options.script or options.only_regressions or options.growth) and run.coverage.unmet():
         raise AssertionError(f"features that never met: {sorted(map(sorted, run.coverage.unmet()))}")
+
+
+def main() -> None:
+    options = parse_options()
+    with repeatable(options.seed):
+        compare(options)
 
 
 if __name__ == "__main__":

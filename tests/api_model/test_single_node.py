@@ -10,7 +10,7 @@ import types
 
 from support.cluster import Cluster, wait_for
 from generate import declare
-from outcomes import text
+from outcomes import repeatable, text
 from schemas import Schema
 from vocabulary import RULES, Vocabulary, op
 
@@ -175,14 +175,7 @@ def first_requests(pair):
     pair.send(node, "PATCH", "/state/owned/a", {"once": "sale", "ops": [op("insert", "/owners", index=0, value="a")]})
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("program", help="the globalstate program")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--games", type=int, default=12)
-    parser.add_argument("--strict", action="store_true", help="do not retry a write that found a region unreachable")
-    parser.add_argument("--keep-going", action="store_true", help="report every game that has a difference")
-    options = parser.parse_args()
+def compare(options):
     failures = 0
     with Cluster(options.program, regions=("solo",)) as single, Cluster(options.program) as cluster:
         cluster.wait_linked()
@@ -201,6 +194,18 @@ def main():
     print(dict(pair.seen))
     assert failures == 0, "a cluster and a single node differ"
     assert pair.seen["PATCH"] > 2 * len(pair.nodes), "no generated write was compared"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", help="the globalstate program")
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--games", type=int, default=12)
+    parser.add_argument("--strict", action="store_true", help="do not retry a write that found a region unreachable")
+    parser.add_argument("--keep-going", action="store_true", help="report every game that has a difference")
+    options = parser.parse_args()
+    with repeatable(options.seed):
+        compare(options)
 
 
 if __name__ == "__main__":
