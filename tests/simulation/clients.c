@@ -289,15 +289,20 @@ static void draw_patience(const struct sim_world *world, const struct sim_call *
     }
 }
 
+static void schedule_call(struct sim_world *world, const struct sim_call *call, uint64_t delay_ms) {
+    struct sim_event event = {.type = SIM_CLIENT, .number = call->number, .epoch = call->attempts};
+    sim_schedule(world, delay_ms, event);
+}
+
 static void retry(struct sim_world *world, const struct sim_call *call) {
-    struct sim_event again = {.type = SIM_CLIENT, .number = call->number};
-    sim_schedule(world, 20 + sim_below(&world->rng, 300), again);
+    schedule_call(world, call, 20 + sim_below(&world->rng, 300));
 }
 
 /* NULL if the call's node is down; the call is then retried later. */
 static struct gs_command *begin_call(struct sim_world *world, struct sim_call *call) {
     struct gs_command *command = draw_command(world, call);
     call->queued = false;
+    call->attempts++;
     call->node = call->moved ? 0 : call->node;
     struct sim_node *node = &world->nodes[call->node];
     if (node->core == NULL) {
@@ -338,10 +343,11 @@ static void run_calls(struct sim_world *world, struct sim_call *first) {
     }
 }
 
-void sim_client_act(struct sim_world *world, uint32_t number) {
+void sim_client_act(struct sim_world *world, uint32_t number, uint64_t attempts) {
     enum { QUEUE_MS = 400 };
     struct sim_call *call = &world->calls[number];
-    if (call->active || call->acked) {
+    /* A queued call can run together with another one, before its own event is due. That event is then obsolete. */
+    if (call->active || call->acked || attempts != call->attempts) {
         return;
     }
     if (!world->plan.queues || call->queued) {
@@ -350,7 +356,7 @@ void sim_client_act(struct sim_world *world, uint32_t number) {
     }
     gs_command_free(draw_command(world, call)); /* chooses the call's node */
     call->queued = true;
-    sim_schedule(world, QUEUE_MS, (struct sim_event){.type = SIM_CLIENT, .number = number});
+    schedule_call(world, call, QUEUE_MS);
 }
 
 /* What is shown to anybody is on the disk. */

@@ -38,8 +38,8 @@ const struct sim_floor sim_floors[SIM_CHECKS] = {
     [SIM_CHECK_ONE_ACTOR] = {"one-actor", .has_own_worlds = true}, /* the same for --drains */
     [SIM_CHECK_CURRENT] = {"current", .has_own_worlds = true},     /* and for --catch-up */
     [SIM_CHECK_IMPORTED] = {"imported", .percent = {0, 80, 0, 0, 0, 0, 0}},
-    [SIM_CHECK_FORMS] = {"forms", .percent = {8, 0, 8, 8, 7, 0, 7}},
-    [SIM_CHECK_NAMES] = {"names", .percent = {5, 0, 0, 0, 0, 0, 0}},
+    [SIM_CHECK_FORMS] = {"forms", .percent = {8, 0, 8, 8, 7, 0, 7}, .needs_mixed_versions = true},
+    [SIM_CHECK_NAMES] = {"names", .percent = {5, 0, 0, 0, 0, 0, 0}, .needs_mixed_versions = true},
     [SIM_CHECK_STEADY] = {"steady", .percent = {5, 5, 0, 25, 2, 80, 6}},
     [SIM_CHECK_MEMBERS] = {"members", .percent = {75, 80, 80, 80, 80, 80, 75}},
     [SIM_CHECK_MEMORY] = {"memory", .percent = {80, 80, 80, 80, 80, 80, 80}},

@@ -563,6 +563,7 @@ int main(int argc, char **argv) {
         return 1;
     }
     struct totals all = add_up(&options, run);
+    all.tally.has_one_version = options.drains; /* see add_drains */
     sim_tally_print(&all.tally, options.kind, stdout);
     bool enough = report(&all, &options);
     return (options.no_floors || sim_tally_meets_floors(&all.tally, options.kind, stdout)) && enough ? 0 : 1;

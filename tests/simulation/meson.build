@@ -33,7 +33,7 @@ test('simulation-verdicts', simulate, args: ['--verdicts', '--first', '1', '--se
 test('simulation-cold', simulate, args: ['--cold', '--first', '1', '--seeds', '300'], suite: 'simulation', timeout: 1200)
 test('simulation-cold-snapshots', simulate, args: ['--cold', '--snapshots', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
 test('simulation-queues', simulate, args: ['--queues', '--first', '1', '--seeds', '100'], suite: 'simulation', timeout: 1200)
-foreach kind : [[], ['--snapshots'], ['--forks'], ['--standbys'], ['--homes', '--drains'], ['--verdicts']]
+foreach kind : [[], ['--snapshots'], ['--forks'], ['--standbys'], ['--homes', '--drains'], ['--verdicts'], ['--queues']]
   test('simulation-catch-up' + ''.join(kind).replace('--', '-'), simulate, args: kind + ['--catch-up', '--first', '1', '--seeds', '50'], suite: 'simulation', timeout: 1200)
 endforeach
 test('simulation-standbys', simulate, args: ['--standbys', '--first', '1', '--seeds', '250'], suite: 'simulation', timeout: 1200)
@@ -64,6 +64,9 @@ test('simulation-similar-origins', simulate, args: ['--homes', '--drains', '--fi
 
 # A flipped bit makes an aggregate disappear, and a comparison restores it.
 test('simulation-vanished-state', simulate, args: ['--homes', '--drains', '--first', '77123120280', '--seeds', '1'], suite: 'simulation', timeout: 120)
+
+# A node that is catching up rejects queued calls many times. Each rejection must cause only one retry.
+test('simulation-queued-retries', simulate, args: ['--queues', '--catch-up', '--first', '3', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
 # Logs that have grown apart for good (apart.c): rare, so one such world is always among them.
 test('simulation-apart', simulate, args: ['--snapshots', '--first', '179543000122', '--seeds', '1'], suite: 'simulation', timeout: 60)

@@ -74,11 +74,15 @@ uint64_t sim_tally_required(uint64_t worlds, uint32_t percent) {
     return covered;
 }
 
+static uint32_t floor_percent(const struct sim_tally *tally, const struct sim_floor *check, enum sim_kind kind) {
+    return check->needs_mixed_versions && tally->has_one_version ? 0 : check->percent[kind];
+}
+
 void sim_tally_print(const struct sim_tally *tally, enum sim_kind kind, FILE *out) {
     (void)fprintf(out, "%-14s %10s %9s %7s %8s\n", "check", "judged", "exempted", "worlds", "required");
     for (int i = 0; i < SIM_CHECKS; i++) {
         const struct sim_counts *counts = &tally->checks[i];
-        uint32_t percent = sim_floors[i].percent[kind];
+        uint32_t percent = floor_percent(tally, &sim_floors[i], kind);
         if (counts->judged == 0 && count_exempted(counts) == 0 && percent == 0) {
             continue;
         }
@@ -94,7 +98,7 @@ void sim_tally_print(const struct sim_tally *tally, enum sim_kind kind, FILE *ou
 bool sim_tally_meets_floors(const struct sim_tally *tally, enum sim_kind kind, FILE *out) {
     bool meets = true;
     for (int i = 0; i < SIM_CHECKS; i++) {
-        uint64_t required = sim_tally_required(tally->worlds, sim_floors[i].percent[kind]);
+        uint64_t required = sim_tally_required(tally->worlds, floor_percent(tally, &sim_floors[i], kind));
         if (tally->checks[i].covered < required) {
             (void)fprintf(out,
                           "FAILED floor: %" PRIu64 " of %" PRIu64 " worlds cover the check \"%s\"; %" PRIu64 " must\n",

@@ -96,6 +96,7 @@ struct sim_floor {
     /* For each kind of run, the percentage of runs (0 to 99) that must exercise the check. */
     uint8_t percent[SIM_KINDS];
     bool has_own_worlds; /* A separate test program runs the check, and enforces its own minimum coverage. */
+    bool needs_mixed_versions;
 };
 
 extern const struct sim_floor sim_floors[SIM_CHECKS];
@@ -113,6 +114,7 @@ struct sim_counts {
 
 struct sim_tally {
     uint64_t worlds;
+    bool has_one_version; /* The options rule out mixed versions, so the checks that need them have no floor. */
     struct sim_counts checks[SIM_CHECKS];
 };
 

@@ -60,6 +60,19 @@ static void test_a_check_that_exempts_most_cases_fails(void **state) {
     assert_false(report(&most, text));
 }
 
+static void test_one_version_lifts_only_the_floors_of_mixed_versions(void **state) {
+    struct sim_tally tally = {0};
+    char text[TEXT_MAX];
+    (void)state;
+    add_worlds(&tally, 1000, 1, 0);
+    tally.checks[SIM_CHECK_FORMS].covered = tally.checks[SIM_CHECK_NAMES].covered = 0;
+    assert_false(report(&tally, text));
+    tally.has_one_version = true;
+    assert_true(report(&tally, text));
+    tally.checks[SIM_CHECK_CHAIN].covered = 0;
+    assert_false(report(&tally, text));
+}
+
 static void test_jobs_are_summed_by_reason(void **state) {
     struct sim_tally jobs[2] = {{0}, {0}};
     struct sim_tally sum = {0};
@@ -106,6 +119,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_check_without_cases_fails),
         cmocka_unit_test(test_a_check_that_exempts_most_cases_fails),
+        cmocka_unit_test(test_one_version_lifts_only_the_floors_of_mixed_versions),
         cmocka_unit_test(test_jobs_are_summed_by_reason),
         cmocka_unit_test(test_required_worlds),
         cmocka_unit_test(test_every_check_has_a_floor),

@@ -196,7 +196,7 @@ static void dispatch(struct sim_world *world, struct sim_event *event) {
         sim_deliver(world, event);
         break;
     case SIM_CLIENT:
-        sim_client_act(world, (uint32_t)event->number);
+        sim_client_act(world, (uint32_t)event->number, event->epoch);
         break;
     case SIM_FAULT:
         sim_fault(world);

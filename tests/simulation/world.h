@@ -199,6 +199,7 @@ struct sim_call {
     bool moved;      /* its region was retired */
     bool leads_back; /* a rollback */
     uint64_t epoch;
+    uint64_t attempts;          /* that have begun; the `epoch` of its current SIM_CLIENT event */
     struct gs_command *command; /* owned while active */
     uint32_t writes;            /* 0: a read */
     struct sim_item items[SIM_ITEMS_MAX];
@@ -581,7 +582,7 @@ void sim_once_add_reward(struct gs_command *command);
 void sim_once_name_change(struct gs_command *command);
 void sim_once_close(struct sim_world *world);
 
-void sim_client_act(struct sim_world *world, uint32_t number);
+void sim_client_act(struct sim_world *world, uint32_t number, uint64_t attempts);
 void sim_client_answered(struct sim_world *world, struct sim_node *node, struct gs_command *command);
 void sim_client_crashed(struct sim_world *world, const struct sim_node *node);
 /* A view is published, or taken back. */
