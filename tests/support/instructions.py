@@ -3,6 +3,10 @@
 One client sends each request after the previous response, so every write has its own commit. A count covers the calls
 of the listed functions, and not the threads' periodic work. It is the least of several rounds, because a timer can
 expire within a call.
+
+Callgrind counts `rep stosb` and `rep movsb` once for each byte, and glibc uses them above a size that depends on the
+processor. The profiled node therefore runs without them, and without MALLOC_PERTURB_, which fills every block. Counts
+still vary by a few percent with the layout of the heap, so a budget is a measured count plus MARGIN.
 """
 import collections
 import os
@@ -12,6 +16,8 @@ from support.cluster import Cluster, Node
 from support.waits import wait_for_progress
 
 ROUNDS, REQUESTS = 5, 20
+MARGIN = 0.2
+TUNABLES = ":".join(f"glibc.cpu.x86_rep_{name}_threshold=0x7fffffff" for name in ("stosb", "movsb"))
 # A request to this route makes callgrind write the counts since the previous one.
 MARKER, MARKER_HANDLER = "/health/live", "gs_handle_get_health_live"
 
@@ -21,6 +27,10 @@ PARTS = {
     "signature": {"gs_sign"},
     "store": {"gs_sqlite_append"},
 }
+
+
+def budget_of(measured):
+    return round(measured * (1 + MARGIN))
 
 
 def read_calls(path):
@@ -54,6 +64,9 @@ def is_complete(path):
 
 
 class ProfiledNode(Node):
+    def environment(self):
+        return {**super().environment(), "MALLOC_PERTURB_": "0", "GLIBC_TUNABLES": TUNABLES}
+
     def command(self):
         *guard, program, serve = super().command()
         return [*guard, "valgrind", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",

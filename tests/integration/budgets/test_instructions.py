@@ -2,21 +2,21 @@
 
 usage: test_instructions.py GLOBALSTATE
 
-instructions.py describes the method. The budgets are for GCC 12 at -O2, and leave about 30% of headroom.
+support/instructions.py describes the method and the margin. The counts were measured with GCC 12 at -O2.
 """
 import contextlib
 import sys
 import unittest
 
-from support.instructions import Profiler
+from support.instructions import Profiler, budget_of
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 PLAYER = "/state/player/ada"
 CREATE = {"gold": 100, "name": "Ada", "level": 3}
 WRITE = {"ops": [{"op": "increment", "path": "/coins", "by": 1}]}
-READ_BUDGET = {"front": 22_500}
-WRITE_BUDGET = {"front": 44_000, "loop": 70_000, "signature": 300_000, "store": 42_000}
+READ_COUNTS = {"front": 17_300}
+WRITE_COUNTS = {"front": 33_600, "loop": 58_300, "signature": 233_300, "store": 31_300}
 
 
 class Instructions(unittest.TestCase):
@@ -26,8 +26,9 @@ class Instructions(unittest.TestCase):
         write = profiler.measure("PATCH", PLAYER, WRITE)
         read = profiler.measure("GET", PLAYER)
         print(f"instructions of a cached read: {read}; of a write: {write}", file=sys.stderr)
-        for name, counts, budgets in (("read", read, READ_BUDGET), ("write", write, WRITE_BUDGET)):
-            for part, budget in budgets.items():
+        for name, counts, measured in (("read", read, READ_COUNTS), ("write", write, WRITE_COUNTS)):
+            for part, count in measured.items():
+                budget = budget_of(count)
                 with self.subTest(request=name, part=part):
                     self.assertLessEqual(counts[part], budget)
                     self.assertGreater(counts[part], budget // 4, "a function was renamed, or the budget is outdated")

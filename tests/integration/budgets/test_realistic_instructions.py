@@ -4,8 +4,8 @@ usage: test_realistic_instructions.py GLOBALSTATE
 
 support/instructions.py describes the method. Each purchase of a round changes another player, so no two share the work
 that follows a change. "core" covers every step of the core until that work has ended. It omits signatures, and
-checkpoints, which depend on the clock. The budgets are for GCC 12 at -O2. The test run sets MALLOC_PERTURB_, which adds
-about 15,000 instructions to "front".
+checkpoints, which depend on the clock. It includes the ticks of the core's modules, whose number grows with the elapsed
+time, so the runner runs this test alone. The counts were measured with GCC 12 at -O2.
 """
 import contextlib
 import sys
@@ -13,18 +13,18 @@ import unittest
 import uuid
 
 from support import realistic
-from support.instructions import Profiler, count_parts, read_calls
+from support.instructions import Profiler, budget_of, count_parts, read_calls
 from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 PLAYERS, ROUNDS = 8, 3
 RESPONSES = {"default": ({}, 200), "minimal": ({"Prefer": "return=minimal"}, 204), "action": ({}, 200)}
-BUDGETS = {  # by inventory entries and response
-    (20, "default"): {"front": 87_000, "core": 290_000},
-    (20, "minimal"): {"front": 87_000, "core": 235_000},
-    (200, "default"): {"front": 87_000, "core": 290_000},
-    (200, "minimal"): {"front": 87_000, "core": 235_000},
-    (200, "action"): {"front": 60_000, "core": 380_000},
+COUNTS = {  # by inventory entries and response
+    (20, "default"): {"front": 61_700, "core": 236_000},
+    (20, "minimal"): {"front": 62_900, "core": 195_000},
+    (200, "default"): {"front": 61_600, "core": 202_000},
+    (200, "minimal"): {"front": 62_900, "core": 161_000},
+    (200, "action"): {"front": 35_200, "core": 247_000},
 }
 ACTION_RATIO = 1.5  # of a whole request, with its signature and commit, to the PATCH with the minimal response
 
@@ -59,7 +59,7 @@ class RealisticInstructions(unittest.TestCase):
 
     def test_budgets(self):
         totals = {}
-        for (items, response), budgets in BUDGETS.items():
+        for (items, response), measured in COUNTS.items():
             paths = [f"/state/player/p{items}-{number}" for number in range(PLAYERS)]
             for path in paths if response == "default" else []:
                 self.assertEqual(self.call("PUT", path, realistic.player(items)).status, 201)
@@ -68,9 +68,9 @@ class RealisticInstructions(unittest.TestCase):
             counts = {part: min(one[part] for one in rounds) // PLAYERS for part in rounds[0]}
             totals[items, response] = counts["request"]
             print(f"instructions of a purchase, {items} items, {response} response: {counts}", file=sys.stderr)
-            for part, budget in budgets.items():
+            for part, count in measured.items():
                 with self.subTest(items=items, response=response, part=part):
-                    self.assertLessEqual(counts[part], budget)
+                    self.assertLessEqual(counts[part], budget_of(count))
                     self.assertGreater(counts[part], 0, "a function was renamed")
         self.assertLessEqual(totals[200, "action"], ACTION_RATIO * totals[200, "minimal"])
 
