@@ -4,7 +4,10 @@ The runner gives a test a second try only if WaitExpired, or the timeout of a so
 failure. WaitExpired is therefore reserved for failures that a slow machine explains and a wrong value does not.
 """
 import contextlib
+import os
 import time
+
+IS_UNTIMED = "TEST_UNTIMED" in os.environ
 
 
 class WaitExpired(AssertionError):
@@ -36,8 +39,18 @@ def wait_for_progress(what, condition, seconds=30, every=0.05):
     return _poll(WaitExpired, what, condition, seconds, every)
 
 
+def timed(case):
+    """Marks a test case whose result depends on speed. The default run omits it, and the full run adds it."""
+    return None if IS_UNTIMED else case
+
+
+def _require_timed_run():
+    assert not IS_UNTIMED, "this case depends on speed, so it needs @timed in a test of the default run"
+
+
 def in_time(seconds, limit, what="the operation"):
     """Checks the duration of a wait that has ended, for tests that show that something does not block."""
+    _require_timed_run()
     if seconds >= limit:
         raise WaitExpired(f"not within {limit} s: {what} took {seconds:.2f} s")
 
@@ -48,6 +61,7 @@ def within(limit):
 
     Yields `expect(seen, wanted, later)`, which compares two values, or two lists item by item. `later` lists the values
     that are correct after the limit. Only such a value, seen after the limit, counts as an expired wait."""
+    _require_timed_run()
     begun = time.monotonic()
 
     def expect(seen, wanted, later):
