@@ -34,6 +34,27 @@ static size_t count_bytes(struct measuring *measuring, struct gs_slice value) {
     return measuring->json.length;
 }
 
+/* The characters of all strings and names in an array or object. Every nested value counts at least one, so that the
+ * result also bounds the size. */
+static size_t count_nested_characters(struct gs_slice value) {
+    struct gs_reader reader;
+    size_t count = 0;
+    gs_reader_init(&reader, value.bytes, value.length);
+    reader.nodes_left = UINT32_MAX;
+    while (reader.error == 0 && reader.at != reader.end) {
+        const enum gs_kind kind = gs_peek_kind(&reader);
+        if (kind == GS_KIND_ARRAY) {
+            count += gs_read_array(&reader, UINT32_MAX);
+        } else if (kind == GS_KIND_MAP) {
+            count += 2 * (size_t)gs_read_map(&reader, UINT32_MAX);
+        } else {
+            const uint32_t characters = gs_size_count_characters(gs_skip_value(&reader));
+            count += characters > 0 ? characters - 1 : 0; /* its container has counted one */
+        }
+    }
+    return count;
+}
+
 static void add_value(struct measuring *measuring, struct gs_slice value, struct excess *excess) {
     const enum gs_kind kind = gs_value_kind(value);
     size_t size = 0;
@@ -42,7 +63,8 @@ static void add_value(struct measuring *measuring, struct gs_slice value, struct
         size = count_bytes(measuring, value);
         max = measuring->field->rule->max_bytes;
     } else if (measuring->limit == GS_SIZE_CHARACTERS) {
-        size = gs_size_count_characters(value);
+        const bool is_nested = !gs_is_scalar(value) && measuring->field->rule->type == GS_TYPE_REGISTER;
+        size = is_nested ? count_nested_characters(value) : gs_size_count_characters(value);
         max = measuring->field->rule->max_length;
     } else if (kind != GS_KIND_STR && kind != GS_KIND_NIL) {
         size = gs_is_scalar(value) ? 1 : count_bytes(measuring, value); /* an existing number may gain digits */

@@ -10,8 +10,8 @@
 #include <globalstate/schema.h>
 
 enum gs_size_limit {
-    GS_SIZE_STRINGS_ONLY, /* maxLength: a value must be a string or null */
-    GS_SIZE_CHARACTERS,   /* maxLength: limits the number of characters in a string */
+    GS_SIZE_STRINGS_ONLY, /* maxLength: an element must be a string or null */
+    GS_SIZE_CHARACTERS,   /* maxLength: limits the number of characters in a string, or in a register's array */
     GS_SIZE_BYTES         /* maxBytes: limits the size of a value in bytes */
 };
 

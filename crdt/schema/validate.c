@@ -250,7 +250,7 @@ static int validate_sizes(const struct validation *validation, const struct item
                                    .delta = validation->delta,
                                    .preview = validation->preview};
     int error = in_characters || in_bytes ? list_changes(validation, item, &field) : 0;
-    if (error == 0 && in_characters && rule->value == GS_SCHEMA_ANY) {
+    if (error == 0 && in_characters && rule->value == GS_SCHEMA_ANY && rule->type != GS_TYPE_REGISTER) {
         error = validate_size(&field, GS_SIZE_STRINGS_ONLY, violations);
     }
     if (error == 0 && in_characters && violations->count == count) {

@@ -21,6 +21,14 @@ def exceeds(limit: Optional[float], old: Any, new: Any, sign: int = 1) -> bool:
     return not is_number(old) or sign * new > sign * old
 
 
+def characters(value: Any) -> int:
+    """The length of a register's value. In an array, every nested value and name counts at least one."""
+    if not isinstance(value, (list, dict)):
+        return len(value) if isinstance(value, str) else 0
+    parts = [*value, *value.values()] if isinstance(value, dict) else value
+    return sum(max(1, len(part)) if isinstance(part, str) else 1 + characters(part) for part in parts)
+
+
 def broken_by(field: dict[str, Any], old: Any, new: Any, is_created: bool) -> Iterator[str]:
     if field.get("required") and new is ABSENT and (is_created or old is not ABSENT):
         yield "required"
@@ -34,7 +42,8 @@ def broken_by(field: dict[str, Any], old: Any, new: Any, is_created: bool) -> It
         yield "min"
     if exceeds(field.get("maxSize"), size(old, (list, dict)), size(new, (list, dict))):
         yield "maxSize"
-    if exceeds(field.get("maxLength"), size(old, (str,)), size(new, (str,))):
+    if exceeds(field.get("maxLength"), *(characters(each) if field["type"] == "register" and isinstance(each, list)
+                                         else size(each, (str,)) for each in (old, new))):
         yield "maxLength"
     if field.get("value") == "integer" and new is not ABSENT and not is_int(whole(new)):
         yield "value"

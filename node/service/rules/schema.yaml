@@ -198,7 +198,7 @@ SchemaField:
     value: {type: string, enum: [string, integer, number, boolean], description: "The required value type of a `register`, `mvregister`, `max` or `min` field."}
     required: {type: boolean, description: "If `true`, the write that creates the aggregate must set this field, and the field cannot be removed."}
     immutable: {type: boolean, description: "If `true`, the field cannot be changed after it has been set."}
-    maxLength: {type: integer, minimum: 1, description: "The maximum number of characters in a register, or in each element of a set, list, log or mvregister. Values other than strings and null are rejected."}
+    maxLength: {type: integer, minimum: 1, description: "The maximum number of characters in a register, or in each element of a set, list, log or mvregister. An element must be a string or null. A register may also hold a number, a boolean, or an array whose contents together fit the limit."}
     maxBytes: {type: integer, minimum: 1, description: "The maximum size, as compact JSON, of a register, of each element of a set, list, log or mvregister, or of a map with all its nested fields."}
     maxSize: {type: integer, minimum: 1, description: "The maximum number of elements in a collection."}
     ties: {type: string, enum: [first], description: "Ranks equal scores of a leaderboard by who reached them first, instead of by name."}
