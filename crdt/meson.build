@@ -36,6 +36,7 @@ crdt_lib = static_library(
     'base/memory.c',
     'base/ordered.c',
     'base/time_text.c',
+    'delta/attempts.c',
     'delta/decode.c',
     'delta/encode.c',
     'delta/json.c',

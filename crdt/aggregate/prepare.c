@@ -243,6 +243,18 @@ static gs_hlc find_reached(const struct gs_preparing *preparing, const struct gs
 
 enum { ATTEMPT_BYTES_MAX = 1024 }; /* of the value, which no rule of a schema limits */
 
+static int add_attempt(struct gs_preparing *preparing, struct gs_change change) {
+    if (gs_arena_grow(preparing->arena, &preparing->attempts, preparing->attempt_count, &preparing->attempt_capacity, 1,
+                      sizeof(change)) != 0) {
+        return GS_ENOMEM;
+    }
+    change.dots = NULL;
+    change.dot_count = 0;
+    change.index = preparing->next_index;
+    preparing->attempts[preparing->attempt_count++] = change;
+    return 0;
+}
+
 /* Records a change that has no effect, if `op` is the client's own and not one that another op was expanded into. */
 static int record_attempt(struct gs_preparing *preparing, const struct gs_op *op, struct gs_change *change) {
     if (!preparing->stamp->records_attempts || !preparing->ops || op != &preparing->ops[preparing->number] ||
@@ -250,13 +262,7 @@ static int record_attempt(struct gs_preparing *preparing, const struct gs_op *op
         change->value.length > ATTEMPT_BYTES_MAX) {
         return 0;
     }
-    if (gs_arena_grow(preparing->arena, &preparing->attempts, preparing->attempt_count, &preparing->attempt_capacity, 1,
-                      sizeof(*change)) != 0) {
-        return GS_ENOMEM;
-    }
-    change->index = preparing->next_index;
-    preparing->attempts[preparing->attempt_count++] = *change;
-    return 0;
+    return add_attempt(preparing, *change);
 }
 
 /* A schema checks only the winner, which bounds the other values on one side. This checks the opposite limit. */
@@ -288,6 +294,7 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
     if (result == 0 && is_out_of_range(preparing, &change)) {
         return 0;
     }
+    const bool is_ineffective = result == 0;
     if (result == 0 && store && preparing->stamp->records_attempts && (info->traits & GS_KIND_BEST) && !op->again) {
         result = ops->resolve_runner_up(store, preparing->arena, &change);
     }
@@ -306,6 +313,9 @@ int gs_preparing_resolve_field(struct gs_preparing *preparing, const struct gs_o
         return GS_ENOMEM;
     }
     if ((info->parts & GS_PART_VALUE) && normalize_integer(preparing, (int)info->type, &change) != 0) {
+        return GS_ENOMEM;
+    }
+    if (is_ineffective && add_attempt(preparing, change) != 0) { /* see gs_change_is_runner_up */
         return GS_ENOMEM;
     }
     result = result > 0 ? result : resolve_drawing(preparing, op, field, &change);

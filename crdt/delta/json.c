@@ -5,6 +5,7 @@
 #include "crdt/types/release.h"
 #include "crdt/types/type.h"
 
+#include <globalstate/attempts.h>
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
 #include <globalstate/timers.h>
@@ -66,7 +67,8 @@ void gs_delta_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
     const char *separator = "";
     gs_buffer_byte(out, '[');
     for (uint32_t i = 0; i < delta->count; i++) {
-        if (!gs_once_is_markers(delta->changes[i].once) && !gs_path_is_timer(&delta->changes[i].path)) {
+        if (!gs_once_is_markers(delta->changes[i].once) && !gs_path_is_timer(&delta->changes[i].path) &&
+            !gs_change_is_runner_up(&delta->changes[i], delta)) {
             struct gs_change shown = delta->changes[i];
             shown.member = has_derived_name(&shown, name) ? (struct gs_slice){0} : shown.member;
             gs_buffer_text(out, separator);

@@ -1,6 +1,7 @@
 # The headers of the CRDT library. clients/c/src installs those of the client, and error.h.
 install_headers(
   'aggregate.h',
+  'attempts.h',
   'codec.h',
   'context.h',
   'delta.h',

@@ -1,5 +1,6 @@
 #include "node/history/past.h"
 
+#include <globalstate/attempts.h>
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
@@ -76,6 +77,10 @@ static int write_change(const struct gs_past *past, const struct gs_past_record 
         }
         gs_delta_write_json(hidden ? &none : &change->delta, out);
     }
+    if (error == 0 && ops && change->delta.attempt_count > 0) {
+        gs_json_name(out, "attempts");
+        gs_attempts_write_json(&change->delta, out);
+    }
     if (error == 0 && change->delta.erases) {
         gs_json_bool(out, "erased", true);
     }
@@ -107,13 +112,6 @@ static void write_others(const struct gs_event *event, const struct gs_past_only
     gs_json_end_array(out);
 }
 
-static void write_attempts(const struct gs_delta *delta, struct gs_buffer *out) {
-    if (delta->attempt_count > 0) {
-        gs_json_name(out, "attempts");
-        gs_delta_write_json(&(struct gs_delta){.changes = delta->attempts, .count = delta->attempt_count}, out);
-    }
-}
-
 static int write_one(const struct gs_past *past, const struct gs_past_record *record, uint32_t number,
                      const struct gs_past_only *only, const struct gs_past_filter *filter, struct gs_buffer *out) {
     const struct gs_event *event = &record->events[number];
@@ -121,7 +119,6 @@ static int write_one(const struct gs_past *past, const struct gs_past_record *re
     for (uint32_t i = 0; i < event->change_count; i++) {
         if (is_only(only, &event->changes[i])) {
             int error = write_change(past, record, index + i, &event->changes[i], true, out);
-            write_attempts(&event->changes[i].delta, out);
             if (error == 0 && event->change_count > 1) {
                 write_others(event, only, filter, out);
             }

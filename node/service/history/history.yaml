@@ -122,7 +122,7 @@ PastEvent:
     attempts:
       allOf: [{$ref: "#/components/schemas/Ops"}]
       description: >-
-        In the history of an aggregate, the operations that changed nothing, such as a score below the member's best.
+        The operations that changed nothing, such as a score below the member's best.
         They take effect if a rollback cancels the event that made them ineffective.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}

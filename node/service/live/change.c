@@ -4,6 +4,7 @@
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/player.h"
 
+#include <globalstate/attempts.h>
 #include <globalstate/json_document.h>
 #include <globalstate/timers.h>
 
@@ -37,6 +38,9 @@ static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask,
     bool touched = ask->query->field_count == 0 || delta->erases ||
                    gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
+        if (gs_change_is_runner_up(&delta->changes[i], delta)) {
+            continue;
+        }
         struct gs_spellings spellings = {.schema = &renames, .of = &delta->changes[i].path};
         while (!touched && !gs_path_is_timer(spellings.of) && gs_spellings_next(&spellings)) {
             touched = meets_field(ask->query, &spellings.path, &text);

@@ -44,7 +44,7 @@ export type BatchedEventWithPrefix = NewEventWithPrefix | NewEventOverSeveralWit
 export type CancelledEvent = { eventId: string; version: Count; timestamp: Time; region: Region; eventType: Name;
     actor: string; alsoChanged: Array<{ aggregateType: Name; aggregateId: Name }> };
 export type Change = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock;
-    once?: ChangeName; ops: Ops; erased?: boolean };
+    once?: ChangeName; ops: Ops; attempts?: Ops; erased?: boolean };
 export type ChangeName = string;
 export type Check = { status: "ok" | "degraded" | "down" | "starting" | "off" | "suspect" | "wrong";
     [key: string]: unknown };
