@@ -143,6 +143,7 @@ core_lib = static_library(
     'rules/access_match.c',
     'rules/access_parse.c',
     'rules/accessors.c',
+    'rules/check_ops.c',
     'rules/checks.c',
     'rules/contradictions.c',
     'rules/gains.c',

@@ -195,6 +195,23 @@ void gs_room_watch(lua_State *lua) {
     lua_sethook(lua, count, LUA_MASKCOUNT, COUNT_EVERY);
 }
 
+static void trace(lua_State *lua, lua_Debug *frame) {
+    static const uint64_t fnv_prime = 0x100000001b3;
+    struct gs_scripts *scripts = gs_room_of(lua);
+    const bool is_line = frame->event == LUA_HOOKLINE;
+    scripts->trace = (scripts->trace ^ (is_line ? (uint64_t)frame->currentline : 0)) * fnv_prime;
+    if (!is_line && ++scripts->uncharged == COUNT_EVERY) {
+        scripts->uncharged = 0;
+        gs_room_spend_instructions(lua, COUNT_EVERY);
+    }
+}
+
+void gs_room_trace(struct gs_scripts *scripts) {
+    scripts->trace = 0xcbf29ce484222325; /* FNV-1a */
+    scripts->uncharged = 0;
+    lua_sethook(scripts->lua, trace, LUA_MASKCOUNT | LUA_MASKLINE, 1);
+}
+
 int gs_room_fail(lua_State *lua, const char *format, ...) {
     char reason[REASON_MAX];
     va_list arguments;

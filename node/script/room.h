@@ -50,6 +50,8 @@ struct gs_scripts {
     int64_t clock_due;    /* The clock is read when `steps_left` falls below this. */
     uint64_t clock_us;    /* The last reading, or 0. */
     uint64_t elapsed_us;
+    uint64_t trace; /* see gs_room_trace */
+    int uncharged;  /* The instructions of a traced run that have not been charged yet. */
 };
 
 /* The sandbox's allocator (a lua_Alloc). `context` is the gs_scripts. */
@@ -63,6 +65,8 @@ void gs_room_free(struct gs_scripts *scripts, struct gs_room_image *image);
 
 /* Installs the hook that counts instructions in a new state. */
 void gs_room_watch(lua_State *lua);
+/* Until the sandbox is restored, hashes the lines that run, and their numbers of instructions, into `trace`. */
+void gs_room_trace(struct gs_scripts *scripts);
 
 /* Returns the sandbox that contains the state. */
 struct gs_scripts *gs_room_of(lua_State *lua);

@@ -160,16 +160,18 @@ struct event_source {
     uint8_t names[80]; /* those that are there, as a canonical array */
 };
 
-enum { EVENT_MEMBERS = 8 };
-static const char *const member_names[EVENT_MEMBERS] = {"actor",  "eventType", "aggregateType", "aggregateId",
-                                                        "region", "data",      "time",          "ops"};
+enum { MEMBER_OPS = 7, MEMBER_ATTEMPTS, EVENT_MEMBERS };
+static const char *const member_names[EVENT_MEMBERS] = {"actor", "eventType", "aggregateType", "aggregateId", "region",
+                                                        "data",  "time",      "ops",           "attempts"};
 
-/* Whether the event has the member; `ops` has a value only once it is asked for. */
+/* Whether the event has the member; `ops` and `attempts` have values only once they are asked for. */
 static bool has_member(const struct gs_script_event *event, size_t index, struct gs_slice *ret_value) {
     const struct gs_slice values[EVENT_MEMBERS] = {event->actor,  event->event_type, event->type, event->id,
                                                    event->region, event->data,       event->time, {0}};
     *ret_value = values[index];
-    return index == EVENT_MEMBERS - 1 ? event->ops != NULL : values[index].length > 0;
+    return index == MEMBER_OPS        ? event->ops != NULL
+           : index == MEMBER_ATTEMPTS ? event->attempts != NULL
+                                      : values[index].length > 0;
 }
 
 static int find_in_event(void *context, const struct gs_path *path, struct gs_script_found *ret_found) {
@@ -179,7 +181,9 @@ static int find_in_event(void *context, const struct gs_path *path, struct gs_sc
     for (size_t i = 0; i < EVENT_MEMBERS; i++) {
         if (gs_slice_is(path->names[0], member_names[i]) && has_member(event, i, &found.value)) {
             found.kind = GS_SCRIPT_VALUE;
-            error = found.value.length == 0 ? event->ops(event->context, &found.value) : 0;
+            error = i == MEMBER_OPS        ? event->ops(event->context, &found.value)
+                    : i == MEMBER_ATTEMPTS ? event->attempts(event->context, &found.value)
+                                           : 0;
         }
     }
     *ret_found = found;
@@ -278,7 +282,13 @@ int gs_script_run(const struct gs_script *script, const struct gs_script_source 
     lua_pushcfunction(lua, call_check);
     lua_insert(lua, 2);
     lua_pushlightuserdata(lua, &call);
+    if (event->trace != NULL) {
+        gs_room_trace(scripts);
+    }
     int status = lua_pcall(lua, 2, 1, 1);
+    if (event->trace != NULL) {
+        *event->trace = scripts->trace;
+    }
     if (status != LUA_OK) {
         return report(scripts, status, GS_ECHECK, problem);
     }

@@ -66,6 +66,9 @@ struct gs_script_event {
     void *context;
     /* Supplies event.ops on demand, under the contract of gs_script_source. If it is NULL, event.ops is nil. */
     int (*ops)(void *context, struct gs_slice *ret_ops);
+    int (*attempts)(void *context, struct gs_slice *ret_attempts); /* the same for event.attempts */
+    /* If not NULL, receives a hash of the run's control flow, even if the script fails. This slows the run. */
+    uint64_t *trace;
 };
 
 /* The violations that a check returned, if any. The texts are UTF-8 and stay valid until the next call with the same

@@ -144,6 +144,7 @@ process_tests = [
   ['cache', files('cache/test_cache.py'), [], 300],
   ['redis_health', files('cache/test_redis_health.py'), [], 180],
   ['audit_aggregates', files('access/test_audit_aggregates.py'), [], 120],
+  ['checked_edits', files('schemas/test_checked_edits.py'), [], 120],
   ['sizes', files('schemas/test_sizes.py'), [], 120],
   ['whole_floats', files('api/test_whole_floats.py'), [], 120],
   ['action_execution', files('actions/test_execution.py'), [], 300],

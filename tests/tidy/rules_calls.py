@@ -34,7 +34,7 @@ JSON_WRITERS = r"gs_json_(?!parse)\w+|gs_render_\w+|gs_document_write\w*|gs_\w+_
 JSON_IN_CORE = tuple(
     f"node/core/{name}.c"
     for name in ("state/cell_view", "volatile/cells", "show/read", "jobs/job_json", "compare/verify",
-                 "compare/field_diff", "show/books", "rules/checks", "actions/entries", "actions/produce")
+                 "compare/field_diff", "show/books", "rules/check_ops", "actions/entries", "actions/produce")
 )
 
 

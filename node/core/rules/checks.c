@@ -2,6 +2,7 @@
 
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
+#include "node/core/rules/check_ops.h"
 #include "node/core/rules/private.h"
 #include "node/core/write/prepare.h"
 #include "node/model/command.h"
@@ -130,25 +131,6 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     return error != 0 ? error : kept;
 }
 
-struct telling {
-    const struct gs_delta *delta;
-    struct gs_arena *arena;
-};
-
-/* Lists the ops in the format of the history API. */
-static int list_ops(void *context, struct gs_slice *ret_ops) {
-    const struct telling *telling = context;
-    struct gs_buffer json = {0};
-    struct gs_buffer ops = {0};
-    gs_delta_write_json(telling->delta, &json);
-    int error = json.failed != 0
-                    ? json.failed
-                    : gs_json_parse_rounded((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 4, &ops, NULL);
-    gs_buffer_close(&json);
-    int kept = move_to_arena(&ops, telling->arena, ret_ops);
-    return error != 0 ? error : kept;
-}
-
 static struct gs_slice text_value(struct gs_slice text, struct gs_arena *arena) {
     struct gs_buffer value = {0};
     struct gs_slice kept = {0};
@@ -195,6 +177,60 @@ static int add(struct gs_violations *violations, struct gs_slice text) {
     return 0;
 }
 
+static bool has_update(const struct gs_delta *delta) {
+    bool found = false;
+    for (uint32_t i = 0; i < delta->count && !found; i++) {
+        found = delta->changes[i].kind == GS_OP_UPDATE;
+    }
+    return found;
+}
+
+/* The arguments of a check, which may run several times. */
+struct invocation {
+    const struct gs_script_calls *calls;
+    const struct gs_script *script;
+    const struct gs_script_source *before, *after;
+    const struct gs_script_event *event;
+    struct gs_check_ops *ops;
+};
+
+static int invoke(const struct invocation *invocation, enum gs_update_listing listing, uint64_t *trace,
+                  struct gs_script_result *result, struct gs_problem *problem) {
+    struct gs_script_event event = *invocation->event;
+    event.trace = trace;
+    invocation->ops->listing = listing;
+    result->count = 0;
+    return invocation->calls->run(invocation->script, invocation->before, invocation->after, &event, result, problem);
+}
+
+/* A check that was written before `update` existed would overlook the edit, or reject an unknown operation. Its source
+ * does not reveal that, because the word may be an event type or a field. But such a check runs in exactly the same way
+ * if the operation has another name. It then gets the edit as a `delete` and an `append`. */
+static int invoke_with_update(const struct invocation *invocation, struct gs_script_result *result,
+                              struct gs_problem *problem) {
+    uint64_t renamed_trace = 0;
+    uint64_t trace = 0;
+    const int renamed_error = invoke(invocation, GS_UPDATE_RENAMED, &renamed_trace, result, problem);
+    const uint32_t renamed_count = result->count;
+    if (!invocation->ops->was_listed || (renamed_error != 0 && renamed_error != GS_ECHECK)) {
+        return renamed_error;
+    }
+    int error = invoke(invocation, GS_UPDATE_AS_STORED, &trace, result, problem);
+    if (trace != renamed_trace || error != renamed_error || result->count != renamed_count) {
+        return error;
+    }
+    if (result->count > 0) { /* A rejection stands if the `id` or `value` has caused it. */
+        error = invoke(invocation, GS_UPDATE_BARE, NULL, result, problem);
+        if (error != 0 && error != GS_ECHECK) {
+            return error;
+        }
+        if (result->count == 0) {
+            return invoke(invocation, GS_UPDATE_AS_STORED, NULL, result, problem);
+        }
+    }
+    return invoke(invocation, GS_UPDATE_AS_REPLACEMENT, NULL, result, problem);
+}
+
 static int run(const struct gs_script_calls *calls, const struct gs_script *script,
                const struct gs_check_case *check_case, struct gs_arena *arena, struct gs_violations *violations,
                struct gs_problem *problem) {
@@ -205,7 +241,7 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                             .arena = arena};
     struct gs_script_source sources[2] = {{&before, find, list_names, peek, count_entries},
                                           {&after, find, list_names, peek, count_entries}};
-    struct telling telling = {.delta = check_case->delta, .arena = arena};
+    struct gs_check_ops ops = {.delta = check_case->delta, .schema = check_case->schema, .arena = arena};
     struct gs_script_result verdict = {0};
     bool left = true;
     const struct gs_script_event event = {.actor = text_value(check_case->actor, arena),
@@ -215,12 +251,20 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                                           .region = text_value(check_case->region, arena),
                                           .data = gs_map_get(check_case->detached, "data"),
                                           .time = time_value(check_case->delta->clock, arena),
-                                          .context = &telling,
-                                          .ops = list_ops};
+                                          .context = &ops,
+                                          .ops = gs_check_ops_list,
+                                          .attempts =
+                                              check_case->delta->attempt_count > 0 ? gs_check_ops_list_attempts : NULL};
     int error = after.preview == NULL ? GS_ENOMEM : is_left(check_case, &after, &left);
     if (error == 0) {
-        error = calls->run(script, gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,
-                           left ? &sources[1] : NULL, &event, &verdict, problem);
+        const struct invocation invocation = {.calls = calls,
+                                              .script = script,
+                                              .before = gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,
+                                              .after = left ? &sources[1] : NULL,
+                                              .event = &event,
+                                              .ops = &ops};
+        error = has_update(check_case->delta) ? invoke_with_update(&invocation, &verdict, problem)
+                                              : invoke(&invocation, GS_UPDATE_AS_STORED, NULL, &verdict, problem);
     }
     if (check_case->steps != NULL) {
         *check_case->steps += error == 0 ? START_STEPS + verdict.steps : GS_SCRIPT_STEPS_MAX;

@@ -9,8 +9,10 @@ import unittest
 from support.builders import op
 from support.cluster import REGIONS, Cluster
 from support.forwarder import Network
-from support.players import succeed
+from support.http_client import token
+from support.players import put_schema, receive_until, succeed
 from support.waits import wait_for
+from support.websocket import WebSocket
 
 PROGRAM = sys.argv.pop(1)
 IDS = itertools.count()
@@ -178,11 +180,48 @@ class Ladders(unittest.TestCase):
                 expected = {"board": [{"member": "ada", "score": value}], "best": value, "runs": len(runs)}
                 self.assertEqual(self.state(), expected, (kind, story))
 
+    def test_only_a_best_value_is_listed_under_ops(self) -> None:
+        for make in (lambda n: score(max=n), lambda n: score(min=-n),
+                     lambda n: op("max", "/best", by=n), lambda n: op("min", "/best", by=-n)):
+            self.begin()
+            self.write(reset(2))
+            for numbers in ([100], [60], [70], [50], [80, 80, 10, 120, 120, 90]):
+                self.write(*map(make, numbers))
+            self.cluster.wait_converged()
+            for node in self.cluster:
+                events = node.call("GET", "/events/" + self.key).json["events"][1:]
+                for member, expected in (("ops", [[100], [], [], [], [120]]),
+                                         ("attempts", [[], [60], [70], [50], [80, 80, 10, 120, 90]])):
+                    self.assertEqual([[abs(each.get("max") or each.get("min") or each["by"])
+                                       for each in event.get(member, [])] for event in events], expected)
+
+    def test_second_best_score_in_checks_feeds_and_streams(self) -> None:
+        put_schema(self.eu, "cup", {"check": """function check(before, after, event)
+            if event.eventType == "played" then return #event.ops .. " " .. event.attempts[1].max end end"""})
+        self.key = "cup/a"
+        self.eu.write(self.key, score(max=100))
+        self.assertEqual(self.send(score(max=60)).json["violations"][0]["detail"], "0 60")
+        sockets = [WebSocket(self.eu.stream_port, token(), timeout=60) for _ in range(2)]
+        for socket, more in zip(sockets, ({}, {"fields": ["/board"]})):
+            self.addCleanup(socket.close)
+            socket.subscribe("q", self.key, content="changes", **more)
+            socket.receive_snapshots("q")
+        start = succeed(self.eu.call("GET", "/events?since=now")).json["next"]
+        changes = [{"aggregateType": "cup", "aggregateId": name, "ops": [score(max=60)]} for name in "ab"]
+        succeed(self.eu.call("POST", "/events", {"eventType": "both", "changes": changes}))
+        self.eu.write(self.key, score(max=120))
+        everything, filtered = (receive_until(socket, ['"ops"'])[-1]["change"] for socket in sockets)
+        feed = succeed(self.eu.call("GET", "/events?since=" + start)).json["events"]
+        event, = (each for each in feed if each["eventType"] == "both")
+        for change in (everything, event["changes"][0]):
+            self.assertEqual((change["ops"], change["attempts"]), ([], [score(max=60)]))
+        self.assertEqual(filtered["ops"], [score(max=120)])
+
     def test_rollback_repeats_what_a_false_event_made_ineffective(self):
         remove, unset = op("remove", "/tags", value="x"), op("unset", "/tags")
         add, observe = op("add", "/tags", value="x"), op("observe", "/seen", value="x")
         for first, false, honest, member in (
-                (score(max=300), score(max=9999), score(max=500), "ops"),
+                (score(max=300), score(max=9999), score(max=500), "attempts"),
                 (score(to=300), score(to=9999), score(max=500), "attempts"),
                 (score(min=300), score(by=-299), score(min=200), "attempts"),
                 (score(max=300), op("unset", "/board"), op("remove", "/board", value="ada"), "attempts"),
