@@ -18,7 +18,7 @@ from benchmark_meters import resident_bytes, thread_us
 from benchmark_sides import NodeSide, RedisSide, wait_quiet
 from benchmark_table import Turn, divide, median, milliseconds, split_page
 from realistic_games import Game, Stage, player_json
-from sizing import cell
+from sizing import cell, figure
 from support.realistic import ITEMS, PRICE
 from support.redis import Redis
 from support.waits import wait_for
@@ -26,6 +26,7 @@ from support.waits import wait_for
 CLIENTS = 10_000
 WRITE_PERCENT, REQUESTS_PER_CLIENT = 17, 1.205  # per second: at least 2,000 writes and 10,000 reads in total
 SESSION_SECONDS = 40  # long enough to include checkpoints
+SOAK_SAMPLES = 10
 WRITES_PER_CHECKPOINT = 4  # of one player
 
 
@@ -125,7 +126,7 @@ def sessions(stage: Stage) -> str:
 
 def soak(stage: Stage) -> str:
     minutes = stage.options.soak_minutes
-    turn, resident = play_sessions(stage, 60 * minutes, 10)
+    turn, resident = play_sessions(stage, 60 * minutes, SOAK_SAMPLES)
     return (f"Over {minutes:g} minutes of this load, the p99 latency is {p99(turn)}.\n\n"
             + markdown(["minute", *(f"{minutes * (at + 1) / len(resident):g}" for at in range(len(resident)))],
                        ["resident MB", *(f"{count / 1e6:,.0f}" for count in resident)]))
@@ -251,17 +252,21 @@ def stores(stage: Stage) -> str:
 
 def headline(page: Path) -> str:
     """The figures of the README, from the blocks of the page."""
-    clients, writes, reads, latency, memory = (cell(page, "sessions", column) for column in range(1, 6))
-    failed = "".join(f"- Row `{row}`: {line}\n" for row in ("sessions", "saturation", "cost")
+    clients, minutes = cell(page, "sessions", 1), figure(page, "^Over # minutes of this load")
+    latency = figure(page, "minutes of this load, the p99 latency is # ms")
+    memory = max(cell(page, "resident MB", column + 1) for column in range(SOAK_SAMPLES)) * 1000 / clients
+    saturated = divide(cell(page, "purchases, SQLite", 3), cell(page, "purchases, Redis", 3))
+    failed = "".join(f"- Row `{row}`: {line}\n" for row in ("sessions", "soak", "saturation", "cost")
                      for line in split_page(str(page), row)[1].splitlines() if line.startswith("Failures: "))
     return ("A player has about 7 KB of state, and a write is a purchase that changes three of its fields.\n"
-            f"- {clients:,.0f} clients, each listening to its own player, make {writes:,.0f} durable writes and "
-            f"{reads:,.0f} reads per second at a\n  p99 latency of {latency:,.1f} ms. The node uses {memory:.1f} KB of "
-            "memory for each client and its player.\n"
-            f"- One node takes up to {cell(page, 'purchases, SQLite', 1):,.0f} purchases per second.\n"
-            f"- At 1,000 per second, a purchase takes {cell(page, 'default ÷ Redis', 1):.1f} times the CPU time of an "
-            f"equivalent Redis script, or {cell(page, 'minimal ÷ Redis', 1):.1f} times\n  if the client receives only "
-            "the changes.\n" + failed)
+            f"- {clients:,.0f} clients, each listening to its own player, send about "
+            f"{round(cell(page, 'sessions', 2), -2):,.0f} durable writes and "
+            f"{round(cell(page, 'sessions', 3), -2):,.0f} reads per second.\n"
+            f"  Over {minutes:g} minutes, the p99 latency is {latency:,.1f} ms, and the node's memory grows to "
+            f"{memory:,.0f} KB for each client and its player.\n"
+            f"- In a short run, one node takes up to {cell(page, 'purchases, SQLite', 1):,.0f} purchases per second.\n"
+            f"- A purchase takes {cell(page, 'default ÷ Redis', 1):.1f} times the CPU time of an equivalent Redis "
+            f"script at 1,000 per second, and {saturated:.1f} times at full load.\n" + failed)
 
 
 Measurement = Callable[[Stage], str]

@@ -20,8 +20,11 @@ FIGURES = {
             "| minimal | 450 µs | 1 µs | 1 KB | 20.0 KB | 1 ms |\n"
             "| minimal, a tenth of the size | 400 µs | 1 µs | 1 KB | 2.0 KB | 1 ms |\n"
             "| default ÷ Redis | 2.90 |\n| minimal ÷ Redis | 1.80 |\n",
-    "saturation": "| purchases, SQLite | 9,000/s |\n| purchases, PostgreSQL | 8,000/s | 9 ms | 400 µs | 100 µs |\n",
+    "saturation": "| purchases, SQLite | 9,000/s | 9 ms | 180 µs |\n| purchases, Redis | 9,900/s | 9 ms | 100 µs |\n"
+                  "| purchases, PostgreSQL | 8,000/s | 9 ms | 400 µs | 100 µs |\n",
     "sessions": "| sessions | 10,000 | 2,048 | 10,002 | 12.5 ms | 44.0 KB |\n\nFailures: 3 error responses.\n",
+    "soak": "Over 30 minutes of this load, the p99 latency is 47.5 ms.\n\n"
+            "| resident MB |" + " 500 | 1,020 |" * 5 + "\n",
     "keys": "A recent idempotency key takes 300 bytes of memory.\n",
     "hit-rate": "A new player takes 20.0 KB on disk.\n",
 }
@@ -84,8 +87,8 @@ class Realistic(unittest.TestCase):
         self.assertRegex(small["memory per machine for states and connections"], r"^[123]\d0 MB$")
 
     def test_the_headline_has_the_figures_and_the_failures(self):
-        for text in ("2,048 durable writes and 10,002 reads", "12.5 ms", "44.0 KB", "9,000 purchases", "2.9 times",
-                     "1.8 times", "3 error responses"):
+        for text in ("2,000 durable writes and 10,000 reads", "47.5 ms", "102 KB", "9,000 purchases", "2.9 times",
+                     "1.8 times at full load", "Over 30 minutes", "3 error responses"):
             self.assertIn(text, headline(self.page))
 
 
