@@ -9,12 +9,13 @@ packages_file="$(dirname "${BASH_SOURCE[0]}")/packages.txt"
 packages_missing() {
     local purpose name
     while read -r purpose name _; do
-        if [[ $purpose == run || $purpose == "$1" || ($1 == test && $purpose != buildah) ]]; then
+        if [[ $purpose == run || $purpose == "$1" || ($1 == full && $purpose != buildah) ||
+            ($1 == test && $purpose =~ ^(postgres|redis|tls)$) ]]; then
             command -v "$name" >/dev/null ||
                 [[ $(dpkg-query -W -f '${Status}' "$name" 2>/dev/null) == 'install ok installed' ]] ||
                 printf '%s\n' "$name"
         fi
-    done < <(grep -v '^#' "$packages_file")
+    done < <(grep -v '^#' "$packages_file") | sort -u
 }
 
 # packages_ensure PURPOSE: installs what is missing, or says in one line on stderr what is and returns 1.

@@ -1,21 +1,24 @@
 #!/usr/bin/env python3
-"""Builds, and runs each test where it tells something new. tests/run.sh installs the packages and calls this.
+"""Installs the missing packages, builds the project, and runs its tests.
 
-usage: tests/run.sh [--quick | --all] [--seed N] [--builds PREFIX]
+usage: tests/run.sh [--quick | --full | --rest | --all | --explore MINUTES] [OPTION...]
 
-There are three builds: plain, ASan + UBSan, TSan. tests/runner/shares.py says how much of each suite runs in each. The
-seed selects the random shares: simulations, programs, inputs, mutants, and the cluster tests that run under a
-sanitizer. By default the seed follows from the commit's tree, so every run of one commit takes the same shares.
+The default run makes one build, and tests every feature within ten minutes on two cores. It retries nothing.
 
-  --quick           the plain build: unit tests, conventions, and a small sample of the other suites
-  --all             everything, with the fixed seeds of the meson.build files; takes hours
-  --seed N          other shares
-  --builds PREFIX   where to build: PREFIX, PREFIX-asan, PREFIX-tsan; default: build in this folder
+  --quick               the unit tests, the conventions, and a small sample of the other suites
+  --full                the default run, plus the other cluster tests, sanitizers, linters, mutants, fuzzers, browsers,
+                        all clients, chaos and upgrades; takes up to an hour, and needs about 3 GB of packages
+  --rest                only what --full adds to the default run
+  --all                 everything in place of samples; takes hours
+  --explore MINUTES     after the builds, keeps starting random tests and samples with fresh seeds for that long
 
-Each failure is shown with its reason and the command that repeats it. A cluster test runs a second time, alone, only if
-all its failures were waits that ran out. The last line is `N passed, N failed`, followed by the numbers of tests that
-were skipped, not started or retried; the summary names them. The exit status is 0 only if every test was started and
-none failed. PREFIX/times.tsv records the start, wall time and CPU time of every build and test.
+  --seed N              selects other inputs and samples (default: 1); with --explore, the seed of the first round
+  --builds PREFIX       builds in PREFIX, PREFIX-asan and PREFIX-tsan (default: build)
+  --stop-after MINUTES  ends all tests at that time, which fails the run (default: never)
+
+Each failure is shown with its reason and the command that repeats it. The last line is `N passed, N failed`, followed
+by the numbers of tests that were skipped, not started or retried; the summary names them. The exit status is 0 only if
+every test was started and none failed. PREFIX/times.tsv records the times of every build and test.
 """
 import argparse
 import collections
@@ -31,17 +34,18 @@ import sys
 import tempfile
 import threading
 import time
-from typing import Any, Dict, List, Optional, Set, Tuple
+from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 from runner.outcome import only_waits_expired, result_of
 from runner.record import Test
 from runner.schedule import Schedule, idle_seconds
-from runner.shares import ALONE, KINDS, PLANS, QUICK_ARGUMENTS, THINNED, WAITING, is_quick, seed_of_tree
+from runner.selection import select
+from runner.shares import ALONE, KINDS, PLANS, RETRYING, SEED, SEEDS_APART, WAITING, builds_of
 from runner.summary import TAIL_LINES, counted, print_summary
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 CORES = len(os.sched_getaffinity(0))
-END_MINUTES = 80  # everything is stopped then, and the run fails
+PROGRESS_S = 20
 REPEATED_MAX = 3  # more failures than this are no accident
 # Stores that write to memory keep a machine half as busy; it takes this much of it, most of it for copies of the build.
 MEMORY_DISK, MEMORY_BYTES = "/dev/shm", 6 << 30
@@ -74,8 +78,8 @@ class Run:
     """The whole run: what is wanted, what is going on, what came out."""
 
     def __init__(self, plan: str, seed: int, prefix: str):
-        self.plan, self.seed, self.prefix, self.is_all = PLANS[plan], seed, prefix, plan == "all"
-        self.is_quick = plan == "quick"
+        self.plan, self.seed, self.prefix = plan, seed, prefix
+        self.building = ""  # the kind of the build that is under way
         self.began, self.idle_before_s = time.monotonic(), idle_seconds()
         self.times = os.path.join(prefix, "times.tsv")
         os.makedirs(prefix, exist_ok=True)
@@ -101,10 +105,27 @@ class Run:
     def minutes(self) -> float:
         return (time.monotonic() - self.began) / 60
 
-    def row(self, name: str, result: str, cpu_s: float) -> None:
+    def say(self, text: str) -> None:
         minutes, seconds = divmod(int(time.monotonic() - self.began), 60)
         with self.lock:
-            print(f"{minutes:3}:{seconds:02}  {name:20} {result:44} {cpu_s:6.0f} s of CPU", flush=True)
+            print(f"{minutes:3}:{seconds:02}  {text}", flush=True)
+
+    def row(self, name: str, result: str, cpu_s: float) -> None:
+        self.say(f"{name:20} {result:44} {cpu_s:6.0f} s of CPU")
+
+    def progress(self) -> str:
+        with self.lock:
+            total = len(self.done) + sum(self.open.values())
+            parts = [f"{len(self.done)} of {total} tests have ended"] if total else []
+            if self.building:
+                log = os.path.join(self.folder(self.building), "build.log")
+                steps = re.findall(r"^\[(\d+)/(\d+)\]", read(log), re.M) if os.path.exists(log) else []
+                parts.append(f"{self.building} build: {'step ' + ' of '.join(steps[-1]) if steps else 'configuring'}")
+        return "; ".join(parts)
+
+    def show_progress(self, ended: threading.Event) -> None:
+        while not ended.wait(PROGRESS_S):
+            self.say(f"... {self.progress()}")
 
     def record_time(self, name: str, result: str, since: float, cpu_s: float) -> None:
         with self.lock, open(self.times, "a", encoding="utf-8") as file:
@@ -159,33 +180,25 @@ class Run:
     def folder(self, kind: str) -> str:
         return self.prefix if kind == "plain" else f"{self.prefix}-{kind}"
 
-    def choose(self, kind: str) -> List[Test]:
-        """The tests of a configured build that this run takes."""
+    def choose(self, kind: str, plan: str, seed: int) -> List[Test]:
+        """The tests of a configured build that a plan takes."""
         folder = self.folder(kind)
         with open(os.path.join(folder, "meson-info", "intro-tests.json"), encoding="utf-8") as file:
-            tests = [Test(kind, folder, entry) for entry in json.load(file)]
+            entries = json.load(file)
+        tests = [Test(kind, folder, entry) for entry in entries]
         self.known.update(f"{test.suite} {test.name}" for test in tests)
         unknown = sorted({test.suite for test in tests} - PLANS["all"]["plain"].keys())
         if unknown and kind == "plain":
             self.problem(f"suite {' '.join(unknown)}", "tests/runner/shares.py does not say where this suite runs")
-        chosen = []
-        for suite, part in self.plan[kind].items():
-            members = [test for test in tests
-                       if test.suite == suite and (not self.is_quick or is_quick(suite, test.name))]
-            if suite in THINNED and part < 1:
-                # The sanitizers' shares do not overlap while they can: all of them draw from one order.
-                random.Random(f"{self.seed} {suite}").shuffle(members)
-                members = members[::-1] if kind == "tsan" else members
-                members = members[:max(1, round(len(members) * part))]
-            chosen += members
-        if not self.is_all:
-            for test in chosen:
-                test.draw(self.seed, self.plan[kind][test.suite])
-                test.command += QUICK_ARGUMENTS.get(test.name, []) if self.is_quick else []
-        return chosen
+        return select(plan, seed, kind, folder, entries)
 
     def build(self, kind: str) -> None:
-        """Configures and builds what its tests need (the plain build of a whole run: everything), and queues them."""
+        """Makes a build, and queues its tests."""
+        self.submit(self.compile(kind, self.plan))
+
+    def compile(self, kind: str, plan: str) -> List[Test]:
+        """Configures and builds what the tests of a plan need, and returns them. A failed build returns none."""
+        self.building = kind
         folder, since = self.folder(kind), time.monotonic()
         log = os.path.join(folder, "build.log")
         os.makedirs(folder, exist_ok=True)
@@ -193,14 +206,16 @@ class Run:
         if os.path.exists(os.path.join(folder, "build.ninja")):
             setup.append("--reconfigure")
         status, cpu_s = self.execute([*setup, folder, ROOT], log)
-        tests = self.choose(kind) if status == 0 else []
+        tests = self.choose(kind, plan, self.seed) if status == 0 else []
         if status == 0:
-            targets = [] if kind == "plain" and not self.is_quick else self.targets(folder, tests)
+            is_whole = kind == "plain" and plan not in ("quick", "default")  # the benchmarks must compile too
+            targets = [] if is_whole else self.targets(folder, tests)
             status, more = self.execute(["nice", "-n", "3", "ninja", "-C", folder, *targets], log)
             cpu_s += more
         # The compiler cache ignores -Werror, so it can replay a mere warning from a build of the mutants.
         if status == 0 and kind == "plain" and re.search(r"^\.\./\S+\.[ch]:\d+:\d+: warning: ", read(log), re.M):
             status = 1
+        self.building = ""
         self.record_time(f"{kind} build", "failed" if status else "built", since, cpu_s)
         if status != 0:
             lines = read(log).splitlines()
@@ -208,9 +223,9 @@ class Run:
             self.problem(f"{kind} build", "\n".join([*lines[-TAIL_LINES:], f"log: {log}", *errors]))
             with self.lock:
                 self.done += tests
-            return
+            return []
         self.row(f"{kind} build", "built", cpu_s)
-        self.submit(tests)
+        return tests
 
     @staticmethod
     def targets(folder: str, tests: List[Test]) -> List[str]:
@@ -242,15 +257,13 @@ class Run:
     def test(self, test: Test) -> None:
         if self.is_over:
             return
-        log = os.path.join(test.folder, "meson-logs", f"{test.suite}-{test.name}.txt".replace("/", "_"))
+        log = os.path.join(test.folder, "meson-logs", f"{test.plan}-{test.suite}-{test.name}.txt".replace("/", "_"))
         wrap = self.wrap if test.kind == "tsan" else []
         wrap = [*wrap, *([] if test.suite in WAITING else ["nice", "-n", "3"])]
         reports = tempfile.mkdtemp(prefix="reports-", dir=self.scratch)
         os.chmod(reports, 0o1777)  # some tests run the program as another user
         is_sanitized = test.kind != "plain"
-        # MALLOC_PERTURB_: memory that malloc gives is not zero by chance. TEST_SEED: tests/support/run_seed.py.
-        environment = {"MALLOC_PERTURB_": str(self.seed % 255 + 1), **os.environ, "TMPDIR": self.scratch,
-                       "TEST_SEED": str(self.seed), **(sanitizer_settings(reports) if is_sanitized else {}),
+        environment = {**os.environ, "TMPDIR": self.scratch, **(sanitizer_settings(reports) if is_sanitized else {}),
                        **test.environment}
         since = time.monotonic()
         status, test.cpu_s = self.execute([*wrap, *test.command], log, test.timeout_s, cwd=test.directory,
@@ -264,7 +277,7 @@ class Run:
         test.result = "failed" if was_stopped else result_of(status, test.output, is_sanitized)
         self.record_time(test.title, test.result, since, test.cpu_s)
         if test.result == "failed":
-            test.may_repeat = test.suite in WAITING and status == 1 and not was_stopped \
+            test.may_repeat = test.plan in RETRYING and test.suite in WAITING and status == 1 and not was_stopped \
                 and only_waits_expired(test.output)
             test.ending = f"stopped after {test.seconds:.0f} s" if was_stopped else f"status {status}"
             test.output += f"\n{test.ending}"
@@ -283,44 +296,102 @@ class Run:
             else:
                 test.result = "failed"
 
-    def go(self) -> int:
-        """Everything; the exit status."""
-        timer = threading.Timer(END_MINUTES * 60, self.end_all)
-        timer.daemon = True
-        timer.start()
+    def run_tests(self) -> None:
         self.schedule.start()
-        for kind in self.plan:  # the tests of one are under way while the next is built
+        for kind in builds_of(self.plan):  # the tests of one are under way while the next is built
             self.build(kind)
         self.schedule.finish()
         for test in self.last:
             self.guarded(test)
+
+    def go(self) -> int:
+        """Everything; the exit status."""
+        ended = threading.Event()
+        progress = threading.Thread(target=self.show_progress, args=[ended], daemon=True)
+        progress.start()
+        self.run_tests()
         self.repeat()
-        timer.cancel()
+        ended.set()
+        progress.join()
         shutil.rmtree(self.scratch, ignore_errors=True)
         return self.report()
+
+    def options(self) -> List[str]:
+        return [] if self.plan == "default" else [f"--{self.plan}"]
 
     def report(self) -> int:
         left_out = self.known - {f"{test.suite} {test.name}" for test in self.done}
         idle = (idle_seconds() - self.idle_before_s) / (60 * self.minutes() * CORES)
         footer = (f"{self.minutes():.1f} minutes, cores {idle:.0%} idle; times of all tests: {self.times}\n"
-                  f"the same shares: tests/run.sh{' --quick' * self.is_quick} --seed {self.seed}")
-        return print_summary(self.done, self.problems, left_out, footer, self.is_quick)
+                  f"the same run: {' '.join(['tests/run.sh', *self.options()])} --seed {self.seed}")
+        return print_summary(self.done, self.problems, left_out, footer, self.plan not in ("full", "all"))
+
+
+class Search(Run):
+    """Rounds of random tests with consecutive seeds. When the time is over, the running tests finish."""
+
+    def __init__(self, minutes: float, seed: int, prefix: str):
+        super().__init__("explore", seed, prefix)
+        self.search_minutes = minutes
+
+    def options(self) -> List[str]:
+        return ["--explore", f"{self.search_minutes:g}"]
+
+    def run_tests(self) -> None:
+        for kind in builds_of(self.plan):
+            self.compile(kind, "all")  # Any test can be in a later sample.
+        seed, begin = self.seed, self.minutes()
+        while self.minutes() < begin + self.search_minutes and not self.is_over and not self.problems:
+            self.say(f"a round with seed {seed}")
+            self.schedule = Schedule(CORES, self.guarded)
+            self.submit([test for kind in builds_of(self.plan) for test in self.choose(kind, self.plan, seed)])
+            call_after(begin + self.search_minutes - self.minutes(), self.schedule.withdraw)
+            self.schedule.start()
+            self.schedule.finish()
+            seed += 1
+
+
+def call_after(minutes: float, function: Callable[[], None]) -> None:
+    timer = threading.Timer(minutes * 60, function)
+    timer.daemon = True
+    timer.start()
+
+
+def positive_minutes(text: str) -> float:
+    if not re.fullmatch(r"\d{1,6}(\.\d+)?", text) or float(text) == 0:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a positive number of minutes")
+    return float(text)
+
+
+def install_packages(plan: str) -> bool:
+    purpose = "test" if plan in ("quick", "default") else "full"
+    return subprocess.call(["bash", "-c", 'source deploy/packages.sh; packages_ensure "$1"', "run.sh", purpose],
+                           cwd=ROOT) == 0
 
 
 def main(arguments: Optional[List[str]] = None) -> int:
     parser = argparse.ArgumentParser(prog="run.sh", description=__doc__, usage=argparse.SUPPRESS,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     extent = parser.add_mutually_exclusive_group()
-    extent.add_argument("--quick", action="store_const", dest="plan", const="quick", default="normal")
-    extent.add_argument("--all", action="store_const", dest="plan", const="all")
-    parser.add_argument("--seed", type=int, default=seed_of_tree(ROOT))
-    parser.add_argument("--builds", default=os.path.join(ROOT, "build"))
+    for plan in ("quick", "full", "rest", "all"):
+        extent.add_argument(f"--{plan}", action="store_const", dest="plan", const=plan, default="default",
+                            help=argparse.SUPPRESS)
+    extent.add_argument("--explore", type=positive_minutes, help=argparse.SUPPRESS)
+    parser.add_argument("--seed", type=int, help=argparse.SUPPRESS)
+    parser.add_argument("--builds", default=os.path.join(ROOT, "build"), help=argparse.SUPPRESS)
+    parser.add_argument("--stop-after", type=positive_minutes, help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
-    prefix = os.path.abspath(options.builds)
-    run = Run(options.plan, options.seed, prefix)
+    if not install_packages("explore" if options.explore else options.plan):
+        return 1
+    prefix, seed = os.path.abspath(options.builds), options.seed
+    if seed is None:
+        seed = random.randrange(SEED + 1, SEEDS_APART) if options.explore else SEED
+    run = Search(options.explore, seed, prefix) if options.explore else Run(options.plan, seed, prefix)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: run.end_all())
-    print(f"seed {options.seed}, {CORES} cores", flush=True)
+    if options.stop_after:
+        call_after(options.stop_after, run.end_all)
+    print(f"seed {seed}, {CORES} cores", flush=True)
     return run.go()
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the packages that are missing, and runs every test: tests/run.sh --help. Exit 0 only when everything passed.
+# Installs the packages that are missing, and runs the tests: tests/run.sh --help. Exit 0 only when everything passed.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 # shellcheck source=deploy/packages.sh
@@ -14,8 +14,6 @@ export CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=${CCACHE_IGNOREOPTIONS:--Werror}
 export CCACHE_DEPEND=1 # A cache miss does not run the preprocessor a second time.
 export CC_LD=${CC_LD-lld} # links a hundred programs in two thirds of the time
 
-case " $* " in
-*' -h '* | *' --help '*) ;;
-*) packages_ensure test || exit 1 ;;
-esac
-exec python3 "$root/tests/run.py" "$@"
+# run.py installs the packages once it has accepted the arguments, but it needs Python for that.
+[[ -x /usr/bin/python3 ]] || packages_ensure test || exit 1
+exec /usr/bin/python3 "$root/tests/run.py" "$@"

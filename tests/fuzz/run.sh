@@ -2,6 +2,7 @@
 # usage: tests/fuzz/run.sh TARGET OUT [SECONDS [libFuzzer's options]]
 # Builds fuzz_TARGET.c with clang's libFuzzer, ASan and UBSan below OUT, and runs it for SECONDS (10) from the seeds and
 # what earlier runs found in OUT/corpus. An input that breaks something stays in OUT as TARGET-crash-….
+# With 0 SECONDS, the option -runs=N ends the run, which then starts from the seeds alone.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 target=$1
@@ -54,11 +55,16 @@ fi
 clang "${flags[@]}" -fsanitize=fuzzer "$root/tests/fuzz/fuzz_$target.c" "$out/library.a" "${libraries[@]}" \
     -o "$out/fuzz_$target"
 python3 "$root/tests/fuzz/seeds.py" "$root/tests/data" "$target" "$out/seeds/$target"
-mkdir -p "$out/corpus/$target"
+corpus=$out/corpus/$target
+if ((seconds == 0)); then
+    corpus=$out/counted/$target
+    rm -rf "$corpus"
+fi
+mkdir -p "$corpus"
 cd "$out"
 status=0
 "$out/fuzz_$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=16384 -print_final_stats=1 \
-    -artifact_prefix="$out/$target-" "$@" "$out/corpus/$target" "$out/seeds/$target" || status=$?
+    -artifact_prefix="$out/$target-" -reload=$((seconds > 0)) "$@" "$corpus" "$out/seeds/$target" || status=$?
 if ((status != 0)); then
     # The newest of what libFuzzer has left.
     input=$(find "$out" -maxdepth 1 -name "$target-*" -printf '%T@ %p\n' | sort -n | tail -n 1 | cut -d ' ' -f 2-)

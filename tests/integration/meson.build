@@ -35,7 +35,7 @@ wan_router = executable('wan_router', 'replication/wan_router.c')
 # A node killed at named places of its code: a fixed share here; more, and for longer, by kill_points.py itself.
 foreach engine : ['sqlite', 'postgres']
   test('kill_points_' + engine, python3, suite: 'integration', timeout: 240,
-    args: [files('storage/kill_points.py'), globalstate_failpoints, '--store', engine, '--rounds', '240', '--seconds', '40'])
+    args: [files('storage/kill_points.py'), globalstate_failpoints, '--store', engine, '--rounds', engine == 'sqlite' ? '110' : '60'])
 endforeach
 
 # One line a test: name, a script that runs whole clusters of `globalstate serve`, what it needs beside the program, seconds.

@@ -12,7 +12,6 @@ import filecmp
 import os
 import pathlib
 import queue
-import random
 import re
 import shutil
 import signal
@@ -27,6 +26,7 @@ sys.path.insert(0, str(HERE.parent / "tidy"))
 sys.path.insert(0, str(HERE.parent))
 import tidy  # noqa: E402
 from runner.outcome import SECOND_TRY, only_waits_expired, result_of, skipped_cases  # noqa: E402
+from runner.sample import position  # noqa: E402
 
 # A check that never ends is stopped. On a busy machine a check is slow without any mistake, so it gets
 # SLOWER_MAX times what it took then.
@@ -364,7 +364,8 @@ def main():
     if options.names:
         mutants = [mutant for mutant in mutants if mutant.name.startswith(tuple(options.names))]
     if options.part < 1:
-        mutants = random.Random(options.seed).sample(mutants, max(1, round(len(mutants) * options.part)))
+        mutants.sort(key=lambda mutant: position(options.seed, mutant.name))
+        mutants = [mutant for mutant in mutants if position(options.seed, mutant.name) < options.part] or mutants[:1]
     if options.list:
         for mutant in mutants:
             print(f"{mutant.name}: {mutant.what}")

@@ -1,8 +1,9 @@
 """One test of one build: its command as Meson lists it, and its result."""
+import math
 import shlex
 from typing import Any, Dict, List
 
-from .shares import DRAWS, KINDS
+from .shares import DRAWS, KINDS, SHORTENED, Draw
 
 NOT_STARTED = "not started"
 
@@ -14,9 +15,11 @@ class Test:
         self.kind, self.folder, self.name = kind, folder, str(entry["name"])
         self.suite = str(entry["suite"][0]).rpartition(":")[2]
         self.command: List[str] = list(entry["cmd"])
-        self.environment: Dict[str, str] = entry["env"]
+        self.environment: Dict[str, str] = dict(entry["env"])
         self.needs: List[str] = entry["depends"]
-        self.timeout_s = float(entry["timeout"] or 0) * KINDS[kind].patience
+        self.timeout_s = float(entry["timeout"] or 0) * KINDS[kind].patience  # 0 is no limit
+        self.priority = self.timeout_s or math.inf  # the highest starts first
+        self.plan, self.is_random = "default", False
         self.directory: str = entry["workdir"] or folder
         self.result = NOT_STARTED  # or "passed", "skipped", "failed"
         self.seconds, self.cpu_s, self.output = 0.0, 0.0, ""
@@ -24,12 +27,16 @@ class Test:
         self.may_repeat = False
         self.first_output = ""  # of the first try, if there was a second
 
-    def draw(self, seed: int, part: float) -> None:
-        """Takes `part` of what a random test takes by itself, from a place that `seed` gives."""
-        for program, words in DRAWS.items():
-            if any(word.endswith("/" + program) for word in self.command) and "--exhaustive" not in self.command:
-                self.command += words(self.command, seed, part)
-                return
+    def set_seed(self, seed: int) -> None:
+        """tests/support/run_seed.py reads TEST_SEED. With MALLOC_PERTURB_, new memory is not zero by chance."""
+        self.environment = {"TEST_SEED": str(seed), "MALLOC_PERTURB_": str(seed % 255 + 1), **self.environment}
+
+    def draw(self, seed: int, first: int, part: float) -> None:
+        """Gives a random test its seed, or the `first` of its seeds, and reduces its amount to `part`."""
+        added = [word for program, words in DRAWS.items() if any(word.endswith("/" + program) for word in self.command)
+                 for word in words(Draw(self.command, seed, first, part))]
+        self.is_random = bool(added)
+        self.command += added + SHORTENED.get(self.name, [])
 
     @property
     def title(self) -> str:

@@ -1,7 +1,7 @@
 """Decides when each test starts, so that the cores stay busy until the run ends without being overloaded.
 
 CPU-bound tests get one slot per core, less one while a build is running. Cluster tests mostly wait, so they get two
-slots per core, and up to four while the cores are partly idle. Tests with a longer time limit start first.
+slots per core, and up to four while the cores are partly idle. Tests with a higher priority start first.
 """
 import os
 import threading
@@ -40,7 +40,13 @@ class Schedule:
 
     def add(self, tests: List[Test]) -> None:
         with self.changed:
-            self.queued = sorted(self.queued + tests, key=lambda test: -test.timeout_s)
+            self.queued = sorted(self.queued + tests, key=lambda test: -test.priority)
+            self.changed.notify()
+
+    def withdraw(self) -> None:
+        """Removes the tests that have not started."""
+        with self.changed:
+            self.queued = []
             self.changed.notify()
 
     def finish(self) -> None:

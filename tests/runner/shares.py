@@ -1,8 +1,4 @@
-"""Which tests a run takes in which build, and how the seed selects the random shares.
-
-The same plan and seed always select the same tests with the same arguments.
-"""
-import subprocess
+"""The builds, how much of each suite a plan runs in them, and how a seed reaches each random test."""
 from typing import Callable, Dict, List, NamedTuple
 
 
@@ -26,11 +22,20 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
     "quick": {
         "plain": {"tidy": 1, "unit": 1, "property": 0.05, "conformance": 1, "simulation": 0.03, "integration": 1},
     },
-    "normal": {
+    "default": {  # default_run.py names its tests
+        "plain": {"tidy": 1, "unit": 1, "property": 0.05, "conformance": 1, "simulation": 0.05, "integration": 1},
+    },
+    "rest": {  # without the commands that the default plan runs
         "plain": {"unit": 1, "tidy": 1, "deploy": 1, "integration": 1, "mutants": 0.06, "simulation": 0.4,
-                  "fuzz": 0.3, "chaos": 1},
+                  "fuzz": 0.3, "chaos": 1, "upgrade": 1},
         "asan": {"unit": 1, "property": 0.4, "conformance": 1, "simulation": 0.1, "integration": 0.15},
         "tsan": {"integration": 0.1},
+    },
+    "explore": {  # one round, of the tests that depend on the seed
+        "plain": {"tidy": 1, "property": 0.1, "simulation": 0.2, "integration": 1, "mutants": 0.01, "fuzz": 0.3,
+                  "chaos": 1, "upgrade": 1},
+        "asan": {"property": 0.05, "simulation": 0.03, "integration": 0.03},
+        "tsan": {"integration": 0.03},
     },
     "all": {
         "plain": {"tidy": 1, "unit": 1, "property": 1, "conformance": 1, "simulation": 1, "integration": 1,
@@ -39,60 +44,74 @@ PLANS: Dict[str, Dict[str, Dict[str, float]]] = {
         "tsan": {"conformance": 1, "integration": 1},
     },
 }
-# The cluster tests of a quick run: one short test for each main feature.
-QUICK_INTEGRATION = {"page_readme", "page_api", "page_tour", "page_queries", "page_live", "page_homes", "page_players",
-                     "page_rules", "page_subscriptions", "causal", "conflicts", "kill", "released"}
+RETRYING = {"rest", "explore", "all"}  # the plans in which a cluster test can get a second try
+ALL_PATIENCE = 4  # multiplies the time limits of the plan "all", whose tests run their whole amounts
+# The tests that a quick run takes of two suites: one short test for each main feature, and the conventions.
+QUICK = {
+    "integration": {"page_readme", "page_api", "page_tour", "page_queries", "page_live", "page_homes", "page_players",
+                    "page_rules", "page_subscriptions", "causal", "conflicts", "kill", "released"},
+    "tidy": {"tidy", "arrows", "layers", "cycles", "reference", "version", "manual_links", "operations", "mutants_fit"},
+}
 # Tests of the other suites that a quick run omits, by the beginning of their names. They are slow and cannot be scaled.
-QUICK_OMITTED = ("exhaustive_", "transcript-members_many", "lint_rules", "tidy_rules", "economy")
-QUICK_ARGUMENTS = {"lint": ["--changed"]}
+QUICK_OMITTED = ("exhaustive_", "transcript-members_many")
 THINNED = {"integration"}
-WAITING = {"integration", "deploy", "chaos"}  # suites whose tests leave most of a core to others
+WAITING = {"integration", "deploy", "chaos", "upgrade"}  # suites whose tests leave most of a core to others
 # Tests that run after all others. On busy cores more of the node's periodic work falls into each counted request.
-ALONE = {"allocations"}
-SEEDS_APART = 1_000_000
+ALONE = {"allocations", "realistic_instructions"}
+SEED = 1
+# A run's seed stands for this many consecutive seeds of a simulation. The default plan takes its own from the middle.
+SEEDS_APART, DEFAULT_SEEDS_OFFSET = 1_000_000, 500_000
 ANALYZED_PART = 0.1  # of the C files that the last commits have left alone
-SEED_WITHOUT_GIT = 1
+
+
+def builds_of(plan: str) -> List[str]:
+    return list(PLANS["rest" if plan == "full" else plan])
 
 
 def is_quick(suite: str, name: str) -> bool:
-    return name in QUICK_INTEGRATION if suite == "integration" else not name.startswith(QUICK_OMITTED)
+    return name in QUICK[suite] if suite in QUICK else not name.startswith(QUICK_OMITTED)
 
 
-def seed_of_tree(root: str) -> int:
-    """The default seed, from 1 to 999,999. It depends only on the content of the commit that is checked out."""
-    try:
-        tree = subprocess.run(["git", "-c", "safe.directory=*", "-C", root, "rev-parse", "HEAD^{tree}"],
-                              capture_output=True, text=True, check=True).stdout
-    except (OSError, subprocess.CalledProcessError):
-        return SEED_WITHOUT_GIT
-    return int(tree, 16) % 999_999 + 1
+class Draw(NamedTuple):
+    """What a run asks of the random test whose command is `words`."""
+
+    words: List[str]
+    seed: int
+    first: int  # for a test that takes consecutive seeds
+    part: float  # of the amount in the command
+
+    def after(self, option: str) -> int:
+        return int(self.words[self.words.index(option) + 1]) if option in self.words else 0
+
+    def scaled(self, option: str) -> List[str]:
+        return [option, str(max(1, round(self.after(option) * self.part)))]
 
 
-def after(words: List[str], option: str) -> int:
-    return int(words[words.index(option) + 1]) if option in words else 0
+def simulation_words(draw: Draw) -> List[str]:
+    """A test of a single seed is a regression test, and keeps that seed."""
+    if draw.after("--seeds") == 1:
+        return []
+    return ["--first", str(draw.first + draw.after("--first")), *draw.scaled("--seeds")]
 
 
-def scaled(words: List[str], option: str, part: float) -> List[str]:
-    return [option, str(max(1, round(after(words, option) * part)))]
+def property_words(draw: Draw) -> List[str]:
+    return [] if "--exhaustive" in draw.words else ["--seed", str(draw.first), *draw.scaled("--programs")]
 
 
-# Random tests, by their program: what says where this run begins, and how much of its own amount it takes. These words
-# go behind the command's own, and win. A single world is there for its seed, and keeps it.
-DRAWS: Dict[str, Callable[[List[str], int, float], List[str]]] = {
-    "simulate": lambda words, seed, part: [] if after(words, "--seeds") == 1 else [
-        "--first", str(seed * SEEDS_APART + after(words, "--first")), *scaled(words, "--seeds", part)],
-    "simulation/test_timers": lambda words, seed, part: DRAWS["simulate"](words, seed, part),
-    "simulation/test_splits": lambda words, seed, part: DRAWS["simulate"](words, seed, part),
-    "harness.py": lambda words, seed, part: ["--seed", str(seed * SEEDS_APART), *scaled(words, "--programs", part)],
-    "test_linearizable.py": lambda words, seed, part: [str(seed)],
-    "test_contention.py": lambda words, seed, part: [str(seed)],
-    "test_replay.py": lambda words, seed, part: ["--short"],
-    "test_dashboard.py": lambda words, seed, part: [str(seed)],
-    "tidy/lint.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(ANALYZED_PART)],
-    "kill_points.py": lambda words, seed, part: ["--seed", str(seed)],
-    "chaos/run.sh": lambda words, seed, part: ["--seed", str(seed)],
-    "test_api_model.py": lambda words, seed, part: ["--seed", str(seed)],
-    "mutants.py": lambda words, seed, part: ["--seed", str(seed), "--part", str(part)],
-    "fuzz/run.sh": lambda words, seed, part: [
-        f"-seed={seed}", f"-max_total_time={max(1, round(int(words[-1]) * part))}"],
+# The arguments of each random test, by its program. They follow the command's own arguments, and override them.
+DRAWS: Dict[str, Callable[[Draw], List[str]]] = {
+    "simulate": simulation_words,
+    "simulation/test_timers": simulation_words,
+    "simulation/test_splits": simulation_words,
+    "harness.py": property_words,
+    "test_linearizable.py": lambda draw: [str(draw.seed)],
+    "test_contention.py": lambda draw: [str(draw.seed)],
+    "test_dashboard.py": lambda draw: [str(draw.seed)],
+    "tidy/lint.py": lambda draw: ["--seed", str(draw.seed), "--part", str(ANALYZED_PART)],
+    **dict.fromkeys(("kill_points.py", "chaos/run.sh", "under_faults.py", "test_api_model.py", "test_single_node.py",
+                     "test_live_chaos.py", "test_subscriptions_chaos.py"), lambda draw: ["--seed", str(draw.seed)]),
+    "mutants.py": lambda draw: [] if "--fits" in draw.words else ["--seed", str(draw.seed), "--part", str(draw.part)],
+    "fuzz/run.sh": lambda draw: [
+        f"-seed={draw.seed}", f"-runs={round(int(draw.words[-1].removeprefix('-runs=')) * draw.part)}"],
 }
+SHORTENED = {"replay": ["--short"]}  # the arguments of these tests in every plan except "all"

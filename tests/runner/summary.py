@@ -60,7 +60,7 @@ def print_summary(tests: List[Test], problems: List[str], left_out: Collection[s
     retried = [f"{test.title}: {test.result}" for test in tests if test.first_output]
     retried += [f"{test.title}: {name}" for test in tests for name in inner_second_tries(test.output)]
     print_section("Not in this run's share",
-                  [f"{len(left_out)} tests; run tests/run.sh without --quick"] if is_short else wrapped(left_out))
+                  [f"{len(left_out)} tests; see tests/run.sh --help"] if is_short else wrapped(left_out))
     print_section("Cases skipped within tests",
                   [f"{test.title}: {case}" for test in tests for case in skipped_cases(test.output)])
     print_section("Skipped", [f"{test.title}: {why(test.output)}" for test in tests if test.result == "skipped"])

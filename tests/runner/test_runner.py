@@ -1,14 +1,15 @@
 """The runner on small test programs whose behaviour is known: no failure disappears from its summary or exit status."""
-import contextlib, io, os, shutil, subprocess, sys, tempfile, textwrap, unittest
+import contextlib, io, os, shutil, sys, tempfile, textwrap, unittest
+from unittest import mock
 
 import run
-from runner import shares
 from runner.record import Test
 from runner.schedule import Schedule
+from runner.selection import select
 
 PROGRAM = """
 import os, sys, time, unittest
-from support.waits import in_time, wait_for, wait_for_progress
+from support.waits import in_time, timed, wait_for, wait_for_progress
 is_first = not os.path.exists(__file__ + ".tries")
 with open(__file__ + ".tries", "a") as file:
     file.write("x")
@@ -28,7 +29,7 @@ class Runner(unittest.TestCase):
         self.folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, self.folder)
         os.mkdir(os.path.join(self.folder, "meson-logs"))
-        self.run_ = run.Run("normal", 7, self.folder)
+        self.run_ = run.Run("full", 7, self.folder)
         self.addCleanup(shutil.rmtree, self.run_.scratch)
 
     def program(self, name, *cases, kind="plain", suite="integration", timeout=60):
@@ -36,8 +37,15 @@ class Runner(unittest.TestCase):
         methods = "".join(f"def test_{at}(self):\n{textwrap.indent(case, '    ')}\n" for at, case in enumerate(cases))
         with open(path, "w") as file:
             file.write(PROGRAM.format(cases=textwrap.indent(methods or "pass", "    ")))
-        return Test(kind, self.folder, {"name": name, "suite": ["globalstate:" + suite], "cmd": [sys.executable, path],
-                                        "env": {}, "depends": [], "timeout": timeout, "workdir": None})
+        self.entry = {"name": name, "suite": ["globalstate:" + suite], "cmd": [sys.executable, path], "env": {},
+                      "depends": [], "timeout": timeout, "workdir": None}
+        test = Test(kind, self.folder, self.entry)
+        test.plan = "rest"
+        return test
+
+    def selected(self, plan, name, case, seed=7):
+        self.program(name, case)
+        return select(plan, seed, "plain", self.folder, [self.entry])
 
     def play(self, *tests, before_repeat=lambda: None):
         """The exit status and the last line. Each run has one test that passes."""
@@ -172,25 +180,69 @@ class Runner(unittest.TestCase):
         self.assertGreaterEqual(min(float(row[1]) for row in rows), 0.2)
 
     def test_a_quick_run_only_counts_the_omitted_tests(self):
-        self.run_.is_quick, self.run_.known = True, {"integration sound", "fuzz a", "fuzz b"}
+        self.run_.plan, self.run_.known = "quick", {"integration sound", "fuzz a", "fuzz b"}
         self.play()
         self.assertIn("share:\n  2 tests;", self.output)
 
-    def test_the_seed_follows_from_the_tree(self):
-        def commit(text):
-            with open(os.path.join(self.folder, "file"), "w") as file:
-                file.write(text)
-            for words in (["init"], ["add", "file"], ["commit", "--allow-empty", "-m", "message"]):
-                subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *words],
-                               cwd=self.folder, check=True, capture_output=True)
-            return shares.seed_of_tree(self.folder)
-        first, other, same = commit("a"), commit("b"), commit("a")
-        self.assertEqual(first, same)
-        self.assertNotEqual(first, other)
+    def test_the_seed_is_constant_and_there_is_no_deadline_unless_requested(self):
+        with mock.patch.multiple(run, Run=mock.DEFAULT, Search=mock.DEFAULT, signal=mock.DEFAULT,
+                                 call_after=mock.DEFAULT, install_packages=mock.DEFAULT), \
+                contextlib.redirect_stdout(io.StringIO()):
+            for words in ([], ["--full"], ["--all"], ["--quick", "--seed", "9"], *[["--explore", "2"]] * 3):
+                run.main(words)
+            self.assertEqual([call.args[:2] for call in run.Run.call_args_list],
+                             [("default", 1), ("full", 1), ("all", 1), ("quick", 9)])
+            self.assertGreater(len({call.args[1] for call in run.Search.call_args_list}), 1)
+            run.call_after.assert_not_called()
+            run.main(["--stop-after", "75"])
+            run.call_after.assert_called_once_with(75, run.Run().end_all)
 
     def test_tests_get_the_seed(self):
-        test = self.program("seeded", "from support.run_seed import SEED\nself.assertEqual(SEED, 7)")
-        self.assertEqual(self.play(test), (0, "2 passed, 0 failed"))
+        tests = self.selected("full", "seeded", "from support.run_seed import SEED\nself.assertEqual(SEED, 7)")
+        self.assertEqual(self.play(*tests), (0, "2 passed, 0 failed"))
+
+    def test_a_test_of_the_default_run_gets_no_second_try_and_cannot_limit_a_duration(self):
+        tests = [*self.selected("default", "timers", "if is_first: expire()"),
+                 *self.selected("full", "once", "if is_first: expire()"),
+                 *self.selected("default", "causal", "in_time(0, 1)")]
+        self.assertEqual(self.play(*tests), (1, "1 passed, 3 failed"))
+
+    def test_timed_cases_run_only_in_the_rest(self):
+        path = self.program("timers", "pass", "in_time(0, 1)").command[-1]
+        text = run.read(path).replace("    def test_1", "    @timed\n    def test_1")
+        with open(path, "w") as file:
+            file.write(text)
+        tests = select("full", 7, "plain", self.folder, [self.entry])
+        self.assertEqual(self.play(*tests), (0, "3 passed, 0 failed"))
+        self.assertEqual([(test.plan, "test_0" in test.output, "test_1" in test.output) for test in tests],
+                         [("default", True, False), ("rest", False, True)])
+
+    def test_a_search_prints_the_command_that_repeats_a_failure(self):
+        search = run.Search(60, 40, self.folder)
+
+        def choose(kind, plan, seed):
+            if seed == 43:
+                search.search_minutes = 0
+            case = "from support.run_seed import SEED\nself.assertNotEqual(SEED, 41)"
+            return self.selected(plan, "drawing", case, seed) if kind == "plain" and seed < 43 else []
+        search.compile, search.choose = mock.Mock(), choose
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(search.go(), 1)
+        self.assertEqual(output.getvalue().splitlines()[-1], "2 passed, 1 failed")
+        with os.popen(output.getvalue().partition("again: ")[2].splitlines()[0] + " 2>&1") as repeated:
+            self.assertIn("41 == 41", repeated.read())
+
+    def test_withdrawn_tests_do_not_start(self):
+        self.run_.submit([self.program("never", "pass")])
+        self.run_.schedule.withdraw()
+        self.assertIsNone(self.run_.schedule.take(True))
+
+    def test_the_progress_names_the_tests_and_the_build(self):
+        self.run_.submit([self.program("a"), self.program("b")])
+        self.run_.building = "plain"
+        with open(os.path.join(self.folder, "build.log"), "w") as file:
+            file.write("[1/9] a.c\n[2/9] b.c\n")
+        self.assertEqual(self.run_.progress(), "0 of 2 tests have ended; plain build: step 2 of 9")
 
 
 if __name__ == "__main__":

@@ -14,7 +14,7 @@ def free_port(count: int = 1) -> int:
 
     With `count`, the port is the first of that many consecutive ones."""
     while True:
-        first = random.randrange(FIRST, END - count + 1)
+        first = random.SystemRandom().randrange(FIRST, END - count + 1)
         held = len(_claims)
         if all(_claim(port) for port in range(first, first + count)):
             return first

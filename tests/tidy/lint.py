@@ -18,7 +18,6 @@ import functools
 import hashlib
 import json
 import os
-import random
 import re
 import shlex
 import shutil
@@ -30,6 +29,7 @@ from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Sequenc
 import tidy
 
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from runner.sample import position
 from support import npm
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -94,7 +94,7 @@ def recent_files(commits: int) -> Optional[Set[str]]:
 def spared_files(files: Sequence[str], recent: Optional[Set[str]], part: float, seed: int) -> Set[str]:
     """Those that the analyzer leaves out this time."""
     others = [] if recent is None else [path for path in files if path not in recent]
-    return set(random.Random(seed).sample(others, round(len(others) * (1 - part))))
+    return set(sorted(others, key=functools.partial(position, seed))[round(len(others) * part):])
 
 
 def digest(*parts: str) -> str:

@@ -7,7 +7,7 @@ from support.cluster import Cluster
 from linearizable import UNTOLD, Call, Part, check, difference
 
 PROGRAM = sys.argv.pop(1)
-SEED = int(sys.argv.pop(1)) if len(sys.argv) > 1 and sys.argv[1].isdigit() else int(time.time())
+SEED = int(sys.argv.pop(1)) if len(sys.argv) > 1 and sys.argv[1].isdigit() else 1
 CALLS = int(sys.argv.pop(1)) if len(sys.argv) > 1 and sys.argv[1].isdigit() else 150
 CLIENTS, AGGREGATES = 6, 3
 KINDS = {"get": 4, "put": 2, "base": 3, "patch": 3, "event": 2, "delete": 1, "several": 3, "read": 3}

@@ -227,7 +227,8 @@ class Regions(Case):
 class OneRegion(Case):
     def test_many_players_whose_states_are_in_redis(self):
         heroes = [f"p{number}" for number in range(3000)]
-        random.Random(1).shuffle(heroes)
+        chance = random.Random(1)
+        chance.shuffle(heroes)
         with Redis() as redis, Cluster(PROGRAM, regions=(EU,), GS_L1_BYTES="1048576", REDIS_URL=redis.url,
                                        GS_REDIS_TIMEOUT="5000") as cluster:
             eu = cluster[EU]
@@ -237,7 +238,7 @@ class OneRegion(Case):
 
             def is_cached():
                 eu.call("POST", "/state/read", {"aggregates": [{"type": "hero", "id": hero}
-                                                               for hero in random.sample(heroes, 100)]})
+                                                               for hero in chance.sample(heroes, 100)]})
                 return len(marks_in_redis(redis)) > 400
 
             wait_for("Redis has states", is_cached, PATIENCE)

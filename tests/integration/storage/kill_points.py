@@ -231,7 +231,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=300, help="of each store")
     parser.add_argument("--seconds", type=float, default=1e9)
     parser.add_argument("--store", choices=[*POINTS, "all"], default="sqlite")
-    parser.add_argument("--seed", type=int, default=random.randrange(10 ** 6))
+    parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--point")
     options = parser.parse_args()
     for store in POINTS if options.store == "all" else [options.store]:

@@ -1,0 +1,57 @@
+"""The tests of the default run, and its budget. test_selection.py checks these tables.
+
+A test that is listed here needs only the package group `test`, and marks the cases that depend on speed with @timed.
+"""
+import csv
+from pathlib import Path
+from typing import Dict, NamedTuple
+
+# The cluster tests for each feature of README.md. Each row needs one that is not a page, because a user who cannot
+# create a network namespace skips the pages.
+FEATURES = {
+    "Game rules in the database": ["page_actions", "timers", "rpg_rules"],
+    "Data types for games": ["page_api", "ladders", "logs_and_seasons", "mailboxes", "index", "expiry_together"],
+    "Causal consistency and atomic events": ["page_tour", "causal", "requests", "api_model_regressions"],
+    "Protection against duplication": ["page_homes", "retries", "bounded_counters", "once"],
+    "Local play": ["local_play"],
+    "Direct player access": ["page_players", "players", "player_ids", "openapi_players", "standby_provider"],
+    "Signed history": ["history", "rollback", "audit", "store_commands"],
+    "Personal data": ["page_personal-data", "erasure", "privacy"],
+    "Validation": ["page_rules", "page_analytics", "renames", "sizes", "rules_check", "analytics"],
+    "Change delivery": ["page_subscriptions", "live_resume", "websocket_protocol", "subscriptions"],
+    "Storage": ["page_postgresql", "page_queries", "keep", "cache", "encodings", "redis_health"],
+    "High availability": ["standby_provider", "drain"],
+    "Scaling out": ["page_growing", "shards"],
+    "Client libraries": ["client_c"],
+    "Tooling": ["page_readme", "page_deployment", "page_operations", "page_runbook", "page_importing",
+                "page_typed-clients", "page_edge", "openapi_made_client", "action_files", "development", "backup",
+                "released", "interface"],
+}
+# openapi_patterns sends every operation of the API to real nodes, and fails if it has no case for one.
+CLUSTER_TESTS = {"openapi_patterns", "expected_failures"}.union(*FEATURES.values())
+# The conventions that need no linter.
+CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "version", "manual_links", "operations",
+               "mutants_fit", "selection"}
+# The other suites run whole, except for the tests that measure time, and the longest exhaustive searches.
+OMITTED = {"json", "wake", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw"}
+
+# Ten minutes of two cores are 1,200 s. The remainder is for installing packages, for waits and for slower machines.
+CPU_BUDGET_S = 780
+TIMES = Path(__file__).with_name("default_times.tsv")
+
+
+class Times(NamedTuple):
+    wall_s: float
+    cpu_s: float
+
+
+def includes(suite: str, name: str) -> bool:
+    listed = {"integration": CLUSTER_TESTS, "tidy": CONVENTIONS}
+    return name in listed[suite] if suite in listed else name not in OMITTED
+
+
+def recorded_times() -> Dict[str, Times]:
+    """The times of the build and of each test in a default run from a cold clone, by title."""
+    with open(TIMES, encoding="utf-8") as file:
+        return {row["name"]: Times(float(row["wall_s"]), float(row["cpu_s"]))
+                for row in csv.DictReader(file, delimiter="\t")}
