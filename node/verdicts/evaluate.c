@@ -148,9 +148,11 @@ static int run_check(const struct gs_evaluator *evaluator, const struct gs_event
                      const struct gs_event_change *change, const struct gs_rules *rules,
                      const struct gs_aggregate *state, struct gs_violations *violations) {
     const char *region = gs_past_region(evaluator->past, &change->delta.origin);
+    const bool is_put = gs_slice_is(event->event_type, "state.put");
     const struct gs_check_case validated = {.aggregate = state,
                                             .schema = &rules->schema,
                                             .delta = &change->delta,
+                                            .updates = is_put ? GS_UPDATES_INFERRED : GS_UPDATES_UNKNOWN,
                                             .type = change->aggregate_type,
                                             .id = change->aggregate_id,
                                             .actor = event->actor,

@@ -17,7 +17,7 @@ FEATURES = {
     "Direct player access": ["page_players", "players", "player_ids", "openapi_players", "standby_provider"],
     "Signed history": ["history", "rollback", "audit", "store_commands"],
     "Personal data": ["page_personal-data", "erasure", "privacy"],
-    "Validation": ["page_rules", "page_analytics", "renames", "sizes", "rules_check", "analytics"],
+    "Validation": ["page_rules", "page_analytics", "renames", "sizes", "checked_edits", "rules_check", "analytics"],
     "Change delivery": ["page_subscriptions", "live_resume", "websocket_protocol", "subscriptions"],
     "Storage": ["page_postgresql", "page_queries", "keep", "cache", "encodings", "redis_health"],
     "High availability": ["standby_provider", "drain"],

@@ -177,12 +177,21 @@ static int add(struct gs_violations *violations, struct gs_slice text) {
     return 0;
 }
 
-static bool has_update(const struct gs_delta *delta) {
-    bool found = false;
-    for (uint32_t i = 0; i < delta->count && !found; i++) {
-        found = delta->changes[i].kind == GS_OP_UPDATE;
+static uint32_t count_updates(const struct gs_delta *delta) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < delta->count; i++) {
+        count += delta->changes[i].kind == GS_OP_UPDATE;
     }
-    return found;
+    return count;
+}
+
+/* Each requested `update` becomes one change, so any further one is inferred. */
+static enum gs_update_source find_update_source(const struct gs_write_change *change, const struct gs_delta *delta) {
+    uint32_t requested = 0;
+    for (uint32_t i = 0; change->kind == GS_WRITE_OPS && i < change->op_count; i++) {
+        requested += change->ops[i].kind == GS_OP_UPDATE;
+    }
+    return count_updates(delta) > requested ? GS_UPDATES_INFERRED : GS_UPDATES_REQUESTED;
 }
 
 /* The arguments of a check, which may run several times. */
@@ -231,6 +240,19 @@ static int invoke_with_update(const struct invocation *invocation, struct gs_scr
     return invoke(invocation, GS_UPDATE_AS_REPLACEMENT, NULL, result, problem);
 }
 
+static int invoke_for(const struct invocation *invocation, const struct gs_check_case *check_case,
+                      struct gs_script_result *result, struct gs_problem *problem) {
+    const enum gs_update_source source =
+        count_updates(check_case->delta) > 0 ? check_case->updates : GS_UPDATES_REQUESTED;
+    if (source != GS_UPDATES_INFERRED) {
+        const int error = invoke(invocation, GS_UPDATE_AS_STORED, NULL, result, problem);
+        if (source == GS_UPDATES_REQUESTED || (error == 0 && result->count == 0)) {
+            return error;
+        }
+    }
+    return invoke_with_update(invocation, result, problem);
+}
+
 static int run(const struct gs_script_calls *calls, const struct gs_script *script,
                const struct gs_check_case *check_case, struct gs_arena *arena, struct gs_violations *violations,
                struct gs_problem *problem) {
@@ -263,8 +285,7 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
                                               .after = left ? &sources[1] : NULL,
                                               .event = &event,
                                               .ops = &ops};
-        error = has_update(check_case->delta) ? invoke_with_update(&invocation, &verdict, problem)
-                                              : invoke(&invocation, GS_UPDATE_AS_STORED, NULL, &verdict, problem);
+        error = invoke_for(&invocation, check_case, &verdict, problem);
     }
     if (check_case->steps != NULL) {
         *check_case->steps += error == 0 ? START_STEPS + verdict.steps : GS_SCRIPT_STEPS_MAX;
@@ -304,6 +325,7 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     const struct gs_check_case check_case = {.aggregate = target->aggregate,
                                              .schema = &rules->schema,
                                              .delta = delta,
+                                             .updates = find_update_source(change, delta),
                                              .deletes = change->kind == GS_WRITE_DELETE,
                                              .type = change->aggregate_type,
                                              .id = change->aggregate_id,

@@ -23,11 +23,20 @@ void gs_check_free(struct gs_core *core, struct gs_script *script); /* Frees a c
 /* Compiles a check and discards the result, to validate a schema before it is written. */
 int gs_check_try(struct gs_core *core, struct gs_slice text, struct gs_problem *problem);
 
+/* Where the `update` operations of a change come from. A check that does not handle them sees inferred ones as `delete`
+ * and `append`. */
+enum gs_update_source {
+    GS_UPDATES_INFERRED,  /* from a PUT, a `set` or a rollback */
+    GS_UPDATES_REQUESTED, /* the client has sent each of them */
+    GS_UPDATES_UNKNOWN    /* the change passes if it does so in either form */
+};
+
 /* One change that a check validates. */
 struct gs_check_case {
     const struct gs_aggregate *aggregate; /* the state before the change; borrowed, like all members */
     const struct gs_schema *schema;       /* the type's schema; NULL if its field aliases are unknown */
     const struct gs_delta *delta;
+    enum gs_update_source updates;
     bool deletes; /* the change deletes the aggregate; if false, the resulting state decides that */
     struct gs_slice type, id, actor, event_type, region;
     struct gs_slice detached; /* the event's data outside the signed batch: a canonical MessagePack map, or empty */

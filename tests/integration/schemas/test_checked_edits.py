@@ -9,7 +9,9 @@ from typing import Any
 
 from support.builders import assign, op
 from support.cluster import Cluster
+from support.forwarder import Network
 from support.players import put_schema, succeed
+from support.waits import wait_for
 
 PROGRAM = sys.argv.pop(1)
 IDS = itertools.count()
@@ -46,17 +48,19 @@ class CheckedEdits(unittest.TestCase):
         put_schema(self.node, self.type, schema(body))
 
     def edit(self, gold: int) -> set[str]:
-        """Edits the second mail in each way, to amounts from `gold` on. Returns the outcomes."""
+        """Edits the second mail in each way but `update`, to amounts from `gold` on. Returns the outcomes."""
         path = "/state/" + self.key
-        entry = self.node.call("GET", path + "/entries?path=/box/mail").json["entries"][1]["id"]
         args = {"type": self.type, "gold": gold}
         responses = [self.node.call("POST", "/actions/edit?dryRun=true", args),
                      self.node.call("PUT", path, {"box": {"mail": mails(gold)}}),
                      self.node.patch(self.key, assign("/box/mail", mails(gold + 1))),
-                     self.node.patch(self.key, assign("/box", {"mail": mails(gold + 2)})),
-                     self.node.patch(self.key, op("update", "/box/mail", id=entry, value=mails(gold + 3)[1]))]
+                     self.node.patch(self.key, assign("/box", {"mail": mails(gold + 2)}))]
         return {each.json["violations"][0]["detail"] if each.json.get("violations") else each.json.get("code", "ok")
                 for each in responses}
+
+    def update(self, gold: int) -> dict[str, Any]:
+        entry = self.node.call("GET", f"/state/{self.key}/entries?path=/box/mail").json["entries"][1]["id"]
+        return op("update", "/box/mail", id=entry, value=mails(gold)[1])
 
     def assert_caps(self, body: str) -> None:
         with self.subTest(body):
@@ -80,6 +84,18 @@ class CheckedEdits(unittest.TestCase):
         self.begin('local name = op.op\nif name == "update" then\nelseif name == "delete" then return "deleted" end')
         self.assertEqual(self.edit(3), {"ok"})
 
+    def test_a_requested_update_keeps_its_form(self) -> None:
+        self.begin(NO_DELETE)
+        self.node.write(self.key, self.update(3))
+        self.assertEqual(self.edit(4), {"deleted"})
+        self.begin('if op.op == "update" and op.value.gold > 10 then return "cap" end')
+        self.node.write(self.key, self.update(5000), status=422)
+
+    def test_a_requested_update_hides_no_other_edit(self) -> None:
+        self.begin(CAP)
+        self.node.write(self.key, op("append", "/other", values=mails(2)))
+        self.node.write(self.key, self.update(2), assign("/other", mails(5000)), status=422)
+
     def test_a_check_of_any_value_covers_edits(self) -> None:
         self.assert_caps('if op.value and op.value.gold > 10 then return "cap" end')
 
@@ -97,7 +113,27 @@ class CheckedEdits(unittest.TestCase):
         self.begin("")
         self.assertEqual(self.edit(9), {"ok"})
         found = succeed(self.node.call("POST", "/rules/check", {"type": self.type, "schema": schema(CAP)})).json
-        self.assertEqual([each["event"]["ops"][0]["value"]["gold"] for each in found["first"]], [11, 12])
+        self.assertEqual([each["event"]["ops"][0]["value"]["gold"] for each in found["first"]], [11])
+
+    def test_concurrent_edits_that_were_accepted_are_no_violation(self) -> None:
+        network = Network()
+        cluster = self.enterContext(Cluster(PROGRAM, regions=["eu-west", "us-east"], network=network))
+        self.node, other = cluster
+        cluster.wait_linked()
+        crowded = 'if after.a and after.b then return "both" end '
+        edits = []
+        for body in (NO_DELETE, 'if not ({set = 1, append = 1, delete = 1})[op.op] then return "unknown" end', crowded):
+            self.begin(body)
+            edits.append((self.key, self.update(3) if body == NO_DELETE else assign("/box/mail", mails(3))))
+        cluster.wait_converged()
+        network.isolate("us-east")
+        for key, _ in edits:
+            other.write(key, assign("/a", 1))
+        for key, edit in edits:
+            self.node.write(key, edit, assign("/b", 1))
+        network.heal()
+        found = wait_for("the last violation", lambda: self.node.call("GET", "/violations").json["items"], 120)
+        self.assertEqual([each["aggregateType"] for each in found], [self.type])
 
 
 if __name__ == "__main__":
