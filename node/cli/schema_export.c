@@ -30,15 +30,16 @@ static int write_file(struct writer *writer, char *path, struct gs_slice text) {
     return error != 0 ? error : gs_file_replace(path, text.bytes, text.length, writer->problem);
 }
 
-/* `source` is a string value. If it is absent, the file is removed, because applying it would add the source again. */
-static int write_source(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, struct gs_slice source) {
+/* If `text` is NULL, the file is removed, because applying it would add the source again. */
+static int update_file(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
+                       const struct gs_slice *text) {
     struct gs_buffer present = {0};
     char path[PATH_MAX];
-    int error = gs_schema_folder_path(writer->directory, kind, name, ".lua", path, writer->problem);
+    int error = gs_schema_folder_path(writer->directory, kind, name, suffix, path, writer->problem);
     if (error != 0) {
         return error;
     }
-    if (source.length == 0) {
+    if (text == NULL) {
         const bool is_removed = unlink(path) == 0;
         writer->has_written = writer->has_written || is_removed;
         return is_removed || errno == ENOENT
@@ -46,27 +47,24 @@ static int write_source(struct writer *writer, enum gs_file_kind kind, struct gs
                    : gs_problem_set(writer->problem, GS_EIO, NULL, "cannot remove %s: %s", path, strerror(errno));
     }
     const bool is_equal = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &present, NULL) == 0 &&
-                          gs_slice_compare(gs_contents_of(&present), gs_item_text(source)) == 0;
+                          gs_slice_compare(gs_contents_of(&present), *text) == 0;
     gs_buffer_close(&present);
-    return is_equal ? 0 : write_file(writer, path, gs_item_text(source));
+    return is_equal ? 0 : write_file(writer, path, *text);
 }
 
-/* Writes the Lua files, and removes their members from `rest`. `present` is the content of the JSON file. */
-static int write_sources(struct writer *writer, const struct gs_schema_file *file, struct gs_slice present,
-                         struct gs_buffer *rest) {
-    const struct gs_slice name = gs_characters_of(file->name);
-    const char *member = file->kind == GS_FILE_TYPE ? "check" : "source";
-    char path[PATH_MAX];
-    int error = gs_schema_folder_path(writer->directory, file->kind, name, ".lua", path, writer->problem);
-    if (error != 0 ||
-        (gs_map_get(present, "check").length > 0 && file->kind == GS_FILE_TYPE && access(path, F_OK) != 0)) {
-        return error;
-    }
-    error = write_source(writer, file->kind, name, gs_map_get(file->definition, member));
+/* `source` is a string value, or absent. */
+static int write_source(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, struct gs_slice source) {
+    const struct gs_slice text = gs_item_text(source);
+    return update_file(writer, kind, name, ".lua", source.length > 0 ? &text : NULL);
+}
+
+/* Writes the Lua files, and removes their members from `rest`. */
+static int write_sources(struct writer *writer, const struct gs_schema_file *file, struct gs_buffer *rest) {
+    int error = write_source(writer, file->kind, gs_characters_of(file->name), gs_map_get(file->definition, "source"));
     for (struct gs_items lib = gs_items_of(gs_map_get(file->definition, "lib")); error == 0 && gs_items_next(&lib);) {
         error = write_source(writer, GS_FILE_LIBRARY, lib.name, lib.value);
     }
-    gs_items_set(rest, gs_characters_of(member), (struct gs_slice){0});
+    gs_items_set(rest, gs_characters_of("source"), (struct gs_slice){0});
     gs_items_set(rest, gs_characters_of("lib"), (struct gs_slice){0});
     return error != 0 ? error : rest->failed;
 }
@@ -85,24 +83,68 @@ static int read_present(const char *path, const struct gs_schema_file *file, str
     return error;
 }
 
-static int write_definition(struct writer *writer, const struct gs_schema_file *file) {
-    struct gs_schema_folder present = {0};
-    struct gs_buffer rest = {0};
-    struct gs_buffer text = {0};
-    char path[PATH_MAX];
-    gs_buffer_append(&rest, file->definition.bytes, file->definition.length);
-    int error = gs_schema_folder_path(writer->directory, file->kind, gs_characters_of(file->name), ".json", path,
-                                      writer->problem);
-    error = error != 0 ? error : rest.failed != 0 ? rest.failed : read_present(path, file, &present);
-    error = error != 0 ? error : write_sources(writer, file, present.files[0].definition, &rest);
-    if (error == 0 && !gs_schema_text_equal(present.files[0].definition, gs_contents_of(&rest))) {
-        gs_schema_text_write(gs_contents_of(&rest), &text);
-        error = text.failed != 0 ? text.failed : write_file(writer, path, gs_contents_of(&text));
+static int write_json(struct writer *writer, char *path, struct gs_slice present, struct gs_slice wanted) {
+    if (gs_schema_text_equal(present, wanted)) {
+        return 0;
     }
-    gs_schema_folder_close(&present);
-    gs_buffer_close(&rest);
+    struct gs_buffer text = {0};
+    gs_schema_text_write(wanted, &text);
+    const int error = text.failed != 0 ? text.failed : write_file(writer, path, gs_contents_of(&text));
     gs_buffer_close(&text);
     return error;
+}
+
+/* `path` and `present` are the path and the content of the JSON file. */
+static int write_action(struct writer *writer, const struct gs_schema_file *file, char *path, struct gs_slice present) {
+    struct gs_buffer rest = {0};
+    gs_buffer_append(&rest, file->definition.bytes, file->definition.length);
+    int error = rest.failed != 0 ? rest.failed : write_sources(writer, file, &rest);
+    error = error != 0 ? error : write_json(writer, path, present, gs_contents_of(&rest));
+    gs_buffer_close(&rest);
+    return error;
+}
+
+static bool has_file(const struct writer *writer, struct gs_slice type, const char *suffix) {
+    char path[PATH_MAX];
+    return gs_schema_folder_path(writer->directory, GS_FILE_TYPE, type, suffix, path, NULL) == 0 &&
+           access(path, F_OK) == 0;
+}
+
+/* The JSON file is always a complete body for PUT /schema/{type}. The hash is written last, so that the files of an
+ * interrupted export do not conflict. */
+static int write_type(struct writer *writer, const struct gs_schema_file *file, char *path, struct gs_slice present) {
+    const struct gs_slice name = gs_characters_of(file->name);
+    if (gs_map_get(present, "check").length > 0 && !has_file(writer, name, ".lua") &&
+        !has_file(writer, name, GS_EXPORTED_SUFFIX)) {
+        return write_json(writer, path, present, file->definition);
+    }
+    const struct gs_slice check = gs_map_get(file->definition, "check");
+    const struct gs_check_hash hash = gs_schema_folder_hash_check(gs_item_text(check));
+    const struct gs_slice line = gs_slice_make(hash.line, sizeof hash.line);
+    int error = write_source(writer, GS_FILE_TYPE, name, check);
+    error = error != 0 ? error : write_json(writer, path, present, file->definition);
+    return error != 0 ? error
+                      : update_file(writer, GS_FILE_TYPE, name, GS_EXPORTED_SUFFIX, check.length > 0 ? &line : NULL);
+}
+
+static int write_definition(struct writer *writer, const struct gs_schema_file *file) {
+    struct gs_schema_folder present = {0};
+    char path[PATH_MAX];
+    int error = gs_schema_folder_path(writer->directory, file->kind, gs_characters_of(file->name), ".json", path,
+                                      writer->problem);
+    error = error != 0 ? error : read_present(path, file, &present);
+    if (error == 0) {
+        error =
+            (file->kind == GS_FILE_TYPE ? write_type : write_action)(writer, file, path, present.files[0].definition);
+    }
+    gs_schema_folder_close(&present);
+    return error;
+}
+
+/* A type does not count as written if only a copy of its check was brought up to date. */
+static bool is_same_type(const struct gs_schema_folder *before, const struct gs_schema_file *file) {
+    const struct gs_schema_file *old = file->kind == GS_FILE_TYPE ? gs_schema_folder_find(before, file) : NULL;
+    return old != NULL && gs_schema_text_equal(old->definition, file->definition);
 }
 
 static int compare_libraries(const struct gs_schema_folder *stored, uint32_t index, struct gs_problem *problem) {
@@ -130,11 +172,14 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         error = compare_libraries(stored, i, problem);
     }
     error = error != 0 ? error : make_directory(directory, problem);
+    struct gs_schema_folder before = {0};
+    (void)gs_schema_folder_scan(directory, &before, NULL);
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
         struct writer writer = {.directory = directory, .problem = problem};
         error = write_definition(&writer, &stored->files[i]);
-        written += writer.has_written ? 1 : 0;
+        written += writer.has_written && !is_same_type(&before, &stored->files[i]) ? 1 : 0;
     }
+    gs_schema_folder_close(&before);
     if (error == 0) {
         *ret_written = written;
     }

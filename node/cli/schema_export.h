@@ -4,9 +4,10 @@
 
 #include "node/cli/schema_folder.h"
 
-/* Writes all of `stored` to `directory`, and counts the types and actions whose files have changed. A file that already
- * has an equal content keeps its formatting, and a check that TYPE.json contains stays there. Returns 0, GS_EIO,
- * GS_ENOMEM or GS_EINVAL. If two actions have different libraries of the same name, nothing is written. */
+/* Writes all of `stored` to `directory`, and counts the types and actions whose definitions have changed. A file that
+ * already has an equal content keeps its formatting. A check goes to TYPE.json, and also to TYPE.lua unless only
+ * TYPE.json had one. Returns 0, GS_EIO, GS_ENOMEM or GS_EINVAL. If two actions have different libraries of the same
+ * name, nothing is written. */
 int gs_schema_export(const char *directory, const struct gs_schema_folder *stored, uint32_t *ret_written,
                      struct gs_problem *problem);
 

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 static const struct {
     const char *subdirectory, *noun, *example;
@@ -222,12 +223,12 @@ static int add_libraries(struct reader *reader, const char *action_path, struct 
     return error != 0 ? error : definition->failed;
 }
 
-/* Records that the entry's Lua file is not stored, and why. */
-static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
-                       const char *reason) {
+/* Records a warning about the entry's Lua file. */
+static int warn(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry, const char *claim,
+                const char *reason) {
     char text[PATH_MAX];
-    (void)snprintf(text, sizeof text, "%s%s.lua is not stored, because %s", kinds[kind].subdirectory,
-                   (const char *)entry->name.bytes, reason);
+    (void)snprintf(text, sizeof text, "%s%s.lua %s %s", kinds[kind].subdirectory, (const char *)entry->name.bytes,
+                   claim, reason);
     const char *copy = copy_text(&folder->arena, gs_characters_of(text));
     if (copy == NULL || gs_arena_grow(&folder->arena, (void *)&folder->warnings, folder->warning_count,
                                       &folder->warning_capacity, 4, sizeof copy) != 0) {
@@ -237,11 +238,71 @@ static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, 
     return 0;
 }
 
-/* `json` and `lua` are the paths of the entry's files. Release 0.3 ignores Lua files, so an inline check wins. */
+static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
+                       const char *reason) {
+    return warn(folder, kind, entry, "is not stored, because", reason);
+}
+
+struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source) {
+    struct gs_check_hash result;
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    crypto_hash_sha256(hash, source.bytes, source.length);
+    sodium_bin2hex(result.line, sizeof result.line, hash, sizeof hash);
+    result.line[sizeof result.line - 1] = '\n';
+    return result;
+}
+
+/* The line ending is not compared, because version control may convert it. */
+static bool has_hash(struct gs_slice source, const struct gs_buffer *exported) {
+    const struct gs_check_hash hash = gs_schema_folder_hash_check(source);
+    return exported->length >= sizeof hash.line - 1 && memcmp(exported->bytes, hash.line, sizeof hash.line - 1) == 0;
+}
+
+/* An export has written the check to both files. The copy that was edited since then applies. */
+static int choose_check(const struct entry *entry, const char *lua, const struct gs_buffer *exported,
+                        struct gs_schema_folder *folder, struct gs_buffer *definition, struct gs_problem *problem) {
+    const struct gs_slice name = gs_characters_of("check");
+    const struct gs_slice member = gs_items_find(gs_contents_of(definition), name);
+    int error = 0;
+    if (member.length == 0) {
+        error = entry->has_lua ? warn(folder, GS_FILE_TYPE, entry, "remains the check, although",
+                                      "the JSON file no longer has the member \"check\"")
+                               : 0;
+    } else if (has_hash(gs_item_text(member), exported)) {
+        gs_items_set(definition, name, (struct gs_slice){0});
+        error = definition->failed != 0 || entry->has_lua
+                    ? definition->failed
+                    : warn(folder, GS_FILE_TYPE, entry, "was deleted, so the type has no check;",
+                           "delete the .exported file to use the copy in the JSON file");
+    } else if (entry->has_lua) {
+        struct gs_buffer text = {0};
+        const bool is_unedited =
+            gs_file_read(lua, GS_SCHEMA_FILE_BYTES_MAX, &text, NULL) == 0 && has_hash(gs_contents_of(&text), exported);
+        gs_buffer_close(&text);
+        if (is_unedited) {
+            return warn_unused(folder, GS_FILE_TYPE, entry, "the member \"check\" of the JSON file was edited");
+        }
+    }
+    return error != 0 || !entry->has_lua ? error : add_source(lua, definition, name, problem);
+}
+
+/* `json` and `lua` are the paths of the entry's files. Release 0.3 ignores Lua files, so an inline check wins unless an
+ * export wrote both. */
 static int read_type(struct reader *reader, const struct entry *entry, const char *json, const char *lua,
                      struct gs_schema_folder *folder, struct gs_buffer *definition) {
     struct gs_problem *problem = &reader->problem;
-    const int error = read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, problem);
+    char path[PATH_MAX];
+    int error = read_object(json, "{\"fields\":{\"/gold\":{\"type\":\"counter\"}}}", definition, problem);
+    if (error == 0) {
+        error = gs_schema_folder_path(reader->directory, GS_FILE_TYPE, entry->name, GS_EXPORTED_SUFFIX, path, problem);
+    }
+    if (error == 0 && access(path, F_OK) == 0) {
+        struct gs_buffer exported = {0};
+        error = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &exported, problem);
+        error = error != 0 ? error : choose_check(entry, lua, &exported, folder, definition, problem);
+        gs_buffer_close(&exported);
+        return error;
+    }
     if (error != 0 || !entry->has_lua) {
         return error;
     }
@@ -400,7 +461,8 @@ struct gs_folder_stamp gs_schema_folder_stamp(const char *directory) {
             continue;
         }
         for (const struct dirent *file = readdir(stream); file != NULL; file = readdir(stream)) {
-            if (is_relevant(kind, file->d_name)) {
+            const char *suffix = strrchr(file->d_name, '.');
+            if (is_relevant(kind, file->d_name) || (suffix != NULL && strcmp(suffix, GS_EXPORTED_SUFFIX) == 0)) {
                 stamp_file(dirfd(stream), file->d_name, &stamp);
             }
         }

@@ -2,6 +2,7 @@
  *
  *     TYPE.json           the schema of an aggregate type
  *     TYPE.lua            its check (optional)
+ *     TYPE.exported       the hash of the check that an export wrote to both files (optional)
  *     actions/NAME.lua    the source of an action
  *     actions/NAME.json   its `players`, `args` and `result` (optional)
  *     lib/NAME.lua        a library, which actions load with require("NAME")
@@ -35,7 +36,7 @@ struct gs_schema_folder {
     struct gs_arena arena;
     struct gs_schema_file *files; /* the types and then the actions, each sorted by name */
     uint32_t count, capacity;
-    const char **warnings; /* a sentence for each Lua file that is part of no definition */
+    const char **warnings; /* a sentence for each Lua source that is unused or ambiguous */
     uint32_t warning_count, warning_capacity;
 };
 
@@ -58,10 +59,18 @@ static inline const char *gs_schema_file_label(const struct gs_schema_file *file
     return file->kind == GS_FILE_ACTION ? "action " : "";
 }
 
-/* Writes the path of a file, whose `suffix` is ".json" or ".lua". Returns 0, or GS_EINVAL if the name is invalid or the
- * path is too long. */
+/* Writes the path of a file, whose `suffix` is, for example, ".lua". Returns 0, or GS_EINVAL if the name is invalid or
+ * the path is too long. */
 int gs_schema_folder_path(const char *directory, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
                           char ret_path[PATH_MAX], struct gs_problem *problem);
+
+#define GS_EXPORTED_SUFFIX ".exported"
+
+/* The content of TYPE.exported: the SHA-256 of a check in hexadecimal, and a line feed. */
+struct gs_check_hash {
+    char line[65];
+};
+struct gs_check_hash gs_schema_folder_hash_check(struct gs_slice source);
 
 /* Summarizes the names, sizes and modification times of the files that the reader would read. */
 struct gs_folder_stamp {

@@ -2,6 +2,7 @@
 
 usage: test_action_files.py GLOBALSTATE"""
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -153,13 +154,46 @@ class Apply(Case):
         self.schema("apply", "game")
         self.assertIn("3 written", self.schema("export", "copy"))
         copy = self.home / "copy"
+        exported = {"hero.json": json.dumps({**json.loads(GAME["hero.json"]), "check": CHECK}),
+                    "hero.exported": hashlib.sha256(CHECK.encode()).hexdigest() + "\n"}
         self.assertEqual(parsed({str(path.relative_to(copy)): path.read_bytes().decode()
-                                 for path in copy.rglob("*.*")}), parsed(GAME))
+                                 for path in copy.rglob("*.*")}), parsed(GAME | exported))
         self.assertIn("0 written", self.schema("export", "game"))
         self.call("PUT", "/schema/hero", {})
         self.call("PUT", "/actions/earn", {"source": "function run() end", "players": False, "lib": {}})
         self.assertIn("2 written", self.schema("export", "game"))
         self.assertIn("0 applied, 3 unchanged", self.schema("apply", "game"))
+
+    def test_an_exported_json_file_keeps_the_check(self) -> None:
+        self.schema("apply", "game")
+        for directory in ("copy", "game"):
+            self.schema("export", directory)
+            self.call("PUT", "/schema/hero", {})
+            self.call("PUT", "/schema/hero", json.loads((self.home / directory / "hero.json").read_text()))
+            self.assertEqual(self.call("GET", "/schema/hero").json.get("check"), CHECK)
+            self.assertEqual(self.schema("apply", directory), "0 applied, 3 unchanged\n")
+
+    def test_the_edited_copy_of_an_exported_check_applies(self) -> None:
+        def applied(output: str) -> object:
+            self.assertRegex(self.schema("apply", "game"), output)
+            return self.call("GET", "/schema/hero").json.get("check")
+
+        self.schema("apply", "game")
+        self.schema("export", "game")
+        for source in (CHECK + "-- first", CHECK + "-- second"):
+            self.write({"hero.lua": source})
+            self.assertEqual(applied("unchanged$"), source)
+        self.write({"hero.json": json.dumps({"check": CHECK + "-- inline"})})
+        self.assertIn("hero.lua conflicts", self.schema("apply", "game", status=1))
+        self.write({"hero.lua": CHECK})
+        self.assertEqual(applied("warning: hero.lua is not stored"), CHECK + "-- inline")
+        self.write({"hero.json": "{}"})
+        self.assertEqual(applied("warning: hero.lua remains"), CHECK)
+        self.schema("export", "game")
+        (self.game / "hero.lua").unlink()
+        self.assertIsNone(applied("warning: hero.lua was deleted"))
+        self.schema("export", "game")
+        self.assertEqual([path.name for path in self.game.glob("hero.*")], ["hero.json"])
 
     def test_export_leaves_a_check_in_its_json_file(self):
         self.schema("apply", "game")
