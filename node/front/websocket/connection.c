@@ -307,6 +307,9 @@ static void send_frames(struct gs_websocket *connection) {
         gs_buffer_append(out, connection->control.bytes, connection->control.length);
         gs_buffer_close(&connection->control);
     }
+    if (gs_session_take_ping(connection->session)) {
+        gs_frame_encode(codec, GS_OPCODE_PING, (struct gs_slice){0}, out);
+    }
     while (out->length < WRITE_BYTES && (found = gs_session_next(connection->session, &message)) == 1) {
         gs_frame_encode(codec, connection->decoder.binary ? GS_OPCODE_BINARY : GS_OPCODE_TEXT, message, out);
     }

@@ -8,6 +8,10 @@
 #include <string.h>
 
 enum { INPUT_OVERHEAD = 1024, INPUT_PER_REQUEST = 32768, INPUT_MIN = 1024 * 1024 };
+enum {
+    PROBE_MS = 2000,       /* the time for a response, and the shortest interval between probes */
+    RESPONSIVE_MS = 120000 /* how long a response counts; longer than the backoff of clients */
+};
 
 struct gs_socket_group {
     struct gs_table_entry entry; /* key: the subject */
@@ -18,9 +22,30 @@ struct gs_socket_group {
     uint8_t subject[];
 };
 
+static bool is_responsive(const struct gs_player_socket *socket, uint64_t now_ms) {
+    return socket->responded_ms != 0 && now_ms - socket->responded_ms < RESPONSIVE_MS &&
+           (socket->probed_ms == 0 || now_ms - socket->probed_ms < PROBE_MS);
+}
+
 void *gs_player_sockets_find_surplus(const struct gs_table *players, struct gs_slice subject, uint32_t limit) {
     const struct gs_socket_group *group = (const struct gs_socket_group *)gs_table_find(players, subject);
-    return group != NULL && group->count >= limit ? TAILQ_FIRST(&group->sockets)->owner : NULL;
+    const struct gs_player_socket *socket =
+        group != NULL && group->count >= limit ? TAILQ_FIRST(&group->sockets) : NULL;
+    while (socket != NULL && is_responsive(socket, gs_mono_ms())) {
+        socket = TAILQ_NEXT(socket, link);
+    }
+    return socket != NULL ? socket->owner : NULL;
+}
+
+void gs_player_sockets_probe(const struct gs_player_socket *socket, void (*wake)(void *owner)) {
+    const uint64_t now_ms = gs_mono_ms();
+    for (struct gs_player_socket *it = TAILQ_FIRST(&socket->group->sockets); it != NULL; it = TAILQ_NEXT(it, link)) {
+        if (it->probed_ms == 0 && now_ms - it->responded_ms >= PROBE_MS) {
+            it->probed_ms = now_ms;
+            it->needs_ping = true;
+            wake(it->owner);
+        }
+    }
 }
 
 static struct gs_socket_group *add_group(struct gs_table *players, struct gs_slice subject) {
@@ -66,7 +91,10 @@ void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket 
 void gs_player_socket_note_input(struct gs_player_socket *socket, size_t bytes) {
     struct gs_socket_group *group = socket->group;
     if (group != NULL) {
-        const uint64_t second = gs_mono_ms() / 1000;
+        const uint64_t now_ms = gs_mono_ms();
+        const uint64_t second = now_ms / 1000;
+        socket->responded_ms = socket->probed_ms != 0 ? now_ms : socket->responded_ms;
+        socket->probed_ms = 0;
         group->input = (group->second == second ? group->input : 0) + bytes + INPUT_OVERHEAD;
         group->second = second;
         TAILQ_REMOVE(&group->sockets, socket, link);

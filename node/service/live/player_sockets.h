@@ -1,7 +1,8 @@
 /* Tracks each player's open WebSockets, and how much input they receive.
  *
- * When a player opens too many sockets, the new one replaces the one that has been silent longest. Only the WebSocket
- * server's thread uses this module. */
+ * When a player opens too many sockets, the new one replaces the one that has been silent longest, and all are pinged.
+ * A socket that responds is not replaced, because its client would reconnect and replace the next one. Only the
+ * WebSocket server's thread uses this module. */
 #ifndef GS_NODE_SERVICE_LIVE_PLAYER_SOCKETS_H
 #define GS_NODE_SERVICE_LIVE_PLAYER_SOCKETS_H
 
@@ -15,13 +16,19 @@ struct gs_player_socket {
     struct gs_socket_group *group;
     TAILQ_ENTRY(gs_player_socket) link;
     void *owner;
+    uint64_t probed_ms;    /* monotonic; when the outstanding probe began, or 0 */
+    uint64_t responded_ms; /* monotonic; when input last ended a probe, or 0 */
+    bool needs_ping;
 };
 
-/* If the player has `limit` sockets, returns the owner of the one that has been silent longest; otherwise NULL. */
+/* If the player has `limit` sockets, returns the owner of the one that has been silent longest among those that have
+ * not responded to probes. Returns NULL if there is none. */
 void *gs_player_sockets_find_surplus(const struct gs_table *players, struct gs_slice subject, uint32_t limit);
 /* Adds `socket` to the sockets of the player `subject`. Returns 0 or GS_ENOMEM. */
 int gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
                           void *owner);
+/* Sets `needs_ping` in each socket of the same player that has no recent probe, and calls `wake` with its owner. */
+void gs_player_sockets_probe(const struct gs_player_socket *socket, void (*wake)(void *owner));
 void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket *socket);
 /* Counts `bytes` plus 1 KiB of overhead toward the player's input limit, and marks the socket as the most recently
  * used. Call it for each read from the socket, and with 0 for each decoded frame. */

@@ -121,8 +121,12 @@ static int join_as_player(struct gs_session *session, struct gs_slice subject, s
     if (gs_player_sockets_add(&sessions->players, subject, &session->socket, session->owner) != 0) {
         return gs_fault_set(fault, GS_ENOMEM);
     }
-    return gs_player_claim(sessions->service->player_quotas, subject, GS_PLAYER_SOCKET, sessions->config.limit,
-                           &session->claim, &fault->problem);
+    const int error = gs_player_claim(sessions->service->player_quotas, subject, GS_PLAYER_SOCKET,
+                                      sessions->config.limit, &session->claim, &fault->problem);
+    if (surplus != NULL || error == GS_ERATE) {
+        gs_player_sockets_probe(&session->socket, sessions->config.wake);
+    }
+    return error;
 }
 
 static int join(struct gs_session *session, struct gs_fault *fault) {
@@ -299,6 +303,12 @@ static int pass_in_order(struct gs_session *session, struct gs_slice message) {
 
 void gs_session_note_input(struct gs_session *session, size_t bytes) {
     gs_player_socket_note_input(&session->socket, bytes);
+}
+
+bool gs_session_take_ping(struct gs_session *session) {
+    const bool needs_ping = session->socket.needs_ping;
+    session->socket.needs_ping = false;
+    return needs_ping;
 }
 
 int gs_session_receive(struct gs_session *session, struct gs_slice message) {

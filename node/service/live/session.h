@@ -78,6 +78,8 @@ void gs_session_tick(struct gs_session *session, uint64_t wall_ms);
 /* Counts received data toward a player's input limit. Call it with the size of each read from the socket, and with 0
  * for each message, ping and pong. */
 void gs_session_note_input(struct gs_session *session, size_t bytes);
+/* Returns true once for each ping that the front must send to find out whether the client is still connected. */
+bool gs_session_take_ping(struct gs_session *session);
 /* Handles one message of the client; an invalid message gets an error message. The connection must be closed after
  * GS_ENOMEM, and after GS_ETOOBIG: the message is not a request, and exceeds GS_SESSION_MESSAGE_MAX. */
 int gs_session_receive(struct gs_session *session, struct gs_slice message);

@@ -504,6 +504,28 @@ class Limits(Base):
         own[0].close()
         wait_for("a free WebSocket", lambda: isinstance(self.connect(BOB), WebSocket))
 
+    def test_websockets_that_respond_are_not_replaced(self) -> None:
+        def respond(socket: WebSocket) -> None:
+            self.assertEqual(socket.call("POST", "/state/read", {"aggregates": []})["status"], 200)
+
+        def reconnect() -> bool:
+            for socket in tabs[1:]:
+                respond(socket)
+            return isinstance(self.connect(ADA), WebSocket)
+
+        tabs = [self.connect(ADA) for _ in range(20)][-8:]  # Sockets that never respond lock nobody out.
+        for socket in tabs:
+            self.assertEqual(socket.read_frame(), (PING, b""))
+            socket.send_frame(PONG, b"")
+        for _ in range(3):
+            for socket in tabs:
+                respond(socket)
+            self.assertEqual(self.connect(ADA), 429)
+        wait_for("the replacement of the socket that stopped responding", reconnect)
+        with self.assertRaises(Closed) as closed:
+            tabs[0].receive()
+        self.assertEqual(closed.exception.args, (4002, "replaced"))
+
     def test_tickets(self):
         def ask(sub, number):
             return self.node.call("POST", "/stream/ticket", bearer=player(sub, jti=str(number)))
