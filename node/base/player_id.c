@@ -1,5 +1,7 @@
 #include "node/base/player_id.h"
 
+#include "node/base/id_subjects.h"
+
 #include <sodium.h>
 #include <string.h>
 
@@ -18,6 +20,10 @@ bool gs_is_player_id(struct gs_slice text) {
 
 struct gs_player_names gs_player_from_sub(struct gs_slice sub) {
     struct gs_player_names player = {.sub = gs_is_player_id(sub) ? (struct gs_slice){0} : sub, .id = PREFIX};
+    if (gs_id_subjects_are_trusted() && gs_is_player_id(sub)) {
+        memcpy(player.id, sub.bytes, GS_PLAYER_ID_LENGTH);
+        return player;
+    }
     uint8_t hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, sub.bytes, sub.length);
     sodium_bin2hex(player.id + PREFIX_LENGTH, DIGITS + 1, hash, DIGITS / 2);

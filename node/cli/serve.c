@@ -4,6 +4,7 @@
 #include "gossip/trust.h"
 #include "node/backup/timeline.h"
 #include "node/base/clock.h"
+#include "node/base/id_subjects.h"
 #include "node/base/system/log.h"
 #include "node/base/system/output.h"
 #include "node/base/system/priority.h"
@@ -679,6 +680,7 @@ static int run(struct service *service, struct gs_problem *problem) {
 
 /* The priority is raised first, because the event loop shares a lock with the threads that write the log. */
 static int prepare_process(struct service *service, struct gs_problem *problem) {
+    gs_id_subjects_trust(service->config.trusts_id_subjects);
     int error = gs_priority_raise(service->config.realtime, &service->request_priority, problem);
     if (gs_output_start() != 0) {
         return gs_problem_set(problem, GS_ENOMEM, NULL, "cannot start the threads that write the log");

@@ -150,6 +150,7 @@ core_lib = static_library(
     'rules/gains_recall.c',
     'rules/judging.c',
     'rules/schema_split.c',
+    'rules/own_entries.c',
     'rules/readers.c',
     'rules/renames.c',
     'rules/rules.c',

@@ -54,8 +54,9 @@ def covers(schema: Schema, state: State, pattern: str, op: dict[str, Any], playe
     return all(map(matches, range(len(wanted))))
 
 
-def needs_unset(schema: Schema, state: State, pattern: str, who: list[str], op: dict[str, Any]) -> bool:
-    """Whether a `set` removes keys from the map that a rule opens to a group."""
+def needs_unset(schema: Schema, state: State, pattern: str, who: list[str], op: dict[str, Any], identifier: str,
+                player: str) -> bool:
+    """Whether a `set` removes another player's key from the map that a rule opens to a group."""
     wanted, path = pointer(pattern), schema.stored(pointer(op["path"]))
     if op["op"] != "set" or not path or len(path) != len(wanted) or wanted[-1] == "*" or "{me}" in wanted:
         return False
@@ -63,7 +64,19 @@ def needs_unset(schema: Schema, state: State, pattern: str, who: list[str], op: 
     fields = [schema.stored(pointer(rule)) for rule in who if rule.startswith("/")]
     is_group = "*" in who or any(isinstance(lookup(state.document, field), (list, dict)) for field in fields
                                  if type_at(schema, state, field) in ("register", "map", "set", "set_rw"))
-    return is_group and isinstance(old, dict) and not (isinstance(new, dict) and old.keys() <= new.keys())
+    access = schema.document["access"]
+    lists = [access.get("read", []), *(grant["who"] for grant in access["write"].values())]
+    listing = [rule for rules in lists for rule in rules if rule != "*"]
+
+    def has_other_player(at: Path, value: Any) -> bool:
+        key = at[-1]
+        is_player = (re.fullmatch("pl_[0-9a-f]{32}", key) is not None or admits(listing, schema, state, identifier, key)
+                     or "*" in who and at[:-1] == path and at not in schema.fields)
+        return (is_player and not admits(["id"], schema, state, key, player)
+                or isinstance(value, dict) and any(has_other_player((*at, name), value[name]) for name in value))
+
+    return is_group and isinstance(old, dict) and any(
+        has_other_player((*path, key), old[key]) for key in old if not (isinstance(new, dict) and key in new))
 
 
 def may_write(schema: Schema, state: State, identifier: str, player: str, ops: list[dict[str, Any]]) -> bool:
@@ -74,7 +87,7 @@ def may_write(schema: Schema, state: State, identifier: str, player: str, ops: l
             op["op"] in grant["ops"] and covers(schema, state, pattern, op, player)
             and admits([rule for rule in grant["who"] if state.exists or rule == "id" and schema.ttl],
                        schema, state, identifier, player)
-            and (not needs_unset(schema, state, pattern, grant["who"], op)
+            and (not needs_unset(schema, state, pattern, grant["who"], op, identifier, player)
                  or is_allowed({"op": "unset", "path": op["path"] + "/*"}))
             for pattern, grant in schema.document.get("access", {}).get("write", {}).items())
 

@@ -1,5 +1,6 @@
 #include "node/core/rules/access.h"
 
+#include "node/base/id_subjects.h"
 #include "node/core/replica.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
@@ -63,7 +64,8 @@ int gs_access_admit_read(const struct gs_core *core, struct gs_command *command)
         const struct gs_read_key *key = &command->request.read.keys[i];
         const struct subject subject = find_subject(core, &player, key->aggregate_type, key->aggregate_id);
         if (!may_read(&subject)) {
-            return gs_readers_reject(key->aggregate_type, key->aggregate_id, &command->problem);
+            (void)gs_readers_reject(key->aggregate_type, key->aggregate_id, &command->problem);
+            return gs_id_subjects_explain(&player, &command->problem);
         }
     }
     return 0;
@@ -186,12 +188,69 @@ static bool removes_keys(const struct subject *subject, const struct gs_op *op) 
     return kept < gs_aggregate_count_entries(subject->aggregate, &map);
 }
 
-/* The keys of a map that a rule opens to a group may belong to other players. */
+/* A search of the fields that a `set` removes from a map. */
+struct removal {
+    const struct subject *subject;
+    const struct gs_access_list *who;
+    const struct gs_op *op;
+    bool is_removed; /* the key of the map at or below which the search is */
+};
+
+static bool has_key(struct gs_slice value, struct gs_slice key) {
+    struct gs_reader reader;
+    bool found = false;
+    gs_reader_init(&reader, value.bytes, value.length);
+    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && !found; left--) {
+        found = gs_slice_compare(gs_read_str(&reader, SIZE_MAX), key) == 0;
+        (void)gs_skip_value(&reader);
+    }
+    return found;
+}
+
+/* True if any rule of the type other than "*" admits the player with this `sub`. */
+static bool is_listed(const struct subject *subject, struct gs_slice sub) {
+    const struct gs_access *access = &subject->rules->access;
+    const struct gs_player_names player = gs_player_from_sub(sub);
+    bool found = false;
+    for (uint32_t i = 0; i <= access->write_count && !found; i++) {
+        struct gs_access_list list = i < access->write_count ? access->writes[i].who : access->read;
+        list.anybody = false;
+        found = gs_access_admits(&list, &subject->rules->schema, subject->id, subject->aggregate, &player);
+    }
+    return found;
+}
+
+/* Under the rule "*", every key can be a player's `sub`, unless the schema declares it by name. */
+static int find_other_player(void *context, const struct gs_path *path, int type) {
+    struct removal *removal = context;
+    const struct subject *subject = removal->subject;
+    const struct gs_slice key = path->names[path->depth - 1];
+    const bool is_top = path->depth == removal->op->path.depth + 1;
+    (void)type;
+    removal->is_removed = is_top ? !has_key(removal->op->value, key) : removal->is_removed;
+    if (!removal->is_removed || gs_player_has_name(subject->player, key)) {
+        return 0;
+    }
+    const struct gs_schema_field *declared = gs_schema_find(&subject->rules->schema, path);
+    const bool is_named = declared != NULL && !gs_slice_is(declared->path.names[path->depth - 1], "*");
+    return gs_is_player_id(key) || (is_top && removal->who->anybody && !is_named) || is_listed(subject, key);
+}
+
+static bool removes_other_player(const struct subject *subject, const struct gs_access_list *who,
+                                 const struct gs_op *op) {
+    struct gs_slice names[GS_PATH_DEPTH_MAX];
+    const struct gs_path map = gs_access_resolve(&subject->rules->schema, subject->aggregate, &op->path, names);
+    struct removal removal = {.subject = subject, .who = who, .op = op};
+    return gs_aggregate_visit_fields(subject->aggregate, &map, find_other_player, &removal) != 0;
+}
+
+/* In a map that a rule opens to a group, a key that names a player belongs to that player. */
 static bool needs_unset(const struct subject *subject, const struct gs_access_write *write, const struct gs_op *op) {
     const struct gs_path *path = &write->path;
     return op->kind == GS_OP_SET && subject->aggregate != NULL && op->path.depth == path->depth && path->depth > 0 &&
            !gs_slice_is(path->names[path->depth - 1], "*") && !gs_access_path_has_me(path) &&
-           removes_keys(subject, op) && is_group(subject, &write->who);
+           removes_keys(subject, op) && is_group(subject, &write->who) &&
+           removes_other_player(subject, &write->who, op);
 }
 
 /* Those of the `admitting` rules that list the operation and cover its path. */
@@ -222,7 +281,20 @@ static bool may_apply(const struct subject *subject, uint64_t admitting, const s
     return find_covering(subject, admitting, &unset_any) != 0;
 }
 
-/* The problem does not say whether the aggregate exists, or which rule has failed. */
+/* Only a player whom a rule admits can conclude from the problem that the aggregate exists. */
+static int reject_op(const struct subject *subject, uint64_t admitting, const struct gs_op *op, const char *field,
+                     struct gs_write_result *result) {
+    if (op->kind == GS_OP_SET && find_covering(subject, admitting, op) != 0) {
+        return gs_problem_set(&result->problem, GS_EACCESS, field,
+                              "this \"set\" removes a key that may belong to another player, which requires the "
+                              "permission \"unset\": keep the key, or add \"unset\" to the \"ops\" of the access rule");
+    }
+    (void)gs_problem_set(&result->problem, GS_EACCESS, field,
+                         "the access rules of the type do not allow this player to use \"%s\" at this path",
+                         gs_op_name((int)op->kind));
+    return gs_id_subjects_explain(subject->player, &result->problem);
+}
+
 static int check_ops(const struct subject *subject, const struct gs_write_change *change,
                      struct gs_write_result *result) {
     const uint64_t admitting = find_admitting(subject);
@@ -233,9 +305,7 @@ static int check_ops(const struct subject *subject, const struct gs_write_change
         if (is_guard ? !result->may_read : !may_apply(subject, admitting, op)) {
             char field[GS_PROBLEM_FIELD_MAX];
             (void)snprintf(field, sizeof field, "/ops/%u", (unsigned)i);
-            return gs_problem_set(&result->problem, GS_EACCESS, field,
-                                  "the access rules of the type do not allow this player to use \"%s\" at this path",
-                                  gs_op_name((int)op->kind));
+            return reject_op(subject, admitting, op, field, result);
         }
         changes = changes || !is_guard;
     }

@@ -1,6 +1,7 @@
 #include "node/core/rules/size_limit.h"
 
 #include "node/core/replica.h"
+#include "node/core/rules/own_entries.h"
 #include "node/core/rules/private.h"
 #include "node/core/state/cells.h"
 
@@ -15,6 +16,7 @@ enum {
     MEMORY_SLACK = 256 * 1024, /* in bytes */
     CACHED_MIN = 64 * 1024,    /* bytes in memory; a smaller state is measured whenever its size matters */
     VALUE_BYTES = 80,          /* in memory for each field or element, beside its name and value */
+    STRICT_BELOW = 1 << 20,    /* a budget below the default also limits own entries */
     SLOTS = 4096,
     FRESH_MS = 1000 /* how long a measurement can reject writes, unless the state's memory shrinks */
 };
@@ -59,6 +61,11 @@ static size_t estimate_size(const struct sizing *sizing) {
     return cached < JSON_PER_BYTE * sizing->memory ? cached : JSON_PER_BYTE * sizing->memory;
 }
 
+static bool may_be_full(const struct sizing *sizing) {
+    return estimate_size(sizing) + sizing->growth.added > sizing->limit ||
+           sizing->memory > MEMORY_FACTOR * sizing->limit;
+}
+
 /* 0 if the state has room for `bytes` more; GS_ETOOBIG or GS_ENOMEM. */
 static int check_room(const struct sizing *sizing, size_t bytes) {
     struct gs_measured_size *size = sizing->size;
@@ -101,7 +108,7 @@ static int check(struct sizing *sizing) {
     return fills_memory ? GS_ETOOBIG : check_room(sizing, growth->added);
 }
 
-int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const struct gs_write_change *change,
+int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                         struct gs_write_result *result) {
     static const struct gs_access no_rules; /* an action may write a type that has no schema */
@@ -111,7 +118,8 @@ int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const stru
     struct sizing sizing = {.aggregate = aggregate,
                             .delta = delta,
                             .memory = gs_aggregate_unpacked_bytes(aggregate),
-                            .limit = access->has_max_bytes ? access->max_bytes : default_bytes,
+                            .limit = access->has_max_bytes ? access->max_bytes
+                                                           : write->limits->of[GS_BUDGET_AGGREGATE_BYTES],
                             .mono_ms = core->mono_ms};
     int error = gs_growth_estimate(aggregate, delta, &sizing.growth);
     result->added_bytes += (uint32_t)(sizing.growth.added + (VALUE_BYTES * sizing.growth.values));
@@ -120,7 +128,9 @@ int gs_size_limit_admit(struct gs_core *core, uint64_t default_bytes, const stru
     }
     sizing.size = sizing.memory >= CACHED_MIN ? find_slot(core, change) : NULL;
     sizing.size = sizing.size != NULL ? sizing.size : &uncached;
-    error = check(&sizing);
+    const bool is_exempt = rules != NULL && !access->has_max_bytes && sizing.limit >= STRICT_BELOW &&
+                           may_be_full(&sizing) && gs_own_entries_cover(rules, write->actor, aggregate, delta);
+    error = is_exempt ? 0 : check(&sizing);
     if (error != GS_ETOOBIG) {
         sizing.size->added += sizing.growth.added;
         return error;

@@ -324,8 +324,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
     if (error == 0 && target->write->limits != NULL) {
-        error = gs_size_limit_admit(core, target->write->limits->of[GS_BUDGET_AGGREGATE_BYTES], change, aggregate,
-                                    ret_delta, result);
+        error = gs_size_limit_admit(core, target->write, change, aggregate, ret_delta, result);
     }
     if (error == 0 && rules != NULL && rules->counts_gains) {
         uint8_t key[GS_CELL_KEY_MAX];

@@ -49,6 +49,7 @@ enum setting {
     JWT_ISSUER,
     JWT_AUDIENCE,
     AUTH,
+    PLAYER_ID_SUBJECTS,
     JWKS_URL,
     JWKS_FILE,
     JWKS_ISSUER,
@@ -161,6 +162,8 @@ static const struct {
     [JWT_ISSUER] = {"GS_JWT_ISSUER", "jwt-issuer", NULL, "required `iss` claim"},
     [JWT_AUDIENCE] = {"GS_JWT_AUDIENCE", "jwt-audience", NULL, "required `aud` claim"},
     [AUTH] = {"GS_AUTH", "auth", "on", "off disables authentication and allows only loopback addresses"},
+    [PLAYER_ID_SUBJECTS] = {"GS_PLAYER_ID_SUBJECTS", "player-id-subjects", "off",
+                            "on: a `sub` in the form of a player id is that id; only if players cannot choose a `sub`"},
     [JWKS_URL] = {"JWT_JWKS_URL", "jwt-jwks-url", NULL,
                   "URL of the provider's key set: https, or http to a loopback address",
                   .section = "Identity provider"},
@@ -771,6 +774,15 @@ static int read_auth(const char *values[SETTING_COUNT], struct gs_serve_config *
     return error;
 }
 
+static int read_id_subjects(const char *values[SETTING_COUNT], struct gs_serve_config *config,
+                            struct gs_problem *problem) {
+    static const char *const modes[] = {"off", "on", NULL};
+    uint32_t mode = 0;
+    const int error = read_choice(values, PLAYER_ID_SUBJECTS, modes, "on and off", &mode, problem);
+    config->trusts_id_subjects = mode == 1;
+    return error;
+}
+
 static int read_standby(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
     static const char *const modes[] = {"off", "on", NULL};
     const char *url = values[DATABASE_URL];
@@ -884,6 +896,9 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     }
     if (error == 0) {
         error = read_standby(values, &config, problem);
+    }
+    if (error == 0) {
+        error = read_id_subjects(values, &config, problem);
     }
     if (error == 0) {
         error = read_seeds(values[SEEDS], &config, problem);

@@ -31,6 +31,7 @@ struct gs_serve_config {
     const char *database_url;
     const char *witness_dir; /* "off": none */
     bool standby;
+    bool trusts_id_subjects;
     uint64_t lease_ms, handover_grace_ms;
     const char *server_addr;
     const char *stream_addr; /* "off": none; "": port 8088 beside server_addr */

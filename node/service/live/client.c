@@ -1,6 +1,7 @@
 /* Handles a client's messages, and serves its live queries in round-robin order. */
 #include "node/service/live/catch_up.h"
 
+#include "node/base/id_subjects.h"
 #include "node/runtime/gateway/gateway.h"
 #include "node/runtime/gateway/news.h"
 #include "node/service/access/account.h"
@@ -200,6 +201,7 @@ static void end_forbidden(struct gs_client *client, const struct gs_live_query *
     struct gs_fault fault = {0};
     (void)gs_problem_set(&fault.problem, GS_EACCESS, "/aggregates",
                          "the access rules do not allow this player to read every aggregate of the live query");
+    (void)gs_id_subjects_explain(&client->principal->player_names, &fault.problem);
     reject(client, query->id, &fault);
     remove_query(client, find(client, query->id));
 }

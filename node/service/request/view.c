@@ -1,5 +1,6 @@
 #include "node/service/request/view.h"
 
+#include "node/base/id_subjects.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
 
@@ -37,7 +38,8 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
     if (request->view != NULL) {
         if (gs_request_is_player(request) &&
             !gs_readers_include(request->view->readers, &request->principal->player_names)) {
-            return gs_readers_reject(type, id, &request->fault.problem);
+            (void)gs_readers_reject(type, id, &request->fault.problem);
+            return gs_id_subjects_explain(&request->principal->player_names, &request->fault.problem);
         }
         return gs_step_then(request, next);
     }

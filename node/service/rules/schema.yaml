@@ -308,7 +308,8 @@ Access:
       maximum: 4294967295
       description: >-
         The size, in bytes of compact JSON, to which players can grow the state of an aggregate. It overrides
-        `GS_PLAYER_AGGREGATE_BYTES`, and 0 removes the limit.
+        `GS_PLAYER_AGGREGATE_BYTES`, and also limits the players' own entries in collections. 0 removes
+        the limit.
   example:
     read: [/owner, /members]
     write: {/settings: {who: [/owner], ops: [set, unset]}}

@@ -14,7 +14,7 @@ import unittest
 from support.builders import op
 from support.cluster import Cluster, wait_for
 from support.http_client import Connection
-from support.players import listen, patch, player, put_schema, receive_until, succeed
+from support.players import listen, patch, player, player_id, put_schema, receive_until, succeed
 from support.websocket import PING, PONG, TEXT, Closed, WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -340,7 +340,7 @@ class AggregateBytes(Base):
         for ops in ([text(10, "/name")], [op("increment", "/new", by=1)], [op("add", "/tags", value="b")],
                     [op("append", "/chat", value="hello!")], [op("score", "/board", member="bob", by=1)],
                     [op("set", "/at", value={"x": 1, "y": 1})], [op("unset", "/name"), text(10, "/nick")],
-                    [op("set", "/empty", value={})]):
+                    [op("set", "/empty", value={})], [op("set", "/" + self.sub, value=1)]):
             self.assert_exceeds(self.write(*ops).json, 422, "aggregate_bytes")
         for ops in ([text(9, "/name")], [op("increment", "/n", by=1000)], [line], [op("add", "/tags", value="a")],
                     [op("score", "/board", member="ada", by=1000)], [op("set", "/at", value={"x": 100.5})],
@@ -383,6 +383,27 @@ class AggregateBytes(Base):
         patch(self.node, self.room, op("add", "/bans", value="a"))
         statuses = [self.write(op("remove", "/bans", value=f"{number:015000}")).status for number in range(30)]
         self.assertEqual((statuses[0], statuses[-1]), (200, 422))
+
+
+class OwnEntries(Base):
+    def test_players_join_a_full_aggregate(self) -> None:
+        fields = {"/weekly": {"type": "leaderboard"}, "/ready": {"type": "set"}, "/votes": {"type": "map"}}
+        put_schema(self.node, "room", {"fields": fields, "access": ACCESS})
+        for start in range(0, 20000, 500):
+            patch(self.node, self.room, *(op("score", "/board", member=f"{number:036}", to=number)
+                                          for number in range(start, start + 500)))
+        for name in (self.sub, player_id(self.sub)):
+            own = [op("score", "/board", member=name, max=5), op("score", "/weekly", member=name, by=1),
+                   op("add", "/ready", value=name), op("set", "/votes/" + name, value={"for": "x" * 200})]
+            for one in own:
+                self.assert_exceeds(self.write(one, sub="other").json, 422, "aggregate_bytes")
+                self.assert_exceeds(self.write(one, text(1)).json, 422, "aggregate_bytes")
+                succeed(self.write(one, COUNT, headers={"Prefer": "return=minimal"}))
+            for one in (op("score", "/invented", member=name, to=1), text(100, f"/votes/{name}/more"),
+                        op("append", f"/votes/{name}/log", value=1)):
+                self.assert_exceeds(self.write(one).json, 422, "aggregate_bytes")
+        put_schema(self.node, "room", {"fields": fields, "access": {**ACCESS, "maxBytes": 1 << 20}})
+        self.assert_exceeds(self.write(op("add", "/ready", value="late"), sub="late").json, 422, "aggregate_bytes")
 
 
 if __name__ == "__main__":

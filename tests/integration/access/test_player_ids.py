@@ -161,9 +161,51 @@ class PlayerIds(unittest.TestCase):
             access["write"].update({} if unset is None else rules(unset, ops=["unset"])["write"])
             self.declare(access, set="set")
             succeed(self.node.call("PUT", "/state/" + self.name,
-                                   {"set": [ME], "array": [ME], "owner": ME, "votes": {"cid": 1}}))
+                                   {"set": [ME, "cid"], "array": [ME, "cid"], "owner": ME, "votes": {"cid": 1}}))
             self.expect(200, op("set", "/votes", value={"cid": 1, "ada": 1}))
             self.expect(status, *(op("set", "/votes", value=value) for value in ({"ada": 1, "x": 1}, {}, 5)))
+
+    def test_a_group_replaces_a_record(self) -> None:
+        marker = {"x": 1, "y": 2, "label": "here"}
+        self.declare({**rules("/marker", who=["/party"], ops=["set"]), "read": ["/party", "/guest"]}, party="set")
+        succeed(self.node.call("PUT", "/state/" + self.name, {"party": [ADA, OTHER], "guest": "cid"}))
+        for value in ({"x": 3, "y": 4}, {"icon": {"size": 1}}, {}, {ME: 1, ADA: 1}):
+            self.expect(200, op("set", "/marker", value=marker), op("set", "/marker", value=value))
+            self.assertEqual(self.get(ADA, "/state/" + self.name).json["state"]["marker"], value)
+        self.expect(200, op("set", "/marker", value=marker))
+        for theirs in ({BOB: 1}, {OTHER: 1}, {"cid": 1}, {player_id("former"): 1}, {"seen": {BOB: 1}}):
+            patch(self.node, self.name, op("set", "/marker", value={**marker, **theirs}))
+            problem = self.node.patch(self.name, op("set", "/marker", value=marker), bearer=player(ADA)).json
+            self.assertIn('add "unset"', problem.get("detail", ""), theirs)
+            self.expect(200, op("set", "/marker", value=theirs))
+
+    def test_anybody_removes_a_declared_key(self) -> None:
+        self.create(rules("/marker", ops=["set"]), **{"marker/label": "register", "marker__": "register"})
+        self.expect(200, op("set", "/marker", value={"x": 1, "label": "a"}), op("set", "/marker", value={"x": 1}))
+        self.expect(403, op("set", "/marker", value={}))
+
+    def test_a_denial_names_the_setting_for_subjects_that_are_ids(self) -> None:
+        self.create({"read": ["id"]})
+        self.node.call("GET", "/state/" + self.name)
+        for sub in (ME, BOB):
+            for response in (self.get(sub, "/state/" + self.name), self.get(sub, f"/state/{self.type}/{OTHER}0"),
+                             self.node.patch(self.name, op("set", "/n", value=1), bearer=player(sub))):
+                self.assertEqual("GS_PLAYER_ID_SUBJECTS=on" in response.json["detail"], sub == ME, response)
+
+    def test_subjects_that_are_ids(self) -> None:
+        self.node = self.enterContext(Cluster(PROGRAM, regions=["eu-west"], GS_PLAYER_ID_SUBJECTS="on"))["eu-west"]
+        sub = "pl_" + "0123abcd" * 4
+        self.declare({**rules("/n", "/by/{me}", who=["id", "/who"]), "read": ["id", "/who"]})
+        for self.name, who in ((f"{self.type}/{sub}", [OTHER]), (self.type + "/a", [OTHER, sub])):
+            patch(self.node, self.name, op("set", "/who", value=who))
+            self.expect(200, op("set", "/by/" + sub, value=1), sub=sub)
+            self.assertEqual([self.get(one, "/state/" + self.name).status for one in (sub, BOB, ME)], [200, 200, 403])
+        self.assertEqual(self.get(sub, "/me").json["playerId"], sub)
+        self.assertEqual(len(self.collect(f"/subjects/player:{sub}/export?limit=9", "events")), 2)
+        with listen(self.node, sub, self.name) as socket:
+            self.assertIn("snapshot", socket.receive())
+            patch(self.node, self.name, op("unset", "/who"))
+            self.assertEqual(socket.receive()["error"]["code"], "forbidden")
 
     def test_warnings(self):
         def warned(path, **rule):
