@@ -10,6 +10,7 @@ from support.http_client import token
 from support.listener import events_of
 from support.players import player, player_id
 from support.shard_cluster import id_in, shard_of
+from support.waits import timed
 from mocks import LOST, Region, refusal
 
 PROGRAM, SHELL, EXAMPLE, BUILD = map(os.path.abspath, sys.argv[1:5])
@@ -230,6 +231,7 @@ class Mocked(unittest.TestCase):
         self.assertEqual(client.send("GET", "/state/player/ada")[:3], (-1000, 403, "forbidden"))
         self.assertEqual(len(near.heard), 4)
 
+    @timed
     def test_no_answer(self):
         near = Region(self, *[LOST] * 20)
         client = Client(self, near, timeout_ms=300)

@@ -359,7 +359,9 @@ class Outages(Game):
 
         self.cluster.network.heal()
         self.world.replicate()
-        ada.fails("no_such_letter", "mail_claim", **gift)
+        problem = there.call_linked("POST", "/actions/mail_claim", {"from": bob.id, "letter": gift["letter"]},
+                                    bearer=player(ada.sub)).json
+        self.assertEqual(problem.get("reason"), "no_such_letter", problem)
         self.assertEqual(ada.state("mailbox")["letters"], {bob.id: {"2": {"text": "second"}}})
         self.assertEqual(ada.profile(player=eve)["role"], "leader")
         self.assertEqual((len(ada.ladder(season=1)["rows"]), there.state("season/1")["winners"]), (2, {"1": eve.id}))

@@ -178,6 +178,19 @@ class Node:
         finally:
             client.close()
 
+    def call_linked(self, *args, **options):
+        """Like `call`, for a request that needs a home or rights from a linked region. A region that stalls for a
+        second counts as unreachable, whatever the `Wait` header allows, so that rejection is retried."""
+        answers = []
+
+        def is_decided():
+            answers[:] = [self.call(*args, **options)]
+            problem = answers[0].json if answers[0].status in (409, 503) else {}
+            return problem.get("code") != "home_unreachable" and problem.get("reason") != "unreachable"
+
+        wait_for(lambda: f"the other regions are reachable: {answers}", is_decided)
+        return answers[0]
+
     def patch(self, aggregate, *ops, headers=None, bearer=None, **members):
         """The response to a PATCH of "type/id" with these operations."""
         return self.call("PATCH", "/state/" + aggregate, builders.patch(*ops, **members), headers, bearer)

@@ -9,6 +9,7 @@ from support.cluster import Cluster, wait_for
 from support.forwarder import Network
 from support.http_client import Connection, token
 from support.players import commit_together, listen, patch, player, put_schema, receive_until, succeed
+from support.waits import timed
 from support.websocket import PING, PONG, Closed, Refused, WebSocket
 
 PROGRAM = sys.argv.pop(1)
@@ -584,6 +585,7 @@ class Rate(Base):
 class SharedAddress(Base):
     settings = {"GS_RATE_ADDRESS": "20"}
 
+    @timed
     def test_players_leave_a_quarter_of_the_rate_limit_to_servers(self):
         wait_for("a rejection", lambda: self.get(ADA, self.guild).status == 429, every=0)
         for _ in range(20):

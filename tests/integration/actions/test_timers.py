@@ -53,7 +53,7 @@ def try_schedule(node, id, delay=DAY, bearer=None, **more):
 
 
 def schedule(node, id, delay=DAY, type="hero", **more):
-    node.write(f"{type}/{id}", assign("/name", id))
+    succeed(node.call_linked("PATCH", f"/state/{type}/{id}", {"ops": [assign("/name", id)]}))
     return succeed(try_schedule(node, id, delay, type=type, **more)).json
 
 
@@ -311,7 +311,8 @@ class TwoRegions(unittest.TestCase):
             cluster.wait_converged()
             schedule(cluster[US], "a", 0, args={"id": "a", "more": 39})
             for region in (EU, US) * 3:
-                cluster[region].write("hero/a", increment("/moves", 1), headers={"Wait": "10000"})
+                succeed(cluster[region].call_linked("PATCH", "/state/hero/a", {"ops": [increment("/moves", 1)]},
+                                                    {"Wait": "10000"}))
             wait_for_progress("the removal", lambda: cluster[EU].call("DELETE", "/timers/hero/a/distant").status == 204)
             wait_done(cluster[EU], "a")
             assert_replicated("hero/a", {"name": "a", "ticks": 40, "moves": 6}, *cluster)

@@ -4,6 +4,7 @@ import sys, threading, time, unittest
 
 from support.cluster import REGIONS, Cluster
 from support.forwarder import Network
+from support.waits import timed
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -93,6 +94,7 @@ class Causal(unittest.TestCase):
         answer = self.cluster[AP].call("GET", "/state/counter/far", headers={**headers, "Causal-Wait": "10000"})
         self.assertEqual((answer.status, answer.json["state"]["n"]), (200, 5), answer)
 
+    @timed
     def test_waits_are_bounded(self):
         """A quarter of the threads may wait; the next is told so, and others are served meanwhile."""
         self.network.isolate(AP)

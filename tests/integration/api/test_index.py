@@ -9,6 +9,7 @@ from support.builders import assign, increment
 from support.cluster import REGIONS, Cluster, wait_for
 from support.run_seed import SEED
 from support.http_client import token
+from support.waits import timed
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -201,7 +202,7 @@ class Index(unittest.TestCase):
     def test_pages_while_others_write(self):
         """Who is not written to is on exactly one page."""
         cluster = self.open((EU,))
-        client = cluster[EU].client()
+        client, rng = cluster[EU].client(), random.Random(SEED)
         for n in range(90):
             client.call("PUT", f"/state/offer/eu-{n:02}", {"price": n % 30})
         for order in ("", "/price", "-/price"):
@@ -211,7 +212,7 @@ class Index(unittest.TestCase):
                 seen += [item["aggregateId"] for item in page["items"]]
                 cursor = page["next"]
                 for n in range(0, 90, 3):
-                    client.call("PUT", f"/state/offer/eu-{n:02}", {"price": random.randrange(30)})
+                    client.call("PUT", f"/state/offer/eu-{n:02}", {"price": rng.randrange(30)})
             still = [id for id in seen if int(id[3:]) % 3 > 0]
             self.assertEqual(sorted(still), [f"eu-{n:02}" for n in range(90) if n % 3 > 0], order)
         client.close()
@@ -255,6 +256,7 @@ class Index(unittest.TestCase):
             for more in ({}, {"count": "true"}):
                 self.ask(node, filters, prefix=prefix, status=403, **more)
 
+    @timed
     def test_volatile(self):
         cluster = self.open((EU, US), schema={"fields": {"/rank": {"type": "register", "index": True}},
                                               "lifetime": {"kind": "volatile", "ttlSeconds": 2}})

@@ -39,7 +39,7 @@ def command(*arguments):
 
 class Case(unittest.TestCase):
     def call(self, status, method, path, body=None, headers=None, region=EU):
-        answer = cluster[region].call(method, path, body, headers)
+        answer = cluster[region].call_linked(method, path, body, headers)
         self.assertEqual(answer.status, status, answer)
         return answer
 

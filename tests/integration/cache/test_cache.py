@@ -15,7 +15,7 @@ import unittest
 from support.builders import increment
 from support.cluster import Cluster, assert_equal_digests, wait_for
 from support.run_seed import SEED
-from support.waits import in_time
+from support.waits import in_time, timed
 
 from support.postgres import Postgres
 from support.redis import Redis
@@ -293,14 +293,14 @@ class Regions(unittest.TestCase):
                                              for node in cluster))
         ops, wait = {"ops": [{"op": "increment", "path": "/n", "by": 1}]}, {"Wait": "10000"}
         for name in ("moves", "stays"):
-            self.assertEqual(small.call("PATCH", "/state/sword/" + name, ops, wait).status, 200)
+            self.assertEqual(small.call_linked("PATCH", "/state/sword/" + name, ops, wait).status, 200)
         cluster.wait_converged()
         self.assertEqual(small.call("GET", "/state/sword/moves").json["home"], {"region": EU})  # its view stays
         fill(small)
         wait_cold(small)
         self.assertEqual(small.call("GET", "/state/sword/stays?newest=true").status, 200)
         refused = {"ops": [{"op": "require", "path": "/n", "min": 9}, *ops["ops"]]}  # the home moves, and nothing else
-        self.assertEqual(roomy.call("PATCH", "/state/sword/moves", refused, wait).status, 422)
+        self.assertEqual(roomy.call_linked("PATCH", "/state/sword/moves", refused, wait).status, 422)
         cluster.wait_converged()
         self.assertEqual(small.call("GET", "/state/sword/moves").json["home"], {"region": US})
         wait_for("the loads are counted", lambda: metric(small, "gs_cold_loads_total") > 1)
@@ -342,7 +342,7 @@ class Levels(unittest.TestCase):
         fill(node)
         wait_cold(node)
         self.gold = {f"p{i}": i for i in range(PLAYERS)}
-        self.client = node.client()
+        self.client, self.random = node.client(), random.Random(SEED)
         self.addCleanup(self.client.close)
         return node
 
@@ -365,9 +365,9 @@ class Levels(unittest.TestCase):
         """How many answers came from each level."""
         levels = []
         for _ in range(count):
-            name = random.choice(list(self.gold))
+            name = self.random.choice(list(self.gold))
             levels.append(self.read(name))
-            if random.random() < 0.2:
+            if self.random.random() < 0.2:
                 self.write(name)
         return {level: levels.count(level) for level in ("l1", "l2", "l3")}
 
@@ -387,6 +387,7 @@ class Levels(unittest.TestCase):
         wait_for("what a state needs beside itself counts, too", lambda: metric(node, "gs_aggregate_bytes") + 150 * (
             PLAYERS - metric(node, "gs_cold_aggregates")) <= int(LEAST))
 
+    @timed
     def test_without_redis(self):
         node = self.start()
         self.wait_evicted(node)
@@ -456,6 +457,7 @@ class Levels(unittest.TestCase):
             slowest = max(slowest, time.monotonic() - began)
         return found, slowest
 
+    @timed
     def test_the_store_goes_and_comes(self):
         """What is in memory is shown, the rest is refused soon, and is there again with the store."""
         with Postgres() as server:
@@ -487,6 +489,22 @@ class Levels(unittest.TestCase):
                 wait_for("all is there again", lambda: self.statuses(node, range(1, PLAYERS, 50))[0] == {200}, 60)
             self.doCleanups()
 
+    def test_redis_serves_evicted_states(self):
+        redis = self.enterContext(Redis())
+        node = self.start(REDIS_URL=redis.url, GS_REDIS_TIMEOUT="10000")
+        self.wait_evicted(node)
+
+        def count_hits():
+            hits = 0
+            for name in self.random.sample(list(self.gold), 200):
+                answer = self.client.call("GET", "/state/player/" + name)
+                self.assertEqual((answer.status, answer.json["state"]["gold"]), (200, self.gold[name]))
+                hits += answer.headers["cache-status"] == "globalstate; hit; detail=l2"
+                self.write(name)
+            return hits
+
+        wait_for("reads from Redis", lambda: count_hits() > 50, 120)
+
     def with_redis(self, **settings):
         redis = Redis(**settings)
         self.addCleanup(redis.__exit__)
@@ -494,6 +512,7 @@ class Levels(unittest.TestCase):
         self.wait_evicted(node)
         return redis, node
 
+    @timed
     def test_redis_goes_and_comes(self):
         redis, node = self.with_redis()
         levels = self.play()
@@ -516,11 +535,13 @@ class Levels(unittest.TestCase):
         self.wait_cache(node, "ok", "closed")
         wait_for("it is filled, and used", lambda: self.play()["l2"] > 0)
 
+    @timed
     def test_redis_is_full(self):
         redis, node = self.with_redis(maxmemory="2mb", **{"maxmemory-policy": "noeviction"})
         self.play(400)
         self.assertEqual(self.cache(node)["redis"]["breaker"], "closed")
 
+    @timed
     def test_redis_holds_something_else(self):
         """Older states, those of others, and nonsense: none of it is ever shown."""
         redis, node = self.with_redis()
@@ -542,6 +563,7 @@ class Levels(unittest.TestCase):
         self.assertGreater(levels["l3"], 50, levels)
         self.assertEqual(metric(node, "gs_cold_loads_failed_total"), 0)
 
+    @timed
     def test_redis_under_load(self):
         """It stops and goes on while many read and write."""
         redis, node = self.with_redis()
@@ -550,7 +572,7 @@ class Levels(unittest.TestCase):
         def use(part):
             client, gold = node.client(), {name: value for name, value in self.gold.items() if value % 4 == part}
             while not ending.is_set():
-                name = random.choice(list(gold))
+                name = self.random.choice(list(gold))
                 ops = {"ops": [{"op": "increment", "path": "/gold", "by": 1}]}
                 gold[name] += 1
                 for answer in (client.call("PATCH", "/state/player/" + name, ops),

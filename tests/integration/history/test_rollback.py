@@ -7,6 +7,7 @@ import itertools, sys, threading, unittest, uuid
 from support.builders import increment
 from support.cluster import Cluster, wait_for
 from support.forwarder import Network
+from support.waits import timed
 
 PROGRAM = sys.argv.pop(1)
 
@@ -88,6 +89,7 @@ class Rollback(unittest.TestCase):
                                 for node in self.nodes])
                 self.everywhere({"stock": 10, "steps": ["a", "b", "c"]})
 
+    @timed
     def test_slow_links(self):
         """A round trip takes over two seconds. One region cancels the event, and the others find nothing to do."""
         self.write(self.nodes[0], {"op": "create", "path": "/stock", "type": "bounded_counter", "initial": 10},

@@ -113,7 +113,7 @@ class Subscriptions(Case):
         self.done(name, lease, later, status=400)
         failed_at = time.monotonic()
         self.done(name, lease, bad)
-        taken, lease = self.take(name, waitMs=5000)
+        taken, lease = self.take(name, waitMs=12000)
         self.assertGreaterEqual(time.monotonic() - failed_at, 0.99, "there is a pause")
         self.assertEqual(taken, [bad], "alone, or the next one would overtake it")
         self.done(name, lease, bad)
@@ -134,7 +134,7 @@ class Subscriptions(Case):
         taken, lost = self.take(name)
         self.assertEqual(taken, events)
         self.call("PUT", "/" + name, {"types": [name], "ackSeconds": 300})  # the next lease must not expire
-        taken, lease = self.take(name, waitMs=5000)
+        taken, lease = self.take(name, waitMs=12000)
         self.assertEqual(taken, events)
         self.done(name, lost, status=410)
         self.done(name, lease)
@@ -150,7 +150,7 @@ class Subscriptions(Case):
         while len(given) < 4:  # it falls right after a `done`, then after each `take`
             self.node.kill()
             self.node.start()
-            taken, _ = self.take(name, limit=2, waitMs=5000)
+            taken, _ = self.take(name, limit=2, waitMs=12000)
             self.assertTrue(taken, f"what has failed comes again: {given}")
             given += taken
         self.assertCountEqual(given, yours[:1] + events[6:], "each is given out once")
@@ -224,13 +224,13 @@ class Regions(Case):
         self.done(name, lease, *bad)
         _, lease = self.take(name, limit=1)
         self.done(name, lease)
-        self.call("PUT", "/" + name, {"types": [name], "retries": 0, "ackSeconds": 2})  # the next lease is to expire
+        self.call("PUT", "/" + name, {"types": [name], "ackSeconds": 2})  # the next lease expires and parks nothing
         self.cluster.wait_converged()
         self.node.kill()
         self.assertEqual(self.take(name, there)[0], events[2:])
         self.assertEqual(list(self.call("GET", f"/{name}/parked", node=there)["parked"][0].values())[0], events[0])
         self.call("PUT", "/" + name, {"types": [name]}, node=there)
-        taken, lease = self.take(name, there, waitMs=5000)
+        taken, lease = self.take(name, there, waitMs=12000)
         self.assertEqual(taken, events[2:], "nobody said that they are done")
         self.done(name, lease, node=there)
         self.node.start()

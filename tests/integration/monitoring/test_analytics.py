@@ -5,6 +5,7 @@ import re, sys, time, unittest
 
 from support.builders import event, increment
 from support.cluster import REGIONS, Cluster, token, wait_for
+from support.waits import timed
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
@@ -68,7 +69,14 @@ class Analytics(unittest.TestCase):
             self.assertIn({"eventType": "guild.paid", "count": 60}, answer["byType"])
         delays = {item["region"]: item["p99"] for item in answers[0]["latencyMs"]["visible"]}
         self.assertEqual(set(delays), {US, AP})
-        self.assertLess(max(delays.values()), 5000)
+
+    @timed
+    def test_remote_writes_are_visible_soon(self):
+        for region in (US, AP):
+            self.post(region, *(fight(f"camp/c{i}", increment("/gold", 1)) for i in range(20)))
+        self.cluster.wait_converged()
+        delays = self.ask(EU, "events?window=24h&scope=cluster")["latencyMs"]["visible"]
+        self.assertLess(max(item["p99"] for item in delays), 5000)
 
     def test_conflicts_are_counted_once(self):
         before = self.ask(EU, "events?window=1h")["conflicts"]["count"]
@@ -145,6 +153,7 @@ class Analytics(unittest.TestCase):
             answer = self.cluster[EU].call("GET", "/analytics/" + what)
             self.assertEqual((answer.status, answer.json.get("field")), (400, field), answer)
 
+    @timed
     def test_speed(self):
         for pause in (10, 0):  # what is usual is known of stretches that are over
             for number in range(40):

@@ -38,7 +38,7 @@ class Renames(unittest.TestCase):
         return answer.json
 
     def patch(self, *ops, region=EU, id="ada", status=200):
-        answer = self.cluster[region].patch(f"{self.type}/{id}", *ops, headers={"Wait": "10000"})
+        answer = self.cluster[region].call_linked("PATCH", f"/state/{self.type}/{id}", {"ops": ops}, {"Wait": "10000"})
         self.assertEqual(answer.status, status, answer)
         return answer.json
 
@@ -196,7 +196,7 @@ class Renames(unittest.TestCase):
         self.cluster.wait_converged()
         self.patch(op("increment", "/coins", by=-90), region=US)
         self.cluster.wait_converged()
-        answer = self.cluster[AP].call("PUT", f"/state/{self.type}/ada", {"coins": 0}, {"Wait": "10000"})
+        answer = self.cluster[AP].call_linked("PUT", f"/state/{self.type}/ada", {"coins": 0}, {"Wait": "10000"})
         self.assertEqual(answer.status, 200, answer)
         self.assert_everywhere({"gold": 0, "coins": 0})
 

@@ -15,6 +15,7 @@ from support.cluster import Cluster, wait_for
 from support.contract import Contract
 from support.http_client import token
 from support.postgres import Postgres
+from support.waits import timed
 
 PROGRAM = sys.argv.pop(1)
 EU, US = "eu-west", "us-east"
@@ -163,11 +164,19 @@ class History:
 
 
 class RulesCheck(unittest.TestCase):
+    def backtest(self, node, schema, **span):
+        """The result, whether it is in the response or the backtest continues as a job."""
+        answer = node.call("POST", "/rules/check", {"type": "hero", "schema": schema, "limit": 1000, **span})
+        if answer.status == 202:
+            path = answer.headers["location"]
+            wait_for("the backtest", lambda: node.call("GET", path).json["status"] == "completed", 60)
+            answer = node.call("GET", path)
+        self.assertEqual(answer.status, 200, answer)
+        return answer.json
+
     def compare(self, node, **span):
         count, broken = expect(feed(node), **span)
-        answer = node.call("POST", "/rules/check", {"type": "hero", "schema": SCHEMA, "limit": 1000, **span})
-        self.assertEqual(answer.status, 200, answer)
-        found = answer.json
+        found = self.backtest(node, SCHEMA, **span)
         shown = {one["event"]["eventId"]: (one["event"]["actor"], {(v["rule"], v["path"]) for v in one["violations"]})
                  for one in found["first"]}
         self.maxDiff = None
@@ -182,7 +191,7 @@ class RulesCheck(unittest.TestCase):
         """A function in Lua: whose gold grew by more than three?"""
         text = ("function check(before, after, event) local had = before and before.gold or 0 "
                 "if after and (after.gold or 0) > had + 3 then return event.region .. '/' .. event.actor end end")
-        found = node.call("POST", "/rules/check", {"type": "hero", "schema": {"check": text}, "limit": 1000}).json
+        found = self.backtest(node, {"check": text})
         expected = {event["eventId"]: f"{event['region']}/{event['actor']}" for event in feed(node)
                     if event.get("aggregateType") == "hero" and not event["eventType"].startswith("gs.")
                     and any(op["op"] == "increment" and op["path"] == "/gold" and op["by"] > 3 for op in event["ops"])}
@@ -226,6 +235,7 @@ class RulesCheck(unittest.TestCase):
         finally:
             holder.communicate("ROLLBACK;\n")
 
+    @timed
     def test_a_long_one_is_a_job(self):
         body = {"type": "hero", "schema": {"fields": {"/xp": {"type": "counter", "max": 600}}}}
         events = [{"aggregateType": "hero", "aggregateId": "ada", "eventType": "won", "ops": [

@@ -57,17 +57,18 @@ class Together(unittest.TestCase):
 
     def call(self, region, method, path, body=None, status=200, **headers):
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
-        answer = self.cluster[region].call(method, path, body, headers)
+        node = self.cluster[region]
+        answer = (node.call_linked if headers.get("Wait") == "10000" else node.call)(method, path, body, headers)
         self.assertEqual(answer.status, status, (region, method, path, answer))
         return answer
 
     def patch(self, region, name, *ops, **more):
         return self.call(region, "PATCH", "/state/" + name, {"ops": list(ops)}, **more)
 
-    def create(self, *names):
+    def create(self, *names, **headers):
         for name in names:
             self.patch(EU, name, op("set", "/open", value=True), op("increment", "/bids", by=10),
-                       op("score", "/board", member="ada", to=1), EXPIRE)
+                       op("score", "/board", member="ada", to=1), EXPIRE, **headers)
         self.cluster.wait_converged()
 
     def assert_ends_as(self, kind, states):
@@ -109,7 +110,7 @@ class Together(unittest.TestCase):
         wait_for("homes and indexes are ready", lambda: all(
             node.call("GET", "/state/lot/x/home").json.get("agreed") and
             node.call("GET", "/state/lot?order=/open").status == 200 for node in self.cluster))
-        self.create("lot/a")
+        self.create("lot/a", Wait="10000")
         etag = self.call(US, "GET", "/state/lot/a").headers["etag"]
         cached = self.call(US, "GET", "/public/lot/a").headers["cache-control"]
         self.assertLessEqual(sum(int(part.split("=")[1]) for part in cached.split(", ")[1:3]), TTL, cached)

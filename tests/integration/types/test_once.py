@@ -5,6 +5,7 @@ import datetime, itertools, re, signal, sys, threading, unittest
 from support.builders import event
 from support.cluster import Cluster, wait_for
 from support.forwarder import Network
+from support.waits import timed
 
 PROGRAM = sys.argv.pop(1)
 WAIT = {"Wait": "10000"}
@@ -44,6 +45,7 @@ CLAIM = add(100, "daily-31")
 
 
 class NewCluster(unittest.TestCase):
+    @timed
     def test_the_first_writes_wait_for_the_versions_of_the_others(self):
         with Cluster(PROGRAM) as cluster:
             batch = {"atomic": True, "events": [event("plain/a", CLAIM), event("plain/b", CLAIM)]}
@@ -138,7 +140,7 @@ class Regions(unittest.TestCase):
         self.cluster.wait_converged()
 
     def post(self, node, body, key=None, status=201):
-        answer = node.call("POST", "/events", body, {**WAIT, "Idempotency-Key": key})
+        answer = node.call_linked("POST", "/events", body, {**WAIT, "Idempotency-Key": key})
         self.assertEqual(answer.status, status, answer)
         return answer.json
 
@@ -146,7 +148,7 @@ class Regions(unittest.TestCase):
         return self.post(node, event(name, *ops))
 
     def roll_back(self, node, name, status=201, query="", **goal):
-        answer = node.call("POST", f"/state/{name}/rollback{query}", goal, WAIT)
+        answer = node.call_linked("POST", f"/state/{name}/rollback{query}", goal, WAIT)
         self.assertEqual(answer.status, status, answer)
         return answer.json
 
@@ -333,7 +335,7 @@ class Regions(unittest.TestCase):
         body = {"events": [self.write(self.a, name, CLAIM)["eventId"]]}
         self.cluster.wait_converged()
         threads = [threading.Thread(target=lambda node=node: statuses.append(
-            node.call("POST", f"/state/{name}/rollback", body, WAIT).status)) for node in (self.a, self.b)]
+            node.call_linked("POST", f"/state/{name}/rollback", body, WAIT).status)) for node in (self.a, self.b)]
         for thread in threads:
             thread.start()
         for thread in threads:
@@ -454,6 +456,7 @@ class Regions(unittest.TestCase):
         self.roll_back(self.a, name, toVersion=version)
         self.everywhere(name, {"gold": "none"})
 
+    @timed
     def test_an_empty_document_drops_all_shares_at_once(self):
         name = fresh("bounded")
         self.spread(name)
