@@ -4,6 +4,7 @@ import collections
 from typing import Any, Iterable, Optional
 
 import guards
+import known
 import logs
 from outcomes import Skip, text
 from schemas import Schema
@@ -211,10 +212,12 @@ class Editor(Writer):
                 (self.unset if members else self.remove_all)((*path, name))
 
     def renew_presence(self, now: State) -> None:
-        """For a write with a Base-Version: others may have removed the presence that an emptied field had."""
+        """For a write with a Base-Version: presence that others have removed since then should stay removed, unless
+        the document has an empty collection that would otherwise be absent."""
         for path, kind in self.needs_presence:
             after = State(now.records + self.made)
-            if not (after.at(path, MAP) if kind == MAP else after.presence(path, kind)):
+            is_present = after.at(path, MAP) if kind == MAP else after.presence(path, kind)
+            if not is_present and (not after.types(path) or known.deviates("stale_put_keeps_emptied_collection")):
                 record = self.record(kind, path)
                 record.presence, record.season = kind != MAP, now.seasons.get(path, 0)
 

@@ -4,6 +4,7 @@ import collections
 from dataclasses import dataclass, field
 from typing import Any, Iterable, Iterator, Optional
 
+import known
 from outcomes import Difference, text
 from state import ABSENT, Path, lookup
 from values import is_int
@@ -93,11 +94,14 @@ def check_saved_elements(intent: Intent, path: Path, before: Document, after: Do
               if each not in kept}
     old, new = (collections.Counter(elements(document, path)) for document in (before, after))
     lost = (old - new) & (old - collections.Counter(read))
+    lost_updates = set()
     if is_log and lost.total() <= (collections.Counter(each for each in read if each not in saved) - old).total():
-        edited |= set(lost)  # the client deleted these entries, which another write had updated since the read
+        lost_updates |= set(lost)  # the client deleted these entries, which another write had updated since the read
     # The count above misses such an update if the entry's former value occurs several times.
     updated = [(was, now) for was, now in zip(read, elements(before, path)) if was != now][:1]
-    edited |= {now for was, now in updated if is_log and was not in saved and read.count(was) > 1 and now in lost}
+    lost_updates |= {now for was, now in updated if is_log and was not in saved and read.count(was) > 1 and now in lost}
+    if lost_updates - edited and known.deviates("stale_put_deletes_update"):
+        edited |= lost_updates
     for element in {*old, *new} - edited:
         require(new[element] == old[element] or may_drop and new[element] < old[element],
                 UNTOUCHED if old[element] else RETURNED, path, before, after)

@@ -1,20 +1,28 @@
-"""Differences from the docs that are known and not fixed yet. The change that fixes one removes its entry.
-
-Each entry is matched at one place, by the narrow condition that it describes. Without its entry, a match is a failure.
-"""
+"""Connects the model to the project's list of expected failures, tests/expected_failures/failures.py."""
 import collections
 
+from expected_failures.failures import FAILURES
 from outcomes import Difference
 
-KNOWN: dict[str, str] = {
-    "retry: grant of a removed rename": "Once a rename is removed, the response to a retry omits grants to the new "
-                                        "name from `ops`, although they have counted. The state is right.",
-}
-
+listed = set(FAILURES)
 occurred: collections.Counter[str] = collections.Counter()
 
 
+def deviates(name: str) -> bool:
+    """Whether the model must continue with the product's wrong result. Call it only where the two results differ."""
+    if name in listed:
+        occurred[name] += 1
+    return name in listed
+
+
 def tolerate(name: str, detail: str) -> None:
-    if name not in KNOWN:
+    """Accepts a wrong result that the test has observed, if it is listed."""
+    if not deviates(name):
         raise Difference(name, detail)
-    occurred[name] += 1
+
+
+def reason(name: str, situation: str) -> str:
+    """The reason for a `Skip` or an `Undetermined` that avoids a wrong result."""
+    if name not in listed:
+        raise Difference(name, f"the model avoids this without an expected failure: {situation}")
+    return f"{situation} [{name}]"

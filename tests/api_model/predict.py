@@ -1,13 +1,14 @@
 """What the docs say about one event of a write request: its changes, or the codes with which it may be refused."""
 from dataclasses import dataclass, field
-from typing import Any, Optional
+from typing import Any, Iterable, Optional
 
 import audits
+import known
 import logs
 import rules
 from editor import Editor
 from outcomes import Skip
-from state import EXPIRY, GRANT, NAMED, SEASON, Path, Period, State
+from state import EXPIRY, GRANT, NAMED, SEASON, Entry, Path, Period, State
 from world import Event, World
 from model import BOUNDED, COUNTER, LIST, LOG, MAP, TYPE_NAMES, UPDATE, type_of
 
@@ -45,7 +46,8 @@ def predict(world: World, region: str, changes: dict[str, Ops], now: Period, key
     for key, ops in changes.items():
         schema, before = world.schema(key), world.state(key, region)
         if world.may_show_dropped_rights(key, region):
-            raise Skip("creating an expired aggregate again while a separated region holds its rights")
+            raise Skip(known.reason("recreated_counter_has_old_rights",
+                                    "creating an expired aggregate again while a separated region holds its rights"))
         editor = world.editor(before if base is None else world.state_of(key, base), schema, region)
         if world.is_erased(key, region):
             prediction.refusals.add("erased")
@@ -130,18 +132,36 @@ def omit_ended_seasons(editor: Editor, now: State) -> None:
         record.seasons = now.seasons
 
 
+def entry_values(state: State, path: Path) -> dict[Any, Any]:
+    return {logs.id_of(entry): logs.value_of(state, entry) if entry.kind == LOG else entry.value
+            for entry in logs.visible(state, path) + state.sequence(path)}
+
+
+def changes_since(base: State, now: State, deletions: Iterable[Entry]) -> set[str]:
+    """What other writes have done to the entries that `deletions` remove: "deleted", "updated", both or neither."""
+    found = set()
+    for record in deletions:
+        read, present = entry_values(base, record.path), entry_values(now, record.path)
+        found |= {"updated" if dot in present else "deleted" for dot in record.ids or record.takes
+                  if dot in read and (dot not in present or present[dot] != read[dot])}
+    return found
+
+
+def omissions_conflict(editor: Editor, now: State) -> bool:
+    """A PUT may omit an entry that was deleted since its base, but should not discard an update."""
+    beside_moves = changes_since(editor.start, now, (record for record in editor.made if record.is_beside_move))
+    if "updated" in beside_moves or beside_moves and known.deviates("stale_put_rejects_move"):
+        return True
+    omitted = changes_since(editor.start, now, (record for record in editor.made if record.ids))
+    return "updated" in omitted and not known.deviates("stale_put_deletes_update")
+
+
 def edits_stale_entry(editor: Editor, now: State) -> bool:
     """Whether a PUT edits or moves an entry that another write has deleted or changed since the base."""
-    def values(state: State, path: Path) -> dict[Any, Any]:
-        return {logs.id_of(entry): logs.value_of(state, entry) if entry.kind == LOG else entry.value
-                for entry in logs.visible(state, path) + state.sequence(path)}
-
-    for record in (record for record in editor.made if record.is_rewrite):
-        read, present = values(editor.start, record.path), values(now, record.path)
-        if any(dot not in present or present[dot] != read[dot] for dot in record.ids or record.takes):
-            return True
+    if changes_since(editor.start, now, (record for record in editor.made if record.is_rewrite)):
+        return True
     for record in (record for record in editor.made if record.kind in (LIST, LOG, UPDATE) and not record.presence):
-        read, saved, present = (values(state, record.path) for state in (editor.start, editor.view, now))
+        read, saved, present = (entry_values(state, record.path) for state in (editor.start, editor.view, now))
         for dot, value in read.items():
             is_edited = dot == record.ids[0] if record.kind == UPDATE else dot not in saved and (
                 value == record.value or logs.likeness(value, record.value))
@@ -165,7 +185,7 @@ def check_base(world: World, key: str, region: str, base: frozenset[Event], edit
         raise Skip("a Base-Version and a bounded counter that is created or removed, or a refusal")
     if any(after.rights(path) < 0 for path in bounded):
         editor.refusals.add("insufficient_rights")
-    if edits_stale_entry(editor, now):
+    if edits_stale_entry(editor, now) or omissions_conflict(editor, now):
         editor.refusals.add("version_conflict")
     contested = {record.path for event in since for record in event.changes[key]}
     editor.features.update(f"base version of a {TYPE_NAMES[kind]}" for record in editor.made

@@ -3,6 +3,7 @@ import json
 from typing import Any, Iterator, Optional
 
 from outcomes import Skip
+import known
 from schemas import Schema
 from state import ABSENT, EXPIRY, Entry, Path, State, lookup
 from model import LIST, LOG, MVREGISTER, REMOVE_RW, SET, SET_RW, TYPES, UNSET, UPDATE
@@ -102,9 +103,11 @@ def excess_gains(schema: Schema, before: State, after: State) -> set[tuple[str, 
 
 
 def merged_violations(schema: Schema, before: State, after: State) -> set[tuple[str, Path]]:
-    """A write to a field from before the schema can bring back the old type after a concurrent removal."""
+    """A field that a write recreates after a concurrent removal should have its declared type."""
     mistyped = {path for pattern, field in schema.fields.items() for path in paths_of(pattern, after.document)
                 if after.shown(path) not in (None, TYPES[field["type"]], before.shown(path))}
+    if mistyped and not known.deviates("old_type_returns"):
+        mistyped = set()
     return {("type", path) for path in mistyped} | excess_gains(schema, before, after) | {
         (rule, path) for rule, path in violations(schema, before.document, after.document)
         if path not in mistyped or rule in ("immutable", "transitions")}

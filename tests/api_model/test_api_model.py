@@ -98,7 +98,7 @@ class Run:
 
     def print_summary(self, seconds: float) -> None:
         print(f"{self.totals['scenarios']} scenarios, {self.totals['steps']} steps in {seconds:.0f} s")
-        for title, counts in (("known differences", {name: known.occurred[name] for name in known.KNOWN}),
+        for title, counts in (("expected failures", known.occurred),
                               ("steps that were skipped", self.skipped),
                               ("scenarios that ended early", self.undetermined)):
             print(f"{title}: {sum(counts.values())}")
@@ -121,6 +121,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--keep-going", action="store_true", help="continue after a difference, and report each kind")
     parser.add_argument("--shrink-seconds", type=float, help="for each difference (default: 60; 0 with --script)")
     parser.add_argument("--patience", type=float, default=30, help="seconds after which a wait has run out")
+    parser.add_argument("--unlist", action="append", default=[], choices=sorted(known.listed), metavar="NAME",
+                        help="require the right result in place of this expected failure")
     options = parser.parse_args()
     if options.shrink_seconds is None:
         options.shrink_seconds = 0 if options.script else 60
@@ -150,6 +152,7 @@ def compare(options: argparse.Namespace) -> None:
 
 def main() -> None:
     options = parse_options()
+    known.listed.difference_update(options.unlist)
     with repeatable(options.seed):
         compare(options)
 

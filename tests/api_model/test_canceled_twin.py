@@ -8,7 +8,10 @@ import json
 import random
 from dataclasses import dataclass, field
 
-from regions import Regions, code_of
+import known
+from outcomes import repeatable
+from regions import TRANSIENT, Regions, code_of
+from support.run_seed import SEED
 
 UNSET = {"op": "unset"}
 ELEMENTS = [{"op": op, "value": value} for op in ("add", "remove") for value in "ab"]
@@ -30,6 +33,7 @@ OPS = {
     "list": [{"op": "insert", "index": 0, "values": [value]} for value in "abcd"],
     "leaderboard": [{"op": "score", "member": "a", how: number} for how in ("to", "by") for number in NUMBERS[:3]]
     + [{"op": "remove", "value": "a"}],
+    "bounded_counter": [{"op": "increment", "by": number} for number in NUMBERS],
 }
 BEFORE, DURING, AFTER = PHASES = ("before", "during", "after")
 WRITERS = ("eu", "us")
@@ -49,58 +53,117 @@ class History:
             for index, (phase, region, op) in enumerate(self.writes))
 
 
-def is_defined(history):
-    """False if an operation that had no effect can meet a concurrent one (docs/api-reference.md, "Rollback")."""
+def precedes(history, first, second):
+    """Whether the write with the index `second` has seen the one with the index `first`."""
+    (phase, region, _), (later_phase, later_region, _) = history.writes[first], history.writes[second]
+    return first < second and (region == later_region or not phase == later_phase == DURING)
+
+
+def is_newest_first(history, values):
+    """Every insertion is at the front, so only concurrent ones may be in either order."""
+    sources = [[index for index, (_, _, op) in enumerate(history.writes)
+                if op.get("values") == [value] and index not in history.canceled] for value in values]
+    return any(all(a != b and not precedes(history, a, b) for a, b in itertools.combinations(order, 2))
+               for order in itertools.product(*sources))
+
+
+def is_right(history, got, expected):
+    if history.kind == "list" and got and expected:
+        return sorted(got) == sorted(expected) and is_newest_first(history, got)
+    return got == expected
+
+
+def is_expected_failure(history, got, expected):
+    """Each condition describes both the history and the wrong value."""
     kept = [write for index, write in enumerate(history.writes) if index not in history.canceled]
+    canceled = [history.writes[index][2] for index in history.canceled]
     unsets = {phase for phase, _, op in kept if op == UNSET}
-    if history.kind == "set_rw":
-        return AFTER not in unsets or history.writes[history.canceled[0]][2]["op"] != "remove"
-    return history.kind not in ("max", "hyperloglog") or DURING not in unsets
+    if history.kind == "set_rw" and canceled[0]["op"] == "remove" and AFTER in unsets:
+        return got == [canceled[0]["value"]] and known.deviates("rollback_revives_unset_element")
+    if history.kind in ("max", "hyperloglog") and DURING in unsets:
+        written = {op.get("by", op.get("value")) for _, _, op in kept if op != UNSET}
+        possible = written if history.kind == "max" else range(1, len(written) + 1)
+        return got in (None, *possible) and known.deviates("rollback_loses_attempt")
+    if history.kind == "bounded_counter" and any(phase == DURING and op == UNSET for phase, _, op in history.writes):
+        total = sum(op.get("by", 0) for _, _, op in history.writes)
+        return 0 <= (got or 0) <= total and known.deviates("rollback_miscounts_removed_counter")
+    if history.kind == "list" and got and expected:
+        if canceled == [UNSET]:
+            return sorted(got) == sorted(expected) and known.deviates("rollback_misorders_list")
+        if len(canceled) == 2 and canceled[0] == canceled[1]:
+            return got == canceled[0]["values"] + expected and known.deviates("rollback_confuses_equal_neighbors")
+    return False
 
 
-def draw(rng, name, kind):
+def draw(rng, name, kind, ops, first=()):
+    """The writes `first` begin the history, and are not canceled."""
     counts = {BEFORE: rng.randint(0, 2), DURING: rng.randint(2, 4), AFTER: rng.randint(0, 1)}
-    writes = [(phase, rng.choice(WRITERS), rng.choice([*OPS[kind], UNSET]))
-              for phase in PHASES for _ in range(counts[phase])]
-    history = History(name, kind, writes, [rng.randrange(len(writes) - 1)])
-    return history if is_defined(history) else draw(rng, name, kind)
+    writes = [(phase, rng.choice(WRITERS), rng.choice(ops)) for phase in PHASES for _ in range(counts[phase])]
+    return History(name, kind, [*first, *writes], [len(first) + rng.randrange(len(writes) - 1)])
+
+
+def draw_spending(rng, name):
+    """Each region first earns the rights for its decrements, so that both aggregates accept them."""
+    ops = [{"op": "increment", "by": sign * number} for sign in (1, -1) for number in NUMBERS]
+    earnings = [(BEFORE, region, {"op": "increment", "by": 1000}) for region in WRITERS]
+    return draw(rng, name, "bounded_counter", ops, earnings)
 
 
 def successive_rollbacks():
     """Undoes the last two writes, newest first."""
     for kind, ops in OPS.items():
         for number, (middle, last) in enumerate(itertools.product((UNSET, ops[1]), ops[:3])):
-            if kind == "list" and middle == last:
-                continue  # the docs state this limit for equal neighbors
             writes = [(BEFORE, "eu", op) for op in (ops[0], middle, last)]
             yield History(f"{kind}-twice{number}", kind, writes, [2, 1])
 
 
+def targets(history, index):
+    return [history.name] if index in history.canceled else [history.name, f"{history.name}-twin"]
+
+
 def write(regions, history, index):
     """One event changes both aggregates, so that their writes have the same timestamps."""
-    _, region, op = history.writes[index]
+    phase, region, op = history.writes[index]
+    if history.kind == "bounded_counter" and op == UNSET:
+        op = {**op, "force": True}
     ops = [{"path": f"/{history.kind}", **op}, {"op": "increment", "path": "/writes", "by": 1}]
-    names = [history.name] if index in history.canceled else [history.name, f"{history.name}-twin"]
     answer = regions.call(region, "POST", "/events", {"eventType": "written", "changes": [
-        {"aggregateType": "thing", "aggregateId": name, "ops": ops} for name in names]})
+        {"aggregateType": "thing", "aggregateId": name, "ops": ops} for name in targets(history, index)]},
+        {"Wait": "0" if phase == DURING else "10000"})
     assert answer.status == 201, (str(history), answer)
     history.ids.append(answer.json["eventId"])
 
 
 def value_of(regions, region, name, kind):
-    """The docs leave open whether an emptied field stays, and how a list orders concurrent insertions."""
-    value = regions.call(region, "GET", f"/state/thing/{name}").json["state"].get(kind) or None
-    return sorted(value) if value and kind == "list" else value
+    return regions.call(region, "GET", f"/state/thing/{name}").json["state"].get(kind)
+
+
+def is_transient(answer):
+    """A loaded machine can make a linked region look unreachable."""
+    return code_of(answer) in TRANSIENT or answer.json.get("reason") == "unreachable"
 
 
 def cancel(regions, history, region):
     """Returns a description of the difference, if there is one."""
     for index in history.canceled:
-        answer = regions.call(region, "POST", f"/state/thing/{history.name}/rollback", {"events": [history.ids[index]]})
+        answer = regions.call(region, "POST", f"/state/thing/{history.name}/rollback", {"events": [history.ids[index]]},
+                              {"Wait": "10000"}, transient=is_transient)
         if answer.status != 201:
             return f"{history}: {code_of(answer)} in {region}"
     got, expected = (value_of(regions, region, history.name + suffix, history.kind) for suffix in ("", "-twin"))
-    return None if got == expected else f"{history}: {json.dumps(got)} in {region}, expected {json.dumps(expected)}"
+    if is_right(history, got, expected) or is_expected_failure(history, got, expected):
+        return None
+    return f"{history}: {json.dumps(got)} in {region}, expected {json.dumps(expected)}"
+
+
+def await_removals(regions, histories, phase, index):
+    """After a forced unset, each region discards its rights in an event that no causal token covers."""
+    for history in histories:
+        if history.kind == "bounded_counter" and any(
+                when == phase and op == UNSET for when, _, op in history.writes[index:index + 1]):
+            for name, region in itertools.product(targets(history, index), WRITERS):
+                regions.wait(f"{region} removes the counter of {name}",
+                             lambda: value_of(regions, region, name, history.kind) is None)
 
 
 def play(regions, histories, phase):
@@ -108,16 +171,15 @@ def play(regions, histories, phase):
         for history in histories:
             if index < len(history.writes) and history.writes[index][0] == phase:
                 write(regions, history, index)
+        if phase != DURING:
+            await_removals(regions, histories, phase, index)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", help="the globalstate program")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--histories", type=int, default=60, help="for each field type")
-    options = parser.parse_args()
+def compare(options):
     rng = random.Random(options.seed)
-    histories = [draw(rng, f"{kind}{number}", kind) for kind in OPS for number in range(options.histories)]
+    histories = [draw(rng, f"{kind}{number}", kind, [*ops, UNSET])
+                 for kind, ops in OPS.items() for number in range(options.histories)]
+    histories += [draw_spending(rng, f"spending{number}") for number in range(options.histories // 2)]
     histories += successive_rollbacks()
     with Regions(options.program, 30) as regions:
         answer = regions.call("eu", "PUT", "/schema/thing", {"fields": {f"/{kind}": {"type": kind} for kind in OPS}})
@@ -128,8 +190,19 @@ def main():
         regions.join()
         play(regions, histories, AFTER)
         differences = [found for history in histories if (found := cancel(regions, history, rng.choice(WRITERS)))]
+    print(f"{len(histories)} histories; expected failures: {dict(known.occurred)}")
     assert not differences, f"{len(differences)} of {len(histories)} histories differ:\n" + "\n".join(
         sorted(differences, key=len))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", help="the globalstate program")
+    parser.add_argument("--seed", type=int, default=SEED)
+    parser.add_argument("--histories", type=int, default=60, help="for each field type")
+    options = parser.parse_args()
+    with repeatable(options.seed):
+        compare(options)
 
 
 if __name__ == "__main__":

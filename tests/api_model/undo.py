@@ -2,6 +2,7 @@
 import json
 from typing import Any, Iterable, Optional
 
+import known
 import logs
 from editor import Editor
 from outcomes import Skip, text
@@ -14,8 +15,9 @@ IDEMPOTENT_OPS = ("observe", "remove", "unset")
 
 
 def are_same(a: Any, b: Any) -> bool:
-    """Ignores whether a whole number is written as a float."""
-    return len({text(json.loads(text(each), parse_float=lambda number: whole(float(number)))) for each in (a, b)}) == 1
+    """A rollback should restore a value exactly, including whether a whole number is written as a float."""
+    plain = {text(json.loads(text(each), parse_float=lambda number: whole(float(number)))) for each in (a, b)}
+    return text(a) == text(b) or len(plain) == 1 and known.deviates("rollback_keeps_number_notation")
 
 
 def commutes(record: Entry) -> bool:
@@ -54,7 +56,8 @@ def check_independent(key: str, event: Event, later: Event) -> list[tuple[Path, 
         elif theirs and (attempts or not all(map(commutes, ours + theirs))):
             raise Skip("a later event depends on the cancelled one")
         elif attempts and event not in later.saw:
-            raise Skip("an operation without effect is concurrent with the cancelled event")
+            raise Skip(known.reason("rollback_loses_attempt",
+                                    "an operation without effect is concurrent with the cancelled event"))
         else:
             again += attempts
     return again
@@ -72,7 +75,8 @@ def state_without(world: World, key: str, region: str, cancelled: Iterable[Event
             raise Skip("cancelling a deletion, a rollback, a strike or the start of a season")
         grants = {(record.path, record.name) for record in records if record.name}
         if any((record.path, record.name) in grants for other in remaining for record in other.changes[key]):
-            raise Skip("cancelling one of several events that made the same grant")
+            raise Skip(known.reason("separate_rollbacks_keep_grant",
+                                    "cancelling one of several events that made the same grant"))
         for later in (other for other in remaining if other.clock > event.clock):
             again[later] += check_independent(key, event, later)
     kept: list[Entry] = []

@@ -2,6 +2,7 @@
 from dataclasses import dataclass
 
 import audits
+import known
 import rules
 import undo
 from outcomes import Difference, Skip, Undetermined, expect, text
@@ -35,7 +36,9 @@ def check_determined(world: World, key: str, events: list[Event]) -> None:
         raise Undetermined("separated regions emptied a collection that a rollback restored")
     for left in (world.state_of(key, event.saw | {event}) for event in events):
         if state.exists and not left.exists and any(record in state.expiry_records for record in left.expiry_records):
-            raise Undetermined("a separated region may have removed the expiry time of an aggregate without fields")
+            raise Undetermined(known.reason(
+                "write_beside_deletion_never_expires",
+                "a separated region may have removed the expiry time of an aggregate without fields"))
     for removal in (event for event in events if any(record.kind == UNSET for record in event.changes[key])):
         for other in (event for event in events if event.concurrent_with(removal)):
             if any(event.kind == "expiry" and (other is event or other in event.saw) for event in events):
@@ -82,7 +85,8 @@ def compensate(world: World, verdicts: list[Verdict]) -> None:
         counters = [path for event in cancelled for path in {
             record.path for record in event.changes.get(key, []) if record.kind == COUNTER}]
         if any(counters.count(path) > 1 and not editor.view.types(path) for path in counters):
-            raise Undetermined("a counter whose increments two regions compensate may stay at 0")
+            raise Undetermined(known.reason("rollbacks_leave_zero_counter",
+                                            "a counter whose increments two regions compensate may stay at 0"))
         changes[key] = editor.made
     if changes:
         world.add(world.draft("compensation", REGIONS[0], changes))

@@ -378,13 +378,14 @@ def compare_ops(listed: Ops, requested: Ops, counted_names: list[str]) -> None:
     names = [op["once"] for op in listed if "once" in op and not op["once"].startswith("initial")]
     expect("answer: `once` increments in ops", names, counted_names)
     if not any(op["op"] == "set" for op in requested):
-        # A forced `unset` first spends the rights that the region happens to hold, with a decrement of its own.
         removed = {op["path"] for op in listed if op["op"] == "unset"} if any("force" in op for op in requested) else ()
         own, wanted = [], amounts(requested)
         for op in (op for op in listed if amounts([op])):
             if op["path"] not in removed or op["by"] > 0 or wanted[len(own):][:1] == [op["by"]]:
                 own.append(op["by"])
         expect("answer: increments in ops", own, wanted)
+        if amounts(listed) != wanted:
+            known.tolerate("forced_unset_lists_decrement", text(listed))
 
 
 def is_unchanged(session: Session, version: Version, region: str) -> bool:
@@ -464,7 +465,7 @@ def retry(session: Session, step: Step) -> None:
         both = answer.json, sent.answer.json
         expect("retry: events", *(event_summaries(each, not is_erased, removed) for each in both))
         if event_summaries(both[0], not is_erased) != event_summaries(both[1], not is_erased):
-            known.tolerate("retry: grant of a removed rename", text(answer.json))
+            known.tolerate("retry_omits_renamed_grant", text(answer.json))
         if is_erased:  # the response may repeat the request, but reveals nothing else
             expect("retry: erased operations", [op for op in ops_in(answer.json) if op not in ops_in(body)], [])
     for key in sent.keys:

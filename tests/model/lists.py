@@ -90,4 +90,4 @@ class ListWriter:
                 deletions.append((self.made[-1], old[read:read + deletes]))
             position, at, read = position + stays, at + stays, read + deletes + stays
         for record, deleted in deletions:
-            record.is_rewrite |= not inserted.isdisjoint(map(bytes, deleted))
+            record.is_beside_move = not inserted.isdisjoint(map(bytes, deleted))

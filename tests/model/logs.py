@@ -145,7 +145,8 @@ def set_log(writer: Any, path: Path, value: Any) -> None:
     for j, (before, i) in enumerate(zip([-1] + partners, partners + [len(old)])):
         if i > before + 1:
             delete(writer, path, j, i - before - 1)
-            writer.made[-1].is_rewrite = moves or i == len(old) and i - before - 1 == len(value) - len(partners)
+            writer.made[-1].is_beside_move = moves
+            writer.made[-1].is_rewrite = i == len(old) and i - before - 1 == len(value) - len(partners)
         if i < len(old) and key(old[i]) != key(value[j]):
             update(writer, path, id_text(id_of(shown[i])), value[j])
     if value[len(partners):]:

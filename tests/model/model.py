@@ -52,7 +52,8 @@ class Record:
     keep = placed = 0  # an entry of a log: its limit, and the clock that it had before an inverse restored it
     restores = None  # the id of the log entry that an inverse restored
     ids = ()  # the log entries that an update or a delete names
-    is_rewrite = False  # a deletion by `set` of entries that may have been edited or moved
+    is_rewrite = False  # a deletion by `set` of entries that as many values replace
+    is_beside_move = False  # a deletion by `set` that may include moved entries
     is_stored = True  # False: a value of an append that its own limit drops
 
     def __init__(self, kind, dot, path, value, takes, clock):

@@ -367,7 +367,8 @@ static void run_round(struct sim_world *world, const char *id, uint32_t span_ms)
         world->nodes[i].slow_disk_ms = 0;
     }
     await_agreement(world);
-    if (!sim_judges(world, SIM_CHECK_ROLLED_BACK_ONCE, separated ? "two regions with clients had no link" : NULL)) {
+    const char *exemption = "two regions with clients had no link (expected failure rollback_applies_twice)";
+    if (!sim_judges(world, SIM_CHECK_ROLLED_BACK_ONCE, separated ? exemption : NULL)) {
         return;
     }
     for (int i = 0; i < 3 && sim_rollbacks_count(world, A, id) == 0; i++) { /* all were lost or rejected */

@@ -301,7 +301,7 @@ static const char *find_exemption(const struct model *model) {
                 return "a region was heard only after its retirement";
             }
             if (!is_deed(other) && conflicts_with_removal(other, deed)) {
-                return "a compensation met a concurrent removal";
+                return "a compensation met a removal (expected failure rollback_overrides_concurrent_removal)";
             }
         }
     }

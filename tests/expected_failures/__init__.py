@@ -1,0 +1,1 @@
+"""The list of the product's known faults, and the scripts that reproduce them."""

@@ -1,0 +1,68 @@
+"""Requires that each expected failure has a script, and that the script gets exactly the listed wrong result."""
+import argparse
+import pathlib
+import re
+import shlex
+import sys
+
+from expected_failures.failures import FAILURES, Failure
+from expected_failures.reproductions import SCRIPTS
+from expected_failures.stage import REGIONS, Stage, WrongResult, expect, text
+from support.cluster import Cluster
+from support.forwarder import Network
+
+TESTS = pathlib.Path(__file__).resolve().parent.parent
+REFERENCE = re.compile(r'(?:known\.(?:deviates|tolerate|reason)\(\s*"|\(expected failure )(\w+)')
+
+
+def unlisted_references():
+    for path in sorted([*TESTS.rglob("*.py"), *TESTS.rglob("*.c")]):
+        source = path.read_text(encoding="utf-8", errors="replace")
+        for name in sorted(set(REFERENCE.findall(source)) - FAILURES.keys()):
+            yield name, f"{path} refers to it, but it is not listed"
+
+
+def problem_of(failure, script, stage):
+    """Returns None if the script fails as its entry states."""
+    if failure is None or script is None:
+        return "it needs both an entry and a script"
+    try:
+        script(stage)
+    except WrongResult as result:
+        return None if text(result.seen) == text(failure.wrong) else f"{result}, but {text(failure.wrong)} is listed"
+    except Exception as error:
+        return f"the script ends with {error!r}"
+    return "the script passes; remove the entry, and make the script a regression test"
+
+
+def check_verdicts():
+    """Only the listed wrong result counts as an expected failure."""
+    failure = Failure("", wrong=2)
+    assert problem_of(failure, lambda _: expect(2, 1), None) is None
+    assert problem_of(None, lambda _: expect(2, 1), None)
+    for script in (None, lambda _: expect(1, 1), lambda _: expect(2.0, 1), lambda stage: stage.read()):
+        assert problem_of(failure, script, None)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program", help="the globalstate program")
+    parser.add_argument("names", nargs="*", help="run only these scripts")
+    options = parser.parse_args()
+    check_verdicts()
+    problems = list(unlisted_references())
+    with Cluster(options.program, regions=REGIONS, network=Network(), GS_ACK_INTERVAL="100") as cluster:
+        cluster.wait_linked()
+        cluster.wait_agreed()
+        for name in options.names or {**FAILURES, **SCRIPTS}:
+            if problem := problem_of(FAILURES.get(name), SCRIPTS.get(name), Stage(cluster, name)):
+                problems.append((name, problem))
+            else:
+                print(f"as listed: {name}", flush=True)
+    for name, problem in problems:
+        print(f"FAILED {name}: {problem}\nagain: tests/python {shlex.join([sys.argv[0], options.program, name])}")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
