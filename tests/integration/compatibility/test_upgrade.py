@@ -62,6 +62,16 @@ class FromAnyRelease:
     def setUpClass(cls):
         cls.previous = str(cls.release.program(Path(BUILD)))
 
+    def compare(self, cluster):
+        cluster.wait_converged()
+        assert_equal_digests(*cluster)
+        states = [node.states("hero", "ladder", "player") for node in cluster]
+        self.assertTrue(all(one == states[0] for one in states), "the regions show different states")
+        for node in cluster:
+            self.assertEqual(node.call("GET", "/health").json["version"] == VERSION, node.is_upgraded)
+            self.assertEqual(node.call("GET", "/quarantine").json["items"], [])
+            self.assertEqual(node.metric("gs_verify_differing_total"), 0)
+
     def test_rolling_upgrade_with_standbys(self):
         server = self.enterContext(Postgres())
         cluster = self.enterContext(Cluster(self.previous, REGIONS[:1], start=False, node_type=UpgradableNode,
@@ -105,16 +115,6 @@ class FromPrevious(FromAnyRelease, unittest.TestCase):
         write_others(cluster)
         write_features(PREVIOUS, cluster)
         return cluster
-
-    def compare(self, cluster):
-        cluster.wait_converged()
-        assert_equal_digests(*cluster)
-        states = [node.states("hero", "ladder", "player") for node in cluster]
-        self.assertTrue(all(one == states[0] for one in states), "the regions show different states")
-        for node in cluster:
-            self.assertEqual(node.call("GET", "/health").json["version"] == VERSION, node.is_upgraded)
-            self.assertEqual(node.call("GET", "/quarantine").json["items"], [])
-            self.assertEqual(node.metric("gs_verify_differing_total"), 0)
 
     def check_features(self, cluster):
         for feature in features_of(PREVIOUS, cluster):
