@@ -522,6 +522,9 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
     }
     const struct gs_type_ops *ops = gs_type_find(gs_type_of_kind(kind));
     bool needs_create = ops->needs_create && op->kind != GS_OP_GRANT_ONCE; /* which says the bound */
+    if (wanted && needs_create && !preparing->scratch) { /* the op would never see the created field: resolve_now */
+        return gs_preparing_fail(preparing, GS_ETYPE, "", &op->path, "has been removed since the base version");
+    }
     if (wanted && needs_create) {
         int error = gs_preparing_create_wanted(preparing, &op->path, place, wanted, wanted->initial);
         return error != 0 ? error : gs_preparing_resolve(preparing, op);

@@ -473,6 +473,15 @@ class Regions(unittest.TestCase):
         wait_for("the rights are spent", lambda: self.a.state(name).get("gold") != 10)
         self.assertEqual(self.a.state(name), {"name": "Ada"})
 
+    def test_a_document_with_an_old_base_cannot_change_a_dropped_counter(self):
+        for kind, gold in itertools.product(("bounded", "hero"), (5, 500)):
+            name = fresh(kind)
+            self.write(self.a, name, add(10), NAME)
+            base = self.a.call("GET", "/state/" + name).headers["etag"]
+            self.assertEqual(self.a.write(name, drop(), headers=WAIT).json["state"], {"name": "Ada"})
+            answer = self.a.call("PUT", "/state/" + name, {"name": "Bob", "gold": gold}, {"Base-Version": base})
+            self.assertEqual((answer.json.get("code"), self.a.state(name)), ("version_conflict", {"name": "Ada"}))
+
     def test_a_dropped_counter_starts_anew(self):
         for together in (False, True):
             name = fresh("plain")
