@@ -1,6 +1,6 @@
-"""Runs a client library of the previous release, with that release's conformance suite, against this node.
+"""Runs a client library of an earlier release, with that release's conformance suite, against this node.
 
-usage: test_released_clients.py GLOBALSTATE DRIVER [CASE...]
+usage: test_released_clients.py GLOBALSTATE VERSION|previous DRIVER [CASE...]
 
 The library, the suite and the router come from git history. The suite gives the library every address, so the library
 does not contact its default port."""
@@ -11,7 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from support.releases import PREVIOUS, ROOT
+from support.releases import BY_VERSION, PREVIOUS, ROOT
 
 
 def use_mono_launcher(driver):
@@ -23,9 +23,10 @@ def use_mono_launcher(driver):
         source.write_text(source.read_text().replace("Environment.Exit(0);", ""))
 
 
-def main(program, *arguments):
+def main(program, version, *arguments):
+    release = PREVIOUS if version == "previous" else BY_VERSION[version]
     with tempfile.TemporaryDirectory(prefix="gs-released-") as folder:
-        PREVIOUS.extract(Path(folder))
+        release.extract(Path(folder))
         suite, = Path(folder).glob("tests/conformance/**/test_clients.py")
         use_mono_launcher(suite.parent / "drivers/csharp")
         return subprocess.call([sys.executable, suite, os.path.abspath(program), *arguments],
@@ -33,4 +34,4 @@ def main(program, *arguments):
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if len(sys.argv) > 2 else __doc__)
+    sys.exit(main(*sys.argv[1:]) if len(sys.argv) > 3 else __doc__)
