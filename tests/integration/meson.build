@@ -216,3 +216,7 @@ foreach name, cases : {'upgrade': 'FromPrevious', 'upgrade_from_0_3': 'From03'}
   test(name, python3, suite: 'upgrade', timeout: 1800,
     args: [files('compatibility/test_upgrade.py'), globalstate_exe, meson.project_build_root(), cases])
 endforeach
+foreach name, cases : {'differential': ['Previous'], 'differential_0_3': ['Release03', 'Detection']}
+  test(name, python3, suite: 'upgrade', timeout: 1800,
+    args: [files('compatibility/differential/test_differential.py'), globalstate_exe, meson.project_build_root()] + cases)
+endforeach

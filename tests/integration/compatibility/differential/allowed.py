@@ -1,0 +1,84 @@
+"""Every allowed difference between a release and the current program."""
+from typing import Callable, NamedTuple
+
+import examples
+import matchers
+from matchers import members
+
+ADDED, CORRECTED = "an added member", "a corrected wrong result"
+# Release 0.4 broke these programs of 0.3, and its own programs can rely on the result. The test rejects this kind
+# unless 0.4 behaves like the current program, so it cannot excuse a new break.
+BROKEN_BY_0_4 = "a break that 0.4 has released"
+
+
+class Allowed(NamedTuple):
+    release: str
+    kind: str
+    remove: Callable  # see matchers.py
+    example: Callable  # an episode in which the difference must occur
+    reason: str
+    diverges: bool = False  # the nodes store different data after such a write, so a random episode ends
+
+
+# Entries apply in this order.
+ALLOWED = (
+    Allowed("0.4.0", CORRECTED, matchers.second_best, examples.second_best_scores,
+            "A `max` or `min` that beat nothing was listed as applied. It is an attempt."),
+    Allowed("0.4.0", CORRECTED, matchers.update_for_check, examples.checked_mail,
+            "A check that does not handle `update` overlooked an edited entry. It gets a `delete` and an `append`."),
+    Allowed("0.4.0", ADDED, members(r".*/(arguments/event|changes/\d+|streams/changes/\d+/change)/attempts"),
+            examples.ineffective_removal, "Checks, servers' streams and the changes of an event list attempts."),
+    Allowed("0.4.0", CORRECTED, matchers.short_value_accepted, examples.number_with_max_length,
+            "`maxLength` rejected numbers, booleans and short arrays, which 0.3 accepted.", diverges=True),
+    Allowed("0.4.0", CORRECTED, matchers.key_removal_accepted, examples.marker_without_label,
+            "A permitted `set` of a map got 403, although it removed no other player's key.", diverges=True),
+
+    Allowed("0.3.0", CORRECTED, matchers.edit_with_old_base, examples.edit_of_deleted_mail,
+            "An edit with an old `Base-Version` restored deleted entries, or moved untouched ones.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.untouched_entries, examples.deleted_mail,
+            "An edit or rollback of a log rewrote other entries, which concurrent writes duplicated.", diverges=True),
+    Allowed("0.3.0", BROKEN_BY_0_4, matchers.inferred_update, examples.edited_mail,
+            "The history and streams show an edited log entry as `update`.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.restored_best, examples.restored_best_score,
+            "A rollback restored a best score with `to`, which overwrote a better, concurrent one.", diverges=True),
+    Allowed("0.3.0", ADDED, members(r".*/ops/\d+/(ids|time|after|before)"), examples.entries,
+            "Operations on logs and lists name their entries."),
+    Allowed("0.3.0", ADDED, members(r"/response/body/(entries/\d+/(id|time)|since|older)"), examples.entries,
+            "Entries have ids and times, and their pages have cursors."),
+    Allowed("0.3.0", ADDED, members(r".*/arguments/event/time"), examples.entries, "Checks get the event's time."),
+    Allowed("0.3.0", ADDED, members(r"(?!/streams/player).*/(body|event|change|\d+)/attempts"),
+            examples.second_best_scores, "Events list the operations that changed nothing."),
+    Allowed("0.3.0", ADDED, members(r"/response/body/warnings"), examples.error_of_blind_writer,
+            "A schema gets warnings about its access rules."),
+    Allowed("0.3.0", ADDED, members(r".*/(body|data)/keptSeasons"), examples.rollback_across_seasons,
+            "A rollback lists the seasons that it cannot change."),
+    Allowed("0.3.0", CORRECTED, matchers.hidden_operation, examples.error_of_blind_writer,
+            "The position of an error revealed data to a player who may not read it."),
+    Allowed("0.3.0", CORRECTED, matchers.long_array_rejected, examples.long_text_in_array,
+            "A long text in an array evaded `maxLength`.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.key_removal_rejected, examples.marker_without_other_player,
+            "A player who may only `set` removed the keys of other players.", diverges=True),
+    Allowed("0.3.0", BROKEN_BY_0_4, matchers.undeclared_key_removal_rejected, examples.public_marker_without_label,
+            "If every player may `set` a map, the removal of any undeclared key needs `unset`.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.grant_paid_once, examples.grant_after_change_of_type,
+            "A grant was paid again after its counter had changed type.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.recreated_bounded_counter, examples.recreated_bounded_counter,
+            "A bounded counter got a wrong value if one event wrote, removed and created it.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.deletion_of_nothing, examples.deletion_with_old_base,
+            "A DELETE with an old `Base-Version` returned 404 for an aggregate that exists.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.surviving_second_best, examples.second_best_and_old_base,
+            "A removal with an old `Base-Version` also lost a later, second-best value.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.removed_bounded_counter, examples.rollback_of_deletion,
+            "A rollback to a version before a deletion left a later bounded counter.", diverges=True),
+    Allowed("0.3.0", CORRECTED, matchers.later_writes_kept, examples.canceled_record,
+            "Canceling an event lost later writes of its fields, or restored what they had replaced.", diverges=True),
+    Allowed("0.3.0", BROKEN_BY_0_4, matchers.ended_season, examples.rollback_in_ended_season,
+            "A rollback of only an ended season fails with `wrong_season` instead of `already_rolled_back`."),
+    Allowed("0.3.0", BROKEN_BY_0_4, matchers.emptied_log, examples.emptied_mail,
+            "A log whose first entry was edited disappears with its last entry, like other logs, instead of being [].",
+            diverges=True),
+)
+
+
+def allowed_for(release):
+    return [entry for entry in ALLOWED if entry.release == release.version]

@@ -1,0 +1,169 @@
+"""Fixed episodes, for each allowed difference and for what random episodes rarely or never do."""
+from observer import MIRROR, Request
+from support.builders import assign, change, increment, op, transaction
+from support.players import player_id
+
+PLAYER = {"subject": "ada", "scope": "player"}
+MAIL = [{"id": 1, "gold": 3}, {"id": 2, "gold": 4}]
+
+
+def begin(episode, **schema):
+    episode.define(schema)
+    episode.put({"name": "ada"})
+    episode.listen("changes", content="changes")
+
+
+def score(**value):
+    return op("score", "/board", member="ada", **value)
+
+
+def entries(episode):
+    begin(episode, check=MIRROR)
+    episode.patch(op("append", "/chat", values=MAIL), op("insert", "/log", index=0, value="a"))
+    episode.send(Request("GET", episode.url() + "/entries?path=/chat&last=1"))
+
+
+def ineffective_removal(episode):
+    begin(episode, check=MIRROR)
+    episode.write(Request("POST", "/events", transaction(
+        change(episode.kind + "/ada", op("unset", "/absent")), change(episode.kind + "/bob", increment("/gold")))))
+
+
+def edited_mail(episode, **schema):
+    begin(episode, **schema)
+    episode.patch(op("append", "/chat", values=MAIL))
+    episode.put({"name": "ada", "chat": [{"id": 1, "gold": 5000}, MAIL[1]]})
+
+
+def checked_mail(episode):
+    edited_mail(episode, check=MIRROR)
+
+
+def emptied_mail(episode):
+    edited_mail(episode)
+    episode.patch(op("delete", "/chat", index=0, count=2))
+
+
+def deleted_mail(episode):
+    begin(episode, check=MIRROR)
+    episode.patch(op("append", "/chat", values=MAIL))
+    episode.patch(op("delete", "/chat", index=0))
+    episode.roll_back(toVersion=2)
+
+
+def edit_of_deleted_mail(episode):
+    base = episode.patch(op("append", "/chat", values=MAIL))["headers"]["etag"]
+    episode.patch(op("delete", "/chat", index=0))
+    episode.put({"chat": [{"id": 1, "gold": 5}, MAIL[1]]}, headers={"Base-Version": base})
+
+
+def second_best_scores(episode):
+    begin(episode, check=MIRROR)
+    for points in (100, 60, 70, 50, 120):
+        episode.patch(score(max=points), op("min", "/lap", by=-points))
+
+
+def second_best_and_old_base(episode):
+    base = episode.patch(op("max", "/best", by=9))["headers"]["etag"]
+    episode.patch(op("max", "/best", by=5))
+    episode.put({"name": "ada"}, headers={"Base-Version": base})
+
+
+def number_with_max_length(episode):
+    begin(episode, fields={"/name": {"type": "register", "maxLength": 4}})
+    episode.patch(assign("/name", 7))
+
+
+def long_text_in_array(episode):
+    begin(episode, fields={"/name": {"type": "register", "maxLength": 4}})
+    episode.patch(assign("/name", ["dorothea"]))
+
+
+def begin_party(episode, marker, who="/items"):
+    begin(episode, fields={"/items": {"type": "set"}},
+          access={"read": ["/items"], "write": {"/marker": {"who": [who], "ops": ["set"]}}})
+    episode.patch(op("add", "/items", value="ada"), assign("/marker", marker))
+
+
+def marker_without_label(episode):
+    begin_party(episode, {"x": 1, "label": "here"})
+    episode.patch(assign("/marker", {"x": 2}), **PLAYER)
+
+
+def marker_without_other_player(episode):
+    begin_party(episode, {"x": 1, player_id("bob"): "here"})
+    episode.patch(assign("/marker", {"x": 2}), **PLAYER)
+
+
+def public_marker_without_label(episode):
+    begin_party(episode, {"x": 1, "label": "here"}, "*")
+    episode.patch(assign("/marker", {"x": 2}), **PLAYER)
+
+
+def error_of_blind_writer(episode):
+    begin(episode, access={"read": ["/owner"], "write": {"": {"who": ["*"], "ops": ["increment"]}}})
+    episode.patch(increment("/name"), **PLAYER)
+
+
+def deletion_with_old_base(episode):
+    begin(episode)
+    episode.send(Request("DELETE", episode.url(), None, {"Base-Version": "0"}))
+
+
+def restored_best_score(episode):
+    episode.patch(score(max=1))
+    episode.patch(score(max=2))
+    episode.cancel(1)
+
+
+def rollback_across_seasons(episode):
+    episode.patch(score(to=1))
+    episode.patch(op("reset", "/board", season=1))
+    episode.roll_back(toVersion=1)
+
+
+def rollback_in_ended_season(episode):
+    episode.patch(score(to=1))
+    episode.patch(op("reset", "/board", season=1))
+    episode.cancel(0)
+
+
+def rollback_of_deletion(episode):
+    begin(episode)
+    episode.send(Request("DELETE", episode.url()))
+    episode.patch(op("create", "/stock", type="bounded_counter", initial=5))
+    episode.roll_back(toVersion=1)
+
+
+def canceled_record(episode):
+    for points in (10, 900, 50):
+        episode.patch(op("max", "/best", by=points))
+    episode.cancel(1)
+
+
+def grant_after_change_of_type(episode):
+    grant = increment("/gold", once="daily")
+    episode.patch(grant)
+    episode.patch(op("unset", "/gold"), op("create", "/gold", type="bounded_counter"))
+    episode.patch(grant)
+
+
+def recreated_bounded_counter(episode):
+    create = op("create", "/gems", type="bounded_counter", initial=5)
+    episode.patch(create)
+    episode.patch(increment("/gems", 10, once="daily"), op("unset", "/gems", force=True), create)
+
+
+def renamed_and_indexed(episode):
+    begin(episode, check=MIRROR, public={"maxAgeSeconds": 5}, fields={
+        "/title": {"type": "register", "was": "/name"}, "/gold": {"type": "counter", "index": True}})
+    episode.patch(assign("/title", "Ada"), increment("/gold", 5))
+    for path in (f"/state/{episode.kind}?where=/gold:gte:5", f"/public/{episode.kind}/ada"):
+        assert episode.send(Request("GET", path))["status"] == 200
+
+
+def struck_score(episode):
+    begin(episode, check=MIRROR)
+    for each in (score(to=1), op("reset", "/board", season=1), op("strike", "/board", member="ada", season=0)):
+        assert episode.patch(each)["status"] == 200
+    episode.send(Request("GET", episode.url() + "/entries?path=/board&season=0"))

@@ -1,0 +1,279 @@
+"""Recognizes the differences that allowed.py lists.
+
+A matcher gets a Step and its differences. It removes its own kind of difference from the step's observations, and
+returns whether there was any. All that remains must be equal.
+"""
+import functools
+import re
+
+from comparison import ABSENT
+from observer import MIRROR
+from step import objects, pairs
+
+ENTRY_MEMBERS = ("id", "ids", "time", "after", "before", "restoredAt")
+
+
+def members(pattern):
+    """Members that only the new program has."""
+    def remove(step, differences):
+        paths = {each.path for each in differences if each.old == ABSENT and re.fullmatch(pattern, each.path)}
+        for path, _, new in pairs(step.old, step.new) if paths else ():
+            for name in [name for name in new if f"{path}/{name}" in paths]:
+                del new[name]
+        return bool(paths)
+    return remove
+
+
+def outcome(applies):
+    """For a request with another status or state, which leaves nothing to compare."""
+    @functools.wraps(applies)
+    def remove(step, _):
+        if not applies(step):
+            return False
+        step.old.clear()
+        step.new.clear()
+        return True
+    return remove
+
+
+def bare(ops):
+    return [{name: value for name, value in each.items() if name not in ENTRY_MEMBERS} for each in ops]
+
+
+def operations(field):
+    """For other operations on one field. Its resulting value, and all other operations, must be equal."""
+    def matcher(applies):
+        def remove(step, _):
+            found = False
+            for place, *owners in step.operation_lists():
+                old, new = (bare(each for each in owner["ops"] if each.get("path") == field) for owner in owners)
+                if old != new and applies(step, place, old, new):
+                    found = True
+                    for owner in owners:
+                        owner["ops"] = [each for each in owner["ops"] if each.get("path") != field]
+            return found
+        return remove
+    return matcher
+
+
+def names(ops):
+    return {each["op"] for each in ops}
+
+
+def written_values(ops):
+    return [value for each in ops for value in each.get("values", [each["value"]] if "value" in each else [])]
+
+
+def is_best(operation):
+    return operation["op"] in ("max", "min") or operation["op"] == "score" and bool({"max", "min"} & set(operation))
+
+
+def overlap(first, second):
+    return (first + "/").startswith(second + "/") or (second + "/").startswith(first + "/")
+
+
+def history(step):
+    return step.episode.events[step.id]
+
+
+def is_smaller_edit(step, old, new):
+    is_inferred = step.is_rollback or any((each["op"], each["path"]) == ("set", "/chat") for each in step.sent_ops())
+    return is_inferred and "delete" in names(old) and all(value in written_values(old) for value in written_values(new))
+
+
+@operations("/chat")
+def untouched_entries(step, place, old, new):
+    """Each value that is new in the log must still be appended."""
+    before = [value for state in step.episode.states.values() if isinstance((state or {}).get("chat"), list)
+              for value in state["chat"]]
+    sent = written_values(each for each in step.sent_ops() if each["op"] == "append")
+    return is_smaller_edit(step, old, new) and "update" not in names(new) and all(
+        value in before + sent + written_values(new) for value in written_values(old))
+
+
+@operations("/chat")
+def inferred_update(step, place, old, new):
+    return "/arguments" not in place and "update" in names(new) and is_smaller_edit(step, old, new)
+
+
+@outcome
+def edit_with_old_base(step):
+    if step.request.method != "PUT" or "Base-Version" not in step.request.headers:
+        return False
+    if step.codes[0] != "version_conflict" == step.codes[1]:
+        return "has an entry that this write edits" in step.new["response"]["body"]["detail"]
+    rewrites = {"delete", "append"} <= names(each for each in objects(step.old) if "op" in each)
+    return rewrites and step.codes[0] == step.codes[1] and step.differing_fields() == {"/chat"}
+
+
+@outcome
+def emptied_log(step):
+    return step.episode.has_diverged and step.id and step.differing_fields() == {"/chat"} and \
+        [state.get("chat") for state in step.results()] == [[], None]
+
+
+@operations("/chat")
+def update_for_check(step, place, old, new):
+    keep = {name: value for name, value in step.episode.schema.get("fields", {}).get("/chat", {}).items()
+            if name == "keep"}
+    replaced = [part for each in old for part in ([each] if each["op"] != "update" else [
+        {"op": "delete", "path": "/chat", "count": 1},
+        {"op": "append", "path": "/chat", "values": [each["value"]], **keep}])]
+    return "/arguments" in place and step.episode.schema["check"] == MIRROR and new == replaced
+
+
+def second_best(step, _):
+    """An operation may leave `ops` only if the new program lists it as an attempt."""
+    attempts = [each for owner in objects(step.new) for each in owner.get("attempts", []) if is_best(each)]
+    found = False
+    for _, old, new in step.operation_lists():
+        for each in attempts:
+            if old["ops"].count(each) > new["ops"].count(each):
+                found = True
+                del old["ops"][-1 - old["ops"][::-1].index(each)]
+                if "attempts" in old and each in new.get("attempts", []):
+                    new["attempts"].remove(each)
+    if found:
+        for _, old, new in step.operation_lists():
+            if "attempts" not in old and all(map(is_best, new.get("attempts", []))):
+                new.pop("attempts", None)
+    return found
+
+
+@outcome
+def surviving_second_best(step):
+    if "Base-Version" not in step.request.headers:
+        return False
+    fields = {each.get("path") for request, _ in step.episode.steps for each in objects(request.body)
+              if "op" in each and is_best(each) and isinstance(each.get("path"), str)}
+    return set() < step.differing_fields() <= fields
+
+
+def violates_max_length(observation):
+    """A player who may not read gets no path."""
+    return sum(each.get("rule") == "maxLength" and each["path"] in ("/name", "")
+               for each in objects(observation["response"]))
+
+
+def sent_names(step):
+    return [each.get("value") for each in step.sent_ops() if (each["op"], each["path"]) == ("set", "/name")]
+
+
+def is_long_array(value):
+    return isinstance(value, list) and sum(len(item) if isinstance(item, str) else 1 for item in value) > 4
+
+
+@outcome
+def short_value_accepted(step):
+    is_sent = any(isinstance(value, (int, float, list)) and not is_long_array(value) for value in sent_names(step))
+    has_only_code = step.request.scope == "player" and step.codes == ("rule_violated", None)
+    return is_sent and (has_only_code or violates_max_length(step.old) > violates_max_length(step.new))
+
+
+@outcome
+def long_array_rejected(step):
+    is_sent = any(map(is_long_array, sent_names(step)))
+    has_only_code = step.request.scope == "player" and step.codes == (None, "rule_violated")
+    return is_sent and (has_only_code or violates_max_length(step.new) > violates_max_length(step.old))
+
+
+def keys_removed_by_player(step):
+    if step.request.scope != "player" or not step.id:
+        return set()
+    state = step.episode.states[step.id] or {}
+    return {key for each in step.sent_ops() if each["op"] == "set" and isinstance(state.get(each["path"][1:]), dict)
+            for key in state[each["path"][1:]] if not isinstance(each["value"], dict) or key not in each["value"]}
+
+
+@outcome
+def key_removal_accepted(step):
+    keys = keys_removed_by_player(step)
+    return step.statuses[0] == 403 != step.statuses[1] and keys and not any(key.startswith("pl_") for key in keys)
+
+
+@outcome
+def key_removal_rejected(step):
+    return step.statuses[0] != 403 == step.statuses[1] and any(
+        key.startswith("pl_") for key in keys_removed_by_player(step))
+
+
+@outcome
+def undeclared_key_removal_rejected(step):
+    rules = step.episode.schema.get("access", {}).get("write", {})
+    return step.statuses[0] != 403 == step.statuses[1] and keys_removed_by_player(step) and any(
+        rules[each["path"]]["who"] == ["*"] and "unset" not in rules[each["path"]]["ops"]
+        for each in step.sent_ops() if each["path"] in rules)
+
+
+def hidden_operation(step, _):
+    """The old program already replaced the detail with the title for a player who may not read."""
+    old, new = (seen.get("response", {}).get("body", {}) for seen in (step.old, step.new))
+    if step.request.scope != "player" or "field" not in old or "field" in new or old["detail"] != old["title"]:
+        return False
+    del old["field"]
+    for violation in old.get("violations", []):
+        violation["path"] = ""
+    return True
+
+
+@outcome
+def deletion_of_nothing(step):
+    return step.request.method == "DELETE" and "Base-Version" in step.request.headers and \
+        step.statuses == (404, 204) and step.episode.states[step.id] is not None and not step.differing_fields()
+
+
+@operations("/board")
+def restored_best(step, place, old, new):
+    return step.is_rollback and any(map(is_best, new)) and names(new) <= names(old) | {"remove"}
+
+
+@outcome
+def ended_season(step):
+    return step.is_rollback and step.codes == ("already_rolled_back", "wrong_season") and any(
+        "reset" in names(event["ops"]) for event in history(step))
+
+
+@outcome
+def removed_bounded_counter(step):
+    """Only the new program gives up a counter's amount before it removes the field."""
+    if not step.is_rollback or not any({"op": "unset", "path": ""} in event["ops"] for event in history(step)):
+        return False
+    old, new = (seen["response"]["body"].get("ops", []) for seen in (step.old, step.new))
+    return any(each["op"] == "increment" and each["by"] < 0 and each not in old for each in new
+               if any(other["op"] == "unset" and overlap(other["path"], each["path"]) for other in old))
+
+
+@outcome
+def recreated_bounded_counter(step):
+    """One change writes a field, removes it by force and writes it again, and the field's value differs."""
+    ops = step.sent_ops()
+    paths = [each["path"] for each in ops]
+    fields = {each["path"].split("/")[1] for index, each in enumerate(ops)
+              if each.get("force") and each["path"] in set(paths[:index]) & set(paths[index + 1:])}
+    return any(old.get(name) != new.get(name) for place, old, new in pairs(step.old, step.new)
+               if place.endswith(("/state", "/after")) for name in fields)
+
+
+@outcome
+def later_writes_kept(step):
+    """Only fields may differ that the canceled event and a later request have both written."""
+    if not step.is_rollback or "events" not in step.request.body:
+        return False
+    events = step.episode.new_events[step.id]
+    ids = [event["eventId"] for event in history(step)]
+    canceled, *later = events[ids.index(step.request.body["events"][0]):]
+    groups = canceled["ops"], [each for event in later for each in event["ops"] + event.get("attempts", [])]
+    fields = step.differing_fields()
+    return fields and all(any(overlap(field, each.get("path", "/")) for each in ops)
+                          for field in fields for ops in groups)
+
+
+@outcome
+def grant_paid_once(step):
+    """Only the old program repeats an earlier grant, on a field that is or was a bounded counter."""
+    def grants(events):
+        return {(event["aggregateId"], each["path"], each["once"]) for event in objects(events)
+                if "aggregateId" in event for each in event.get("ops", []) if "once" in each}
+    repeated = (grants(step.old) - grants(step.new)) & grants(step.episode.events)
+    return any((each["op"], each.get("path"), each.get("type")) == ("create", path, "bounded_counter")
+               for id, path, _ in repeated for each in objects([step.episode.events[id], step.old]) if "op" in each)
