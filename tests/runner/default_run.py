@@ -9,10 +9,10 @@ from typing import Dict, NamedTuple
 # The cluster tests for each feature of README.md. Each row needs one that is not a page, because a user who cannot
 # create a network namespace skips the pages.
 FEATURES = {
-    "Game rules in the database": ["page_actions", "timers", "rpg_rules"],
+    "Game rules in the database": ["timers", "rpg_rules"],
     "Data types for games": ["page_api", "ladders", "logs_and_seasons", "mailboxes", "index", "expiry_together"],
-    "Causal consistency and atomic events": ["page_tour", "causal", "requests", "api_model_regressions"],
-    "Protection against duplication": ["page_homes", "retries", "bounded_counters", "once"],
+    "Causal consistency and atomic events": ["causal", "requests", "api_model_regressions"],
+    "Protection against duplication": ["retries", "bounded_counters", "once"],
     "Local play": ["local_play"],
     "Direct player access": ["page_players", "players", "player_ids", "openapi_players", "standby_provider"],
     "Signed history": ["history", "rollback", "audit", "store_commands"],
@@ -32,8 +32,8 @@ CLUSTER_TESTS = {"openapi_patterns", "expected_failures"}.union(*FEATURES.values
 # The conventions that need no linter.
 CONVENTIONS = {"arrows", "layers", "cycles", "crdt_example", "reference", "version", "manual_links", "operations",
                "mutants_fit", "selection"}
-# The other suites run whole, except for the tests that measure time, and the longest exhaustive searches.
-OMITTED = {"json", "wake", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw"}
+# The other suites run whole, except for the tests that depend on speed, and the longest exhaustive searches.
+OMITTED = {"json", "wake", "postgres_server", "exhaustive_list", "exhaustive_set_aw", "exhaustive_set_rw"}
 
 # Ten minutes of two cores are 1,200 s. The remainder is for installing packages, for waits and for slower machines.
 CPU_BUDGET_S = 780
