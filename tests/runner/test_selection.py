@@ -41,7 +41,7 @@ class Default(unittest.TestCase):
     def test_the_recorded_times_fit_the_budget(self):
         times = default_run.recorded_times()
         needed = {"plain build", *(test.title for test in chosen("default") if test.suite == "integration")}
-        self.assertEqual(needed - times.keys(), set(), "add their lines of build/times.tsv to default_times.tsv")
+        self.assertEqual(needed - times.keys(), set(), "add their times from build/times.tsv to default_times.tsv")
         self.assertLessEqual(sum(one.cpu_s for one in times.values()), default_run.CPU_BUDGET_S)
 
     def test_it_installs_the_servers_and_no_tool_of_the_full_run(self):
