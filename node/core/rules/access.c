@@ -2,6 +2,7 @@
 
 #include "node/base/id_subjects.h"
 #include "node/core/replica.h"
+#include "node/core/rules/readers.h"
 #include "node/core/rules/rules.h"
 #include "node/core/state/cells.h"
 #include "node/core/volatile/volatile.h"
@@ -13,6 +14,7 @@
 #include <globalstate/traits.h>
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* One player and the present state of one aggregate. */
 struct subject {
@@ -193,29 +195,43 @@ struct removal {
     const struct subject *subject;
     const struct gs_access_list *who;
     const struct gs_op *op;
+    const struct gs_readers *named; /* see gs_readers_list_registers */
+    struct gs_reader kept;          /* at the next key of the new value */
+    uint32_t kept_left;
     bool is_removed; /* the key of the map at or below which the search is */
 };
 
-static bool has_key(struct gs_slice value, struct gs_slice key) {
-    struct gs_reader reader;
-    bool found = false;
-    gs_reader_init(&reader, value.bytes, value.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && !found; left--) {
-        found = gs_slice_compare(gs_read_str(&reader, SIZE_MAX), key) == 0;
-        (void)gs_skip_value(&reader);
+/* The stored keys must arrive in ascending order, which is also that of the new value's keys. */
+static bool keeps_key(struct removal *removal, struct gs_slice key) {
+    for (; removal->kept_left > 0; removal->kept_left--) {
+        struct gs_reader next = removal->kept;
+        const int order = gs_slice_compare(gs_read_str(&next, SIZE_MAX), key);
+        if (order >= 0) {
+            return order == 0;
+        }
+        (void)gs_skip_value(&next);
+        removal->kept = next;
     }
-    return found;
+    return false;
 }
 
 /* True if any rule of the type other than "*" admits the player with this `sub`. */
-static bool is_listed(const struct subject *subject, struct gs_slice sub) {
+static bool is_listed(const struct removal *removal, struct gs_slice sub) {
+    const struct subject *subject = removal->subject;
+    const struct gs_schema *schema = &subject->rules->schema;
     const struct gs_access *access = &subject->rules->access;
     const struct gs_player_names player = gs_player_from_sub(sub);
-    bool found = false;
+    bool found = gs_readers_include(removal->named, &player);
     for (uint32_t i = 0; i <= access->write_count && !found; i++) {
-        struct gs_access_list list = i < access->write_count ? access->writes[i].who : access->read;
-        list.anybody = false;
-        found = gs_access_admits(&list, &subject->rules->schema, subject->id, subject->aggregate, &player);
+        const struct gs_access_list *list = i < access->write_count ? &access->writes[i].who : &access->read;
+        found = list->by_id && gs_player_has_name(&player, subject->id);
+        for (uint32_t j = 0; j < list->field_count && !found; j++) {
+            struct gs_slice names[GS_PATH_DEPTH_MAX];
+            const struct gs_path path = gs_access_resolve(schema, subject->aggregate, &list->fields[j], names);
+            const struct gs_access_list one = {.fields = &list->fields[j], .field_count = 1};
+            found = gs_aggregate_field(subject->aggregate, &path, NULL) != GS_TYPE_REGISTER &&
+                    gs_access_admits(&one, schema, subject->id, subject->aggregate, &player);
+        }
     }
     return found;
 }
@@ -227,21 +243,28 @@ static int find_other_player(void *context, const struct gs_path *path, int type
     const struct gs_slice key = path->names[path->depth - 1];
     const bool is_top = path->depth == removal->op->path.depth + 1;
     (void)type;
-    removal->is_removed = is_top ? !has_key(removal->op->value, key) : removal->is_removed;
+    removal->is_removed = is_top ? !keeps_key(removal, key) : removal->is_removed;
     if (!removal->is_removed || gs_player_has_name(subject->player, key)) {
         return 0;
     }
     const struct gs_schema_field *declared = gs_schema_find(&subject->rules->schema, path);
     const bool is_named = declared != NULL && !gs_slice_is(declared->path.names[path->depth - 1], "*");
-    return gs_is_player_id(key) || (is_top && removal->who->anybody && !is_named) || is_listed(subject, key);
+    return gs_is_player_id(key) || (is_top && removal->who->anybody && !is_named) || is_listed(removal, key);
 }
 
+/* True also when out of memory. */
 static bool removes_other_player(const struct subject *subject, const struct gs_access_list *who,
                                  const struct gs_op *op) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     const struct gs_path map = gs_access_resolve(&subject->rules->schema, subject->aggregate, &op->path, names);
-    struct removal removal = {.subject = subject, .who = who, .op = op};
-    return gs_aggregate_visit_fields(subject->aggregate, &map, find_other_player, &removal) != 0;
+    struct gs_readers *named = gs_readers_list_registers(subject->rules, subject->aggregate);
+    struct removal removal = {.subject = subject, .who = who, .op = op, .named = named};
+    gs_reader_init(&removal.kept, op->value.bytes, op->value.length);
+    removal.kept_left = gs_value_kind(op->value) == GS_KIND_MAP ? gs_read_map(&removal.kept, UINT32_MAX) : 0;
+    const bool found =
+        named == NULL || gs_aggregate_visit_fields(subject->aggregate, &map, find_other_player, &removal) != 0;
+    free(named);
+    return found;
 }
 
 /* In a map that a rule opens to a group, a key that names a player belongs to that player. */

@@ -64,6 +64,22 @@ static struct gs_readers *list_all(const struct gs_rules *rules, struct gs_slice
     return finish(&list, read->anybody);
 }
 
+struct gs_readers *gs_readers_list_registers(const struct gs_rules *rules, const struct gs_aggregate *aggregate) {
+    const struct gs_access *access = &rules->access;
+    struct list list = {0};
+    for (uint32_t i = 0; i <= access->write_count; i++) {
+        const struct gs_access_list *who = i < access->write_count ? &access->writes[i].who : &access->read;
+        for (uint32_t j = 0; j < who->field_count; j++) {
+            struct gs_slice names[GS_PATH_DEPTH_MAX];
+            const struct gs_path path = gs_access_resolve(&rules->schema, aggregate, &who->fields[j], names);
+            if (gs_aggregate_field(aggregate, &path, NULL) == GS_TYPE_REGISTER) {
+                add_field(&list, aggregate, &path);
+            }
+        }
+    }
+    return finish(&list, false);
+}
+
 /* An array in a register does not count, because one lookup in it costs as much as listing it. */
 static bool are_many(const struct gs_rules *rules, const struct gs_aggregate *aggregate) {
     const struct gs_access_list *read = &rules->access.read;

@@ -25,6 +25,10 @@ struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slic
                                     const struct gs_aggregate *aggregate, const struct gs_player_names *players,
                                     uint32_t count);
 
+/* Returns the players in all registers that the `read` and `write` rules name, so that many lookups scan no array. The
+ * caller frees the set, which is NULL when out of memory. Neither argument may be NULL. */
+struct gs_readers *gs_readers_list_registers(const struct gs_rules *rules, const struct gs_aggregate *aggregate);
+
 /* Stores in view->readers the players who may read the aggregate. Does nothing if the type has no `read` rules, or if a
  * durable aggregate has more than GS_READERS_LISTED_MAX readers. The view must not be shared yet, and may be NULL.
  * `aggregate` is required only if view->exists is set. Returns the view, or releases it and returns NULL when out of

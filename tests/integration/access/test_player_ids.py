@@ -179,6 +179,18 @@ class PlayerIds(unittest.TestCase):
             self.assertIn('add "unset"', problem.get("detail", ""), theirs)
             self.expect(200, op("set", "/marker", value=theirs))
 
+    def test_a_large_group_replaces_a_large_map(self) -> None:
+        """A scan of the array for each removed key would take minutes, and the request would time out."""
+        self.node = self.enterContext(Cluster(PROGRAM, regions=["eu-west"], GS_PLAYER_CPU_MS="0"))["eu-west"]
+        self.declare({**rules("/tiles", who=["/party"], ops=["set"]), "read": ["/party", "/coach"]})
+        theirs = dict.fromkeys((BOB, "u1", "u10", "u2", "ü"), 1)
+        party = [ADA, OTHER, "ü", *(f"u{number}" for number in range(40000))]
+        patch(self.node, self.name, op("set", "/party", value=party), op("set", "/coach", value=None),
+              op("set", "/tiles", value=theirs | {f"t{number}": 1 for number in range(20000)}))
+        self.expect(200, op("set", "/tiles", value={**theirs, "t5": {"x": 1}, "u11x": 1}))
+        for key in theirs:
+            self.expect(403, op("set", "/tiles", value={name: 1 for name in theirs if name != key}))
+
     def test_anybody_removes_a_declared_key(self) -> None:
         self.create(rules("/marker", ops=["set"]), **{"marker/label": "register", "marker__": "register"})
         self.expect(200, op("set", "/marker", value={"x": 1, "label": "a"}), op("set", "/marker", value={"x": 1}))
