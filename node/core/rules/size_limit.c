@@ -66,6 +66,31 @@ static bool may_be_full(const struct sizing *sizing) {
            sizing->memory > MEMORY_FACTOR * sizing->limit;
 }
 
+static int measure(const struct sizing *sizing) {
+    struct gs_measured_size measured = {
+        .hash = sizing->size->hash, .mono_ms = sizing->mono_ms, .memory = sizing->memory};
+    if (gs_growth_measure_state(sizing->aggregate, &measured.bytes) != 0) {
+        return GS_ENOMEM;
+    }
+    *sizing->size = measured;
+    return 0;
+}
+
+static bool exceeds_memory(const struct sizing *sizing, size_t json_bytes) {
+    return sizing->memory > (MEMORY_FACTOR * json_bytes) + MEMORY_SLACK;
+}
+
+/* Own entries raise the memory limit by what they show, so that their tombstones cannot grow without bound. */
+static bool has_memory_for_own_entries(const struct sizing *sizing) {
+    const struct gs_measured_size *size = sizing->size;
+    if (!exceeds_memory(sizing, sizing->limit) || !exceeds_memory(sizing, size->bytes)) {
+        return true;
+    }
+    const bool was_just_full =
+        size->memory > (MEMORY_FACTOR * size->bytes) + MEMORY_SLACK && sizing->mono_ms - size->mono_ms < FRESH_MS;
+    return !was_just_full && measure(sizing) == 0 && !exceeds_memory(sizing, size->bytes);
+}
+
 /* 0 if the state has room for `bytes` more; GS_ETOOBIG or GS_ENOMEM. */
 static int check_room(const struct sizing *sizing, size_t bytes) {
     struct gs_measured_size *size = sizing->size;
@@ -76,18 +101,16 @@ static int check_room(const struct sizing *sizing, size_t bytes) {
         sizing->mono_ms - size->mono_ms < FRESH_MS) {
         return GS_ETOOBIG;
     }
-    struct gs_measured_size measured = {.hash = size->hash, .mono_ms = sizing->mono_ms, .memory = sizing->memory};
-    if (gs_growth_measure_state(sizing->aggregate, &measured.bytes) != 0) {
+    if (measure(sizing) != 0) {
         return GS_ENOMEM;
     }
-    *size = measured;
     return size->bytes + bytes <= sizing->limit ? 0 : GS_ETOOBIG;
 }
 
 /* Each step costs more than the one before, and is taken only if that one has left the result open. */
 static int check(struct sizing *sizing) {
     struct gs_growth *growth = &sizing->growth;
-    const bool fills_memory = sizing->memory > (MEMORY_FACTOR * sizing->limit) + MEMORY_SLACK;
+    const bool fills_memory = exceeds_memory(sizing, sizing->limit);
     if (fills_memory && (!growth->removes || growth->is_permanent)) {
         return GS_ETOOBIG;
     }
@@ -129,7 +152,8 @@ int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, cons
     sizing.size = sizing.memory >= CACHED_MIN ? find_slot(core, change) : NULL;
     sizing.size = sizing.size != NULL ? sizing.size : &uncached;
     const bool is_exempt = rules != NULL && !access->has_max_bytes && sizing.limit >= STRICT_BELOW &&
-                           may_be_full(&sizing) && gs_own_entries_cover(rules, write->actor, aggregate, delta);
+                           may_be_full(&sizing) && gs_own_entries_cover(rules, write->actor, aggregate, delta) &&
+                           has_memory_for_own_entries(&sizing);
     error = is_exempt ? 0 : check(&sizing);
     if (error != GS_ETOOBIG) {
         sizing.size->added += sizing.growth.added;

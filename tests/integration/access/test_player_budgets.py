@@ -405,6 +405,20 @@ class OwnEntries(Base):
         put_schema(self.node, "room", {"fields": fields, "access": {**ACCESS, "maxBytes": 1 << 20}})
         self.assert_exceeds(self.write(op("add", "/ready", value="late"), sub="late").json, 422, "aggregate_bytes")
 
+    def test_own_entries_cannot_add_to_a_state_that_tombstones_fill(self) -> None:
+        put_schema(self.node, "room", {"fields": {**FIELDS, "/votes": {"type": "map"}}, "access": ACCESS})
+        for start in range(0, 10000, 200):
+            patch(self.node, self.room, *(op("remove", "/bans", value=f"{number:01000}")
+                                          for number in range(start, start + 200)))
+        self.assert_exceeds(self.write(op("increment", f"/votes/{self.sub}/n", by=1)).json, 422, "aggregate_bytes")
+
+    def test_players_join_a_leaderboard_beyond_the_memory_limit(self) -> None:
+        put_schema(self.node, "room", {"access": ACCESS})
+        for start in range(0, 60000, 1000):
+            scores = (op("score", "/board", member=f"{number:036}", to=number) for number in range(start, start + 1000))
+            succeed(self.node.patch(self.room, *scores, headers={"Prefer": "return=minimal"}))
+        succeed(self.write(op("score", "/board", member=self.sub, max=5), headers={"Prefer": "return=minimal"}))
+
 
 if __name__ == "__main__":
     unittest.main()
