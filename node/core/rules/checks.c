@@ -8,6 +8,7 @@
 #include "node/model/command.h"
 #include "node/script/script.h"
 
+#include <globalstate/attempts.h>
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
 #include <globalstate/timers.h>
@@ -228,12 +229,13 @@ static int invoke_with_update(const struct invocation *invocation, struct gs_scr
     if (trace != renamed_trace || error != renamed_error || result->count != renamed_count) {
         return error;
     }
-    if (result->count > 0) { /* A rejection stands if the `id` or `value` has caused it. */
+    const bool has_failed = error == GS_ECHECK;
+    if (has_failed || result->count > 0) { /* A rejection stands if the `id` or `value` has caused it. */
         error = invoke(invocation, GS_UPDATE_BARE, NULL, result, problem);
         if (error != 0 && error != GS_ECHECK) {
             return error;
         }
-        if (result->count == 0) {
+        if (result->count == 0 && !(has_failed && error == GS_ECHECK)) {
             return invoke(invocation, GS_UPDATE_AS_STORED, NULL, result, problem);
         }
     }
@@ -337,12 +339,26 @@ int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, c
     int error = rules->script == NULL
                     ? gs_problem_set(&cause, GS_ECHECK, "", "the check does not compile")
                     : gs_check_run(core->config.scripts, rules->script, &check_case, violations, &cause);
-    if (error == GS_ECHECK) {
+    if (error == GS_ECHECK && problem != NULL) {
         core->stats.checks_failed++;
         gs_problem_set(problem, error, "", "the check of \"%.*s\" failed: %s", (int)change->aggregate_type.length,
                        (const char *)change->aggregate_type.bytes, cause.detail);
     }
     return error;
+}
+
+bool gs_check_accepts_runners_up(struct gs_core *core, const struct gs_write_change *change,
+                                 const struct gs_write_target *target, const struct gs_delta *delta,
+                                 struct gs_arena *arena) {
+    bool has_runner_up = false;
+    for (uint32_t i = 0; delta->attempt_count > 0 && i < delta->count && !has_runner_up; i++) {
+        has_runner_up = gs_change_is_runner_up(&delta->changes[i], delta);
+    }
+    struct gs_violations violations = {.arena = arena};
+    struct gs_delta listed = *delta;
+    listed.attempt_count = 0;
+    return !has_runner_up ||
+           (gs_check_judge(core, change, target, &listed, &violations, NULL) == 0 && violations.count == 0);
 }
 
 uint64_t gs_check_total_steps(const struct gs_core *core) {

@@ -48,9 +48,15 @@ int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *sc
                  const struct gs_check_case *check_case, struct gs_violations *violations, struct gs_problem *problem);
 
 /* Runs the type's check, if any, on the change that `delta` makes to `target`, and appends to `violations`. Returns 0,
- * GS_ENOMEM, or GS_ECHECK with a problem if the script itself fails. */
+ * GS_ENOMEM, or GS_ECHECK with a problem if the script itself fails. If `problem` is NULL, such a failure does not
+ * count as a rejected write. */
 int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, const struct gs_write_target *target,
                    const struct gs_delta *delta, struct gs_violations *violations, struct gs_problem *problem);
+/* A second-best `max` or `min` is not in event.ops, but it can come to count. Returns false unless the type's check, if
+ * any, also accepts the change with those listed as operations. */
+bool gs_check_accepts_runners_up(struct gs_core *core, const struct gs_write_change *change,
+                                 const struct gs_write_target *target, const struct gs_delta *delta,
+                                 struct gs_arena *arena);
 /* Returns the steps that gs_check_judge has used since the core started. */
 uint64_t gs_check_total_steps(const struct gs_core *core);
 

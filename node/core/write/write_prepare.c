@@ -340,6 +340,11 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
             return error;
         }
         error = error != 0 ? error : gs_check_judge(core, change, target, ret_delta, violations, &result->problem);
+        if (error == 0 && violations->count == 0 &&
+            !gs_check_accepts_runners_up(core, change, target, ret_delta, arena)) {
+            stamp->records_attempts = false;
+            error = prepare_ops(core, change, aggregate, ops, count, stamp, "", arena, ret_delta, &result->problem);
+        }
     }
     return error;
 }

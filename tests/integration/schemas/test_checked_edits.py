@@ -98,6 +98,9 @@ class CheckedEdits(unittest.TestCase):
 
     def test_a_check_of_any_value_covers_edits(self) -> None:
         self.assert_caps('if op.value and op.value.gold > 10 then return "cap" end')
+        self.begin('if op.value then assert(op.value.gold <= 10) end')
+        self.assertEqual(self.edit(3), {"ok"})
+        self.assertNotIn("ok", self.edit(5000))
 
     def test_members_of_the_replacement(self) -> None:
         self.begin('local new = event.ops[2] return table.concat({op.op, op.count, new.op, #new.values, new.keep, '

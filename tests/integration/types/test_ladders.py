@@ -217,6 +217,18 @@ class Ladders(unittest.TestCase):
             self.assertEqual((change["ops"], change["attempts"]), ([], [score(max=60)]))
         self.assertEqual(filtered["ops"], [score(max=120)])
 
+    def test_a_second_best_score_that_the_check_forbids_never_counts(self) -> None:
+        for kind, reject in (("even", 'return "odd"'), ("strict", 'error("odd")')):
+            put_schema(self.eu, kind, {"check": f"""function check(before, after, event)
+                for _, op in ipairs(event.ops) do if op.max % 2 == 1 then {reject} end end end"""})
+            key, failed = kind + "/a", self.eu.metric("gs_checks_failed_total")
+            for number in (100, 60, 61):
+                self.eu.write(key, score(max=number))
+            best = self.eu.call("GET", "/events/" + key).json["events"][0]["eventId"]
+            succeed(self.eu.call("POST", f"/state/{key}/rollback", {"events": [best]}))
+            self.assertEqual(self.eu.state(key), {"board": [{"member": "ada", "score": 60}]})
+            self.assertEqual(self.eu.metric("gs_checks_failed_total"), failed)
+
     def test_rollback_repeats_what_a_false_event_made_ineffective(self):
         remove, unset = op("remove", "/tags", value="x"), op("unset", "/tags")
         add, observe = op("add", "/tags", value="x"), op("observe", "/seen", value="x")
