@@ -248,9 +248,10 @@ class ForeignStates(unittest.TestCase):
     def test_only_the_owner_deletes_an_expired_aggregate(self):
         cluster = self.begin(regions=(EU,))
         for id in ("b", "d"):
-            cluster[EU].write("player/" + id, op("expire", inSeconds=2))
-        even = split(cluster, 2, start=False)[0]
+            cluster[EU].write("player/" + id, op("expire", inSeconds=10))
         version = "SELECT version FROM aggregates WHERE id = 'b'"
+        wait_for("the history index", lambda: self.sql(cluster[EU], version + " AND version >= 2"))
+        even = split(cluster, 2, start=False)[0]
         even.start()
         wait_for("the deletion", lambda: len(even[EU].call("GET", "/events/player/d").json["events"]) > 2, 90)
         self.assertEqual(listed(even[EU]), ["e"])
