@@ -112,6 +112,9 @@ int gs_transport_start(const struct gs_transport_config *config, struct gs_trans
     if (config->queue_bytes_max == 0) {
         transport->config.queue_bytes_max = GS_TRANSPORT_QUEUE_BYTES;
     }
+    if (config->linger_ms == 0) {
+        transport->config.linger_ms = GS_CONNECTION_LINGER_MS;
+    }
     if (config->handshake_timeout_ms == 0) {
         transport->config.handshake_timeout_ms = GS_TRANSPORT_HANDSHAKE_TIMEOUT_MS;
     }

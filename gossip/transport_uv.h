@@ -53,6 +53,7 @@ struct gs_transport_config {
     gs_cluster cluster;
     size_t queue_bytes_max;        /* cap of one link's write queue; 0: GS_TRANSPORT_QUEUE_BYTES */
     uint32_t handshake_timeout_ms; /* 0: GS_TRANSPORT_HANDSHAKE_TIMEOUT_MS */
+    uint32_t linger_ms;            /* how long a closing link may send its queue; 0: one second */
     struct gs_transport_callbacks callbacks;
     void *context;
 };

@@ -171,7 +171,7 @@ void gs_connection_goodbye(struct gs_connection *connection, int error) {
         gs_connection_close(connection, error);
         return;
     }
-    (void)uv_timer_start(&connection->timer, on_timer, GS_CONNECTION_LINGER_MS, 0);
+    (void)uv_timer_start(&connection->timer, on_timer, connection->transport->config.linger_ms, 0);
 }
 
 /* A link that crossed with ours: the lower key's dial stays. Past two handshake time-outs nothing can still be crossing

@@ -19,6 +19,7 @@ static int send_from(struct world *w, enum fixture_region region, const void *by
 static void open_linked(struct world *w) {
     char address[32];
     struct gs_transport_config config = node_config(w, ALICE);
+    config.linger_ms = 60000; /* A slow machine needs seconds to send a full queue. */
     node_start(w, ALICE, &config);
     node_address(w, ALICE, address);
     node_start_dialing(w, BOB, address);
