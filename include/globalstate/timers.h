@@ -33,4 +33,15 @@ bool gs_path_is_timer(const struct gs_path *path);
 /* True if the delta has changes, and each of them sets or removes a timer. */
 bool gs_delta_changes_only_timers(const struct gs_delta *delta);
 
+/* Extends the `*count` operations of gs_aggregate_inverse(now, target), in the same arena, so that they also lead to
+ * the timers of `target`. Returns 0 or an error of gs_timer_make_set. */
+int gs_aggregate_inverse_timers(const struct gs_aggregate *now, const struct gs_aggregate *target,
+                                struct gs_arena *arena, struct gs_op **ops, uint32_t *count);
+
+/* These append the member "timers" to an open JSON object, unless it would be empty. It lists the timers that a delta
+ * sets or removes, or that differ between two states. Arguments and players are omitted: they can be personal data. */
+void gs_timers_write_changes(const struct gs_delta *delta, struct gs_buffer *out);
+void gs_timers_write_difference(const struct gs_aggregate *now, const struct gs_aggregate *target,
+                                struct gs_buffer *out);
+
 #endif

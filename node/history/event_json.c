@@ -4,6 +4,7 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 #include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out) {
     gs_buffer_hex(out, origin->bytes, GS_ORIGIN_SIZE);
@@ -119,6 +120,7 @@ static int write_one(const struct gs_past *past, const struct gs_past_record *re
     for (uint32_t i = 0; i < event->change_count; i++) {
         if (is_only(only, &event->changes[i])) {
             int error = write_change(past, record, index + i, &event->changes[i], true, out);
+            gs_timers_write_changes(&event->changes[i].delta, out);
             if (error == 0 && event->change_count > 1) {
                 write_others(event, only, filter, out);
             }
@@ -150,6 +152,7 @@ static int write_several(const struct gs_past *past, const struct gs_past_record
         if (shows(filter, &event->changes[i])) {
             gs_json_object(out, NULL);
             error = write_change(past, record, index + i, &event->changes[i], true, out);
+            gs_timers_write_changes(&event->changes[i].delta, out);
             gs_json_end_object(out);
         }
     }

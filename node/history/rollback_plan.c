@@ -1,6 +1,7 @@
 #include "node/history/rollback_planning.h"
 
 #include <globalstate/json.h>
+#include <globalstate/timers.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -223,6 +224,7 @@ int gs_planning_invert(const struct gs_planning *planning, const struct gs_aggre
                        const struct gs_aggregate *past, struct gs_arena *arena, struct gs_op **ret_ops,
                        uint32_t *ret_count) {
     int error = gs_aggregate_inverse(now, past, arena, ret_ops, ret_count, planning->problem);
+    error = error != 0 ? error : gs_aggregate_inverse_timers(now, past, arena, ret_ops, ret_count);
     return error == 0 && planning->releases_names ? gs_aggregate_inverse_names(now, past, arena, ret_ops, ret_count)
                                                   : error;
 }

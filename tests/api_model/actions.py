@@ -3,12 +3,13 @@
 One action serves all scenarios. It returns the states that it read, and then applies the operations in its arguments,
 so the model predicts a call like an event. A call can also set or cancel a timer that is never due.
 """
-from typing import Any
+from typing import Any, Optional
 
 from outcomes import Skip, expect
 from predict import Prediction
 from regions import Answer, Regions
 from session import Session, Step, expect_status
+from world import Event
 from writes import Write
 
 NAME = "apply"
@@ -82,17 +83,22 @@ def call(session: Session, step: Step) -> None:
     Call(session, step).play()
 
 
+def timers_after(session: Session, key: str, history: list[Event]) -> dict[str, int]:
+    """Calls and rollbacks change timers, and the end of the aggregate removes them."""
+    found: dict[str, Optional[int]] = {}
+    for index, event in enumerate(history):
+        found.update({name: number for (owner, name), number in event.timers.items() if owner == key})
+        if found and not session.world.state_of(key, history[:index + 1]).exists:
+            found = {}
+    return {name: number for name, number in found.items() if number is not None}
+
+
 def timers(session: Session, step: Step) -> None:
-    """Only a call changes a timer, and only the end of the aggregate removes it."""
     key, region, world = step["on"], step["in"], session.world
-    history, expected = world.history(key, world.known[region]), {}
+    history = world.history(key, world.known[region])
     first = next((index for index, event in enumerate(history) if event.timers), len(history))
-    for index, event in enumerate(history[first:], first):
-        if any(event.concurrent_with(other) for other in history):
-            raise Skip("timers beside concurrent events")
-        expected.update({name: number for (owner, name), number in event.timers.items() if owner == key})
-        if not world.state_of(key, history[:index + 1]).exists:
-            expected = {}
+    if any(event.concurrent_with(other) for event in history[first:] for other in history):
+        raise Skip("timers beside concurrent events")
     path = "/timers?type={aggregateType}&id={aggregateId}".format(**session.address(key))
     expect("timers", {item["key"]: item["args"]["n"] for item in session.pages("timers", region, path, "items")},
-           {name: number for name, number in expected.items() if number is not None})
+           timers_after(session, key, history))

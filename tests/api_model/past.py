@@ -5,6 +5,7 @@ from typing import Any, Optional
 
 import known
 import undo
+from actions import timers_after
 from editor import Editor
 from outcomes import Difference, Skip, Undetermined, expect, text
 from regions import TRANSIENT, code_of
@@ -105,11 +106,27 @@ def plan(session: Session, step: Step) -> tuple[dict[str, Any], Editor]:
     return body, editor
 
 
+def timer_changes(session: Session, step: Step) -> dict[tuple[str, str], Optional[int]]:
+    """A rollback leads to the timers of the history without its events."""
+    key, region, world = step["on"], step["in"], session.world
+    events = world.history(key, world.known[region])
+    if not any(event.timers for event in events):
+        return {}
+    if "cancel" in step:
+        remaining = [event for event in events if event is not session.event_of(step["cancel"], key, region)]
+    else:
+        last, member = point_in_past(session, step, step["to"])[0], "timestamp" if step.get("byTime") else "version"
+        remaining = [event for item, event in history(session, step) if event and item[member] <= last[member]]
+    now, target = timers_after(session, key, events), timers_after(session, key, remaining)
+    return {(key, name): target.get(name) for name in {*now, *target} if now.get(name) != target.get(name)}
+
+
 def rollback(session: Session, step: Step) -> None:
     key, region = step["on"], step["in"]
     body, editor = plan(session, step)
     path, headers = f"/state/{session.name(key)}/rollback", {"Wait": "10000"}
-    changes_nothing = text(editor.start.document) == text(editor.view.document)
+    timers = timer_changes(session, step)
+    changes_nothing = text(editor.start.document) == text(editor.view.document) and not timers
     releases_names = any(record.kind == RELEASE for record in editor.made)
     if step.get("dryRun"):
         if changes_nothing or editor.refusals:
@@ -128,15 +145,15 @@ def rollback(session: Session, step: Step) -> None:
         expect_refusal("rollback", answer.status, answer.json, editor.refusals)
     elif not (changes_nothing and code_of(answer) in without_effect and not releases_names):
         expect_status("rollback", answer, 201)
-        commit(session, step, editor)
+        commit(session, step, editor, timers)
         if step.get("keyed"):
             session.sent[step["n"]] = Sent(("POST", path, body, headers), region, answer, [key], actor_of(step))
     session.verify("after a rollback", key, region)
 
 
-def commit(session: Session, step: Step, editor: Editor) -> None:
+def commit(session: Session, step: Step, editor: Editor, timers: dict[tuple[str, str], Optional[int]]) -> None:
     event = session.world.draft("rollback", step["in"], {step["on"]: editor.made})
-    event.drops_rights = editor.drops_rights
+    event.drops_rights, event.timers = editor.drops_rights, timers
     session.commit(step, event, "gs.rollback")
     if editor.drops_rights:
         session.settle("after a rollback", step["on"], REGIONS)
@@ -154,6 +171,7 @@ def rollback_twice(session: Session, step: Step) -> None:
         raise Skip("the region is drained")
     if not session.world.is_linked or editor.refusals or text(editor.start.document) == text(editor.view.document):
         raise Skip("the regions are separated, or the rollback may be refused")
+    timers = timer_changes(session, step)
     answers = session.regions.call_together("POST", f"/state/{session.name(key)}/rollback", actor_of(step),
                                             dict.fromkeys(regions, body)).values()
     outcomes = sorted(code_of(answer) or "written" for answer in answers)
@@ -163,5 +181,5 @@ def rollback_twice(session: Session, step: Step) -> None:
             raise Difference("simultaneous rollbacks: state", f"{text(item)}, not {text(editor.view.document)}")
         raise Undetermined("two rollbacks did not wait for each other")
     expect("simultaneous rollbacks: answers", outcomes, ["already_rolled_back", "written"])
-    commit(session, step, editor)
+    commit(session, step, editor, timers)
     session.verify("after simultaneous rollbacks", key, step["in"])

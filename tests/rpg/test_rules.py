@@ -276,6 +276,16 @@ class Cheats(Game):
         Player(self.node).fails("no_such_player", "friend_add", player=ada)
         self.assertEqual(self.end_season(self.node) + 1, bob.ladder()["season"])
 
+    def test_the_rollback_of_an_early_season_end_restores_its_timer(self):
+        before = self.node.call("GET", "/timers?type=calendar").json["items"]
+        season = self.end_season(self.node)
+        event = self.node.call("GET", "/events/calendar/world?order=desc&limit=1").json["events"][0]
+        for changed in (*event["alsoChanged"], event):
+            path = "/state/{aggregateType}/{aggregateId}/rollback".format(**changed)
+            succeed(self.node.call("POST", path, {"events": [event["eventId"]]}))
+        self.assertEqual(self.node.call("GET", "/timers?type=calendar").json["items"], before)
+        self.assertEqual([before[0]["args"]["season"], self.end_season(self.node)], [season, season])
+
     def test_an_erased_leader_can_be_replaced(self):
         for returns in (False, True):
             ada, bob = self.friends(self.node, self.node)

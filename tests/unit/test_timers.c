@@ -105,12 +105,32 @@ static void only_a_new_timer_is_growth(void **state) {
     assert_int_equal(bytes, strlen(",'j':[8,'j','',{'a':[]}]"));
 }
 
+static void the_inverse_changes_only_the_timers_that_differ(void **state) {
+    (void)state;
+    set_timer("same", 1);
+    struct gs_aggregate *past = gs_aggregate_clone(replica.state, NULL);
+    set_timer("k", 8);
+    set_timer("new", 9);
+    write_ops("[{'op':'expire','inSeconds':1}]");
+    const struct gs_stamp stamp = {.origin = replica.origin, .seq = ++replica.seq, .clock = NOW};
+    struct gs_op *ops = NULL;
+    uint32_t count = 0;
+    assert_int_equal(gs_aggregate_inverse_timers(replica.state, past, &arena, &ops, &count), 0);
+    gs_aggregate_free(past);
+    assert_int_equal(count, 2);
+    assert_int_equal(gs_aggregate_prepare(replica.state, ops, count, &stamp, "", &arena, &delta, NULL), 0);
+    assert_int_equal(gs_aggregate_apply(replica.state, &delta), 0);
+    assert_hidden(7, 2000);
+    assert_false(gs_aggregate_timer(replica.state, gs_slice_make("new", 3), &(struct gs_timer){0}));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(timers_and_the_expiry_time_are_independent, set_up, tear_down),
         cmocka_unit_test_setup_teardown(emptying_a_large_state_keeps_both, set_up, tear_down),
         cmocka_unit_test_setup_teardown(timers_end_with_the_last_field, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_a_new_timer_is_growth, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_inverse_changes_only_the_timers_that_differ, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -222,6 +222,8 @@ export interface Change {
     vectorClock: VectorClock;
     once?: string;
     ops: Op[];
+    /** In a stored event, the timers that it set or removed. */
+    timers?: { key: string; change: "set" | "removed"; action?: string; dueAt?: string }[];
 }
 
 interface Written {

@@ -6,7 +6,7 @@ import { bansOf } from "./bans.js";
 import { h, show } from "./dom.js";
 import { entriesOf } from "./entries.js";
 import { download, erase, erased, isErased, mayErase } from "./erasure.js";
-import { isMap, rows, valueAt } from "./fields.js";
+import { isMap, rows, timersOf, valueAt } from "./fields.js";
 import { ago, count, list, number, same, time } from "./format.js";
 import { homeOf } from "./home.js";
 import { follow, liveMark } from "./live.js";
@@ -52,7 +52,7 @@ function pagedOf({ path, now, types, version, regions }) {
 
 /** What a rollback would do, before and after. @param {any} plan */
 function preview(plan) {
-  const opens = () => true;
+  const opens = () => true, timers = timersOf(plan);
   const paths = [...new Set([...rows(plan.before, opens), ...rows(plan.after, opens)].filter((row) => !row.branch).map((row) => row.path))].sort();
   const changed = paths.filter((path) => !same(valueAt(plan.before, path), valueAt(plan.after, path)));
   const others = new Set(plan.cancels.flatMap((/** @type {any} */ one) => one.alsoChanged.map((/** @type {any} */ other) => `${other.aggregateType}/${other.aggregateId}`)));
@@ -62,6 +62,8 @@ function preview(plan) {
       h("tbody", null, changed.slice(0, 40).map((path) => h("tr", null, h("th", { scope: "row" }, path.slice(1)),
         h("td", { class: "value" }, value(valueAt(plan.before, path))), h("td", { class: "value" }, value(valueAt(plan.after, path)))))))),
     changed.length > 40 && h("p", null, `… and ${changed.length - 40} more fields.`),
+    timers.length > 0 && [h("p", null, `The rollback changes ${count(timers.length, "timer")}. A timer whose time has passed fires at once.`),
+      h("ul", { class: "diff" }, timers.slice(0, 40).map((timer) => h("li", { class: "value" }, timer)))],
     h("p", null, `The rollback writes a new event that reverts ${count(plan.cancels.length, "event")}. All events remain in the history, together with the reason, and the rollback can itself be rolled back.`),
     others.size > 0 && h("p", { class: "warn" }, `These events also changed ${list([...others].slice(0, 5).map(String))}${others.size > 5 ? " and others" : ""}. Those changes are not reverted.`)];
 }

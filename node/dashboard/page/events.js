@@ -2,7 +2,7 @@
 /** What happened in the whole region: by who wrote it, what it is, on what, and when. */
 import { at, get, may } from "./api.js";
 import { h, show } from "./dom.js";
-import { actorOf, movesRights, titleOf, words } from "./fields.js";
+import { actorOf, movesRights, timersOf, titleOf, words } from "./fields.js";
 import { count, json, moment, time } from "./format.js";
 import { everything, follow, liveMark } from "./live.js";
 import { hue } from "./regions.js";
@@ -35,12 +35,12 @@ const did = (op) => `${(op.path ?? "").slice(1)} ${words(op, (value) => json(val
 /** @param {any} event @param {boolean} internal  include operations that move rights */
 function row(event, internal) {
   const changes = event.changes ?? [event];
-  const ops = opsOf(event).filter((op) => internal || !movesRights(op));
+  const ops = opsOf(event).filter((op) => internal || !movesRights(op)), timers = changes.flatMap(timersOf), more = ops.length + timers.length - SHOWN;
   return h("tr", { "data-key": event.eventId }, h("td", { class: "nowrap" }, time(event.timestamp)), h("th", { scope: "row" }, actorOf(event)),
     h("td", { class: "wrap" }, titleOf(event)),
     h("td", { class: "names" }, changes.slice(0, SHOWN).map((/** @type {any} */ one) => [h("a", { title: one.aggregateId, href: `#/state/${at(one.aggregateType, one.aggregateId)}` }, `${one.aggregateType} ${one.aggregateId}`), " "]),
       changes.length > SHOWN && `and ${changes.length - SHOWN} more`),
-    h("td", { class: "value wrap" }, ops.slice(0, SHOWN).map(did).join(", "), ops.length > SHOWN && ` and ${ops.length - SHOWN} more`),
+    h("td", { class: "value wrap" }, [...ops.slice(0, SHOWN).map(did), ...timers].slice(0, SHOWN).join(", "), more > 0 && ` and ${more} more`),
     h("td", { class: "nowrap" }, h("i", { class: `dot hue-${hue(event.region)}` }), event.region));
 }
 

@@ -1,5 +1,6 @@
 // @ts-check
 /** From an aggregate's events to its fields: of what type each is, who wrote it last, and why it is what it is. */
+import { time } from "./format.js";
 import { regionLabel } from "./regions.js";
 
 /**
@@ -50,6 +51,10 @@ export const touches = (other, path) => other === path || path.startsWith(other 
 
 /** The type of an event, and the name of its change if it has one. @param {{eventType: string, once?: string}} event */
 export const titleOf = (event) => (event.once === undefined ? event.eventType : `${event.eventType} (once: ${event.once})`);
+
+/** Describes each timer that an event or a rollback plan changes. @param {any} change @returns {string[]} */
+export const timersOf = (change) => (change.timers ?? []).map((/** @type {any} */ timer) =>
+  (timer.change === "set" ? `timer ${timer.key} set to run ${timer.action} at ${time(timer.dueAt)}` : `timer ${timer.key} removed`));
 
 /** Events that the node writes by itself have no actor. @param {{actor: string}} event */
 export const actorOf = (event) => event.actor || "the node";

@@ -2,7 +2,7 @@
 /** All versions of an aggregate in a row, each in the colour of the region that wrote it. */
 import { mayWrite } from "./api.js";
 import { h, s } from "./dom.js";
-import { actorOf, movesRights, titleOf } from "./fields.js";
+import { actorOf, movesRights, timersOf, titleOf } from "./fields.js";
 import { count, time } from "./format.js";
 import { choosePair } from "./pair.js";
 import { hue } from "./regions.js";
@@ -14,7 +14,8 @@ import { hue } from "./regions.js";
 function describe(look, version) {
   const event = look.events.find((one) => one.version === version);
   if (event?.ops.length && event.ops.every(movesRights)) return [`Version ${version} · rights transfer in ${event.region} · ${time(event.timestamp)}`];
-  return event ? [`Version ${version} · ${titleOf(event)} by ${actorOf(event)} in ${event.region} · ${time(event.timestamp)}`] : [`Version ${version}`];
+  const timers = event ? timersOf(event) : [], changed = timers.length > 1 ? ` · ${count(timers.length, "timer change")}` : timers.map((one) => ` · ${one}`).join("");
+  return event ? [`Version ${version} · ${titleOf(event)} by ${actorOf(event)} in ${event.region} · ${time(event.timestamp)}${changed}`] : [`Version ${version}`];
 }
 
 /** "version 7", or the time that a state was asked for by. @param {any} state */

@@ -4,7 +4,7 @@ import { Refused, at, call, get, may, mayAdminister, mayWrite } from "./api.js";
 import { ask } from "./ask.js";
 import { ban, mayBan } from "./bans.js";
 import { h, show } from "./dom.js";
-import { RULES, nameOf, valueAt, words } from "./fields.js";
+import { RULES, nameOf, timersOf, valueAt, words } from "./fields.js";
 import { ago, bytes, count, duration, json, number, time, violated } from "./format.js";
 import { everything, follow } from "./live.js";
 import { OUTLINE } from "./outline.js";
@@ -84,7 +84,8 @@ function violation(one, again) {
   const undo = async () => {
     const plan = await call("POST", `${path}?dryRun=true`, { events: [one.eventId] });
     const done = await ask({ title: `Roll back the event ${one.eventType} by ${one.actor}?`, button: "Roll back", danger: true,
-      text: [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, json)}`)))],
+      text: [h("p", null, "A new event reverts this change to ", link(one), ". Later events are not affected."), h("ul", { class: "diff" }, plan.ops.slice(0, 12).map((/** @type {any} */ op) => h("li", { class: "value" }, `${(op.path ?? "").slice(1)} ${words(op, json)}`)),
+        timersOf(plan).slice(0, 12).map((timer) => h("li", { class: "value" }, timer)))],
       act: ({ reason, options }) => call("POST", path, { events: [one.eventId], reason }, options) });
     if (done) again();
   };

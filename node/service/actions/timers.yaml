@@ -62,6 +62,20 @@ Timer:
       properties:
         code: {type: string}
         detail: {type: string}
+TimerChanges:
+  type: array
+  description: >-
+    The timers that a stored event or a planned rollback sets or removes, in order. Absent if there are none. When a
+    timer fires, an event with the actor `gs.timer` removes it or sets it again.
+  items:
+    type: object
+    additionalProperties: false
+    required: [key, change]
+    properties:
+      key: {$ref: "#/components/schemas/Name"}
+      change: {type: string, enum: [set, removed], description: "With `set`, the item also has `action` and `dueAt`."}
+      action: {$ref: "#/components/schemas/Name"}
+      dueAt: {$ref: "#/components/schemas/Time"}
 TimerList:
   type: object
   additionalProperties: false

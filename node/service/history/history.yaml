@@ -119,6 +119,7 @@ PastEvent:
     actor: {type: string}
     once: {$ref: "#/components/schemas/ChangeName"}
     ops: {$ref: "#/components/schemas/Ops"}
+    timers: {$ref: "#/components/schemas/TimerChanges"}
     attempts:
       allOf: [{$ref: "#/components/schemas/Ops"}]
       description: >-

@@ -17,6 +17,9 @@
       or compensation. After 20 seconds it is rejected with `overloaded`. Those changes can be applied twice if the
       regions are separated or quarantine each other's events, or if one of them runs version 0.2.
 
+      A rollback removes the timers that the canceled events set, and restores those that they replaced, removed or
+      fired. A restored timer keeps its time, and fires at once if that time has passed.
+
       After a split, the response is `cross_shard` if a canceled event also changed an aggregate of another shard.
 
       A region that runs version 0.2 waits only 6 seconds for a competing rollback.
@@ -92,6 +95,7 @@ RollbackPlan:
     toVersion: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The version that would be restored. Absent if the request has `events`."}
     currentVersion: {$ref: "#/components/schemas/Count"}
     ops: {$ref: "#/components/schemas/Ops"}
+    timers: {$ref: "#/components/schemas/TimerChanges"}
     cancels: {type: array, items: {$ref: "#/components/schemas/CancelledEvent"}}
     dependents:
       type: array

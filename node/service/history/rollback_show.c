@@ -3,16 +3,18 @@
 #include "node/service/request/fault.h"
 
 #include <globalstate/json_document.h>
+#include <globalstate/timers.h>
 
 void gs_rollback_write_ops(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
     gs_json_array(out, "ops");
     for (uint32_t i = 0; i < plan->op_count; i++) {
-        if (!gs_op_is_marker(&plan->ops[i])) {
+        if (!gs_op_is_marker(&plan->ops[i]) && !gs_path_is_timer(&plan->ops[i].path)) {
             gs_json_name(out, NULL);
             gs_op_write_json(&plan->ops[i], out);
         }
     }
     gs_json_end_array(out);
+    gs_timers_write_difference(plan->before, plan->target, out);
 }
 
 static void write_others(const struct gs_cancelled *cancelled, const struct gs_past_filter *filter,

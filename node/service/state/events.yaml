@@ -240,6 +240,7 @@ Change:
     vectorClock: {$ref: "#/components/schemas/VectorClock"}
     once: {$ref: "#/components/schemas/ChangeName"}
     ops: {$ref: "#/components/schemas/Ops"}
+    timers: {$ref: "#/components/schemas/TimerChanges"}
     attempts: {allOf: [{$ref: "#/components/schemas/Ops"}], description: "In a stored event, the operations that changed nothing."}
     erased: {type: boolean, description: "True if the aggregate has been erased. `ops` is then empty."}
 EventBatch:

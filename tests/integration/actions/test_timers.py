@@ -73,6 +73,18 @@ def events(node, id):
     return succeed(node.call("GET", "/events/hero/" + id)).json["events"]
 
 
+def roll_back(node, id, type="hero", **goal):
+    """Returns the changes of timers, on which the preview and the event must agree."""
+    plan, event = (succeed(node.call("POST", f"/state/{type}/{id}/rollback{query}", goal)).json
+                   for query in ("?dryRun=true", ""))
+    assert plan.get("timers") == event.get("timers") and "gs.expiresAt" not in json.dumps(plan), (plan, event)
+    return changes(event)
+
+
+def changes(event):
+    return [f"{timer['change']} {timer['key']}" for timer in event.get("timers", [])]
+
+
 def problems(node):
     return [problem["code"] for problem in node.call("GET", "/health").json["problems"]]
 
@@ -95,7 +107,7 @@ class OneRegion(unittest.TestCase):
                           for e in events(self.node, "ada")[2:]],
                          [(name, "gs.timer", player_id("ada"), player_id("ada")) for name in ("late", "tick", "tick")])
 
-    def test_no_route_shows_or_accepts_a_timer(self):
+    def test_no_state_shows_or_accepts_a_timer(self):
         node, path = self.node, "/state/hero/hid"
         node.write("hero/hid", assign("/name", "hid"))
         socket = listen(node, "bob", "hero/hid", content="changes")
@@ -105,10 +117,8 @@ class OneRegion(unittest.TestCase):
         node.write("hero/hid", {"op": "expire", "inSeconds": 9999}, assign("/name", "last"))
         shown = [json.dumps(receive_until(socket, ['"op": "expire"']))]
         shown += [succeed(node.call("GET", target)).body.decode() for target in (
-            path, path + "?fields=/gs.expiresAt", path + "?atVersion=3", path + "/export", path + "/conflicts",
-            "/state/hero", "/events/hero/hid")]
+            path, path + "?fields=/gs.expiresAt", path + "?atVersion=3", path + "/conflicts", "/state/hero")]
         shown.append(node.call("GET", path + "/entries?path=/gs.expiresAt").body.decode())
-        shown.append(succeed(node.call("POST", path + "/rollback?dryRun=true", {"toVersion": 1})).body.decode())
         self.assertEqual([text for text in shown if "secret" in text], [])
         forged = {"k": [1, "tick", "", {"id": "hid"}]}
         define(node, "forge", 'ctx.change("hero", "hid", {{op = "unset", path = {"gs.expiresAt", "secret1"}}})')
@@ -126,17 +136,65 @@ class OneRegion(unittest.TestCase):
         self.assertEqual(self.node.state("hero/free"), {"ticks": 1})
         self.node.write("strict/free", assign("/name", "other"), status=422)
 
-    def test_put_and_rollback_neither_cancel_nor_restore(self):
+    def test_the_history_names_timers_without_their_arguments(self):
+        node = self.node
+        define(node, "pair", 'ctx.change("hero", "other", {{op = "set", path = "/n", value = 1}})'
+                             'ctx.schedule("hero", "told", "k", "tick", {pin = "private"}, 4102444800000)')
+        node.write("hero/told", assign("/name", "told"))
+        succeed(node.call("POST", "/actions/pair", {}))
+        succeed(node.call("DELETE", "/state/hero/told"))
+        named = [{"key": "k", "change": "set", "action": "tick", "dueAt": "2100-01-01T00:00:00.000Z"}]
+        self.assertEqual([event.get("timers") for event in events(node, "told")],
+                         [None, named, [{"key": "k", "change": "removed"}]])
+        found = wait_for_progress("the index", lambda: node.call("GET", "/history?eventType=pair").json["events"])
+        self.assertEqual([(len(c["ops"]), c.get("timers")) for c in found[0]["changes"]], [(1, None), (0, named)])
+        self.assertNotIn(b"private", succeed(node.call("GET", "/state/hero/told/export")).body)
+        succeed(node.call("POST", "/state/hero/told/erase", {"reason": "test"}))
+        self.assertNotIn(b"timers", succeed(node.call("GET", "/history?eventType=pair")).body)
+
+    def test_a_rollback_cancels_and_restores_timers(self):
         node, path = self.node, "/state/hero/kept"
-        event = schedule(node, "kept")["eventId"]
+        schedule(node, "kept", key="a", bearer=player("kim"))
         before = timers(node, "kept")
+        same = {"key": "a", "at": before[0]["at"], "bearer": player("kim")}
+        for more in ({"key": "b"}, {"at": 2 * same["at"]}, {"action": "x"}, {"args": {"n": 1}}, {"bearer": None}):
+            event = succeed(try_schedule(node, "kept", **{**same, **more})).json["eventId"]
+            self.assertEqual(roll_back(node, "kept", events=[event]), ["removed b" if "key" in more else "set a"])
+            self.assertEqual(timers(node, "kept"), before)
         succeed(node.call("PUT", path, {}))
-        self.assertEqual(node.call("POST", path + "/rollback", {"events": [event]}).json["code"], "already_rolled_back")
-        succeed(node.call("POST", path + "/rollback", {"toVersion": 1}))
-        self.assertEqual((timers(node, "kept"), len(before)), (before, 1))
-        succeed(node.call("DELETE", path))
-        succeed(node.call("POST", path + "/rollback", {"toVersion": 2}))
-        self.assertEqual((node.state("hero/kept"), timers(node, "kept")), ({"name": "kept"}, []))
+        self.assertEqual(timers(node, "kept"), before)
+        self.assertEqual(roll_back(node, "kept", toVersion=2), [])
+        for remove in (lambda: succeed(node.call("DELETE", path)),
+                       lambda: succeed(node.call("DELETE", "/timers/hero/kept/a")),
+                       lambda: roll_back(node, "kept", toVersion=1), lambda: roll_back(node, "kept", toVersion=0)):
+            for by_id in (False, True):
+                remove()
+                last = events(node, "kept")[-1]
+                self.assertEqual((timers(node, "kept"), changes(last)), ([], ["removed a"]))
+                goal = {"events": [last["eventId"]]} if by_id else {"toVersion": 2}
+                self.assertEqual(roll_back(node, "kept", **goal), ["set a"])
+                self.assertEqual((node.state("hero/kept"), timers(node, "kept")), ({"name": "kept"}, before))
+
+    def test_a_rollback_restores_the_timers_that_ended_with_the_last_field(self):
+        schedule(self.node, "void")
+        self.node.write("hero/void", {"op": "unset", "path": "/name"}, status=204)
+        succeed(self.node.call("POST", "/state/hero/void/rollback", {"toVersion": 2}))
+        self.assertEqual(len(timers(self.node, "void")), 1)
+
+    def test_a_restored_timer_fires_again_once_it_can(self):
+        node = self.node
+        for id, faulty in (("fired", TICK.replace("by = 1", "by = 50")), ("skipped", 'ctx.reject("no")')):
+            define(node, id, faulty)
+            schedule(node, id, 0, action=id)
+            wait_done(node, id)
+            run = events(node, id)[-1]
+            self.assertEqual((run["actor"], changes(run)), ("gs.timer", ["removed secret1"]))
+            succeed(node.call("DELETE", "/actions/" + id))
+            self.assertEqual(roll_back(node, id, events=[run["eventId"]]), ["set secret1"])
+            self.assertEqual(wait_error(node, id)["lastError"]["code"], "not_found")
+            define(node, id, TICK)
+            wait_done(node, id)
+            self.assertEqual(node.state("hero/" + id)["ticks"], 1)
 
     def test_every_way_to_remove_a_timer(self):
         node = self.node
@@ -169,6 +227,8 @@ class OneRegion(unittest.TestCase):
         node.write("hero/expired", {"op": "expire", "at": "2020-01-01T00:00:00Z"})
         for id in ("deleted", "expired"):
             wait_for_progress("a new aggregate", lambda: node.patch("hero/" + id, assign("/n", 1)).status == 200)
+            self.assertEqual(node.call("POST", f"/state/hero/{id}/rollback", {"toVersion": 51}).json.get("code"),
+                             "too_large")
             self.assertEqual(node.state("hero/" + id), {"n": 1})
         self.assertEqual(node.call("GET", "/timers").json["total"], total)
 
@@ -226,6 +286,8 @@ class OneRegion(unittest.TestCase):
         give_homes(node, "nomad")
         schedule(node, "n", 0, type="nomad", action="wander")
         put_schema(node, "nomad", {"writes": "anywhere"})
+        self.assertEqual([roll_back(node, "n", "nomad", toVersion=version) for version in (1, 2)],
+                         [["removed secret1"], ["set secret1"]])
         wait_for_progress("the reason", lambda: "writes" in wait_error(node, "n", "nomad")["lastError"]["detail"])
         define(node, "wander", TICK)
         self.assertIsNone(wait_error(node, "n", "nomad", timers(node, "n", "nomad")[0]["failures"])["home"])

@@ -44,7 +44,7 @@ export type BatchedEventWithPrefix = NewEventWithPrefix | NewEventOverSeveralWit
 export type CancelledEvent = { eventId: string; version: Count; timestamp: Time; region: Region; eventType: Name;
     actor: string; alsoChanged: Array<{ aggregateType: Name; aggregateId: Name }> };
 export type Change = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock;
-    once?: ChangeName; ops: Ops; attempts?: Ops; erased?: boolean };
+    once?: ChangeName; ops: Ops; timers?: TimerChanges; attempts?: Ops; erased?: boolean };
 export type ChangeName = string;
 export type Check = { status: "ok" | "degraded" | "down" | "starting" | "off" | "suspect" | "wrong";
     [key: string]: unknown };
@@ -155,8 +155,8 @@ export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: strin
     };
 export type PastEvent = { eventId: string; aggregateType: Name; aggregateId: Name; eventType: Name; version: Count;
     vectorClock: VectorClock; region: Region; seq: Count; timestamp: Time; actor: string; once?: ChangeName; ops: Ops;
-    attempts?: Ops; data: Free; metadata?: Free; erased?: boolean; dataErased?: boolean; alsoChanged?: Array<{
-    aggregateType: Name; aggregateId: Name }>; signature: Signature; position: Count };
+    timers?: TimerChanges; attempts?: Ops; data: Free; metadata?: Free; erased?: boolean; dataErased?: boolean;
+    alsoChanged?: Array<{ aggregateType: Name; aggregateId: Name }>; signature: Signature; position: Count };
 export type PastEventOverSeveral = { eventId: string; eventType: Name; changes: Change[]; region: Region; seq: Count;
     timestamp: Time; actor: string; data: Free; metadata?: Free; dataErased?: boolean; signature: Signature;
     position: Count };
@@ -205,7 +205,7 @@ export type RetriedEvents = { retried: Count; gone?: Count; parked: Count };
 export type RetryRequest = { events?: string[] };
 export type Rights = { [key: string]: { bound: Int; regions: { [key: string]: Int }; pool?: Int } };
 export type Rollback = { toVersion?: Count; to?: string; events?: string[]; reason?: string };
-export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops;
+export type RollbackPlan = { dryRun: boolean; toVersion?: Count; currentVersion: Count; ops: Ops; timers?: TimerChanges;
     cancels: CancelledEvent[]; dependents?: CancelledEvent[]; keptSeasons?: Array<{ path: Pointer; season: Count;
     kept: "table" | "number" }>; before: Free; after: Free };
 export type RollbackShown = RollbackPlan | PastEvent;
@@ -287,6 +287,7 @@ export type Time = string;
 export type Timer = { aggregateType: Name; aggregateId: Name; key: Name; action: Name; args: { [key: string]: unknown };
     at: Int; dueAt: Time; player: string | null; home: string | null; failures: number; lastError: { code: string;
     detail: string } | null };
+export type TimerChanges = Array<{ key: Name; change: "set" | "removed"; action?: Name; dueAt?: Time }>;
 export type TimerList = { items: Timer[]; total: number; next: string | null };
 export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
     }> };
